@@ -128,6 +128,7 @@ module.exports = {
     ]),
     only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/container-node/', [
       '^src/(api|kube|control-plane|simulation|workload-controllers|vkobe|backends/embedded/records)/',
+      '^src/backends/embedded/git-version',
     ]),
     only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [
       '^src/(standalone|net)/',

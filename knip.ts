@@ -13,6 +13,7 @@ export default {
     // These are loaded by a computed path.
     'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
     'src/control-plane/{yaml/yaml-worker,cel/index,admission/policy/validate}.ts!',
+    'src/backends/embedded/containers/link-process.ts!',
     'src/{envtest,container-node}/main.ts!',
     // The build bundles the web page from here.
     'src/page/main.tsx!',

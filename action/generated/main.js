@@ -1764,7 +1764,9 @@ function someOf(names, most = 3) {
 // src/diagnostics/summary.ts
 init_is_record();
 const MOST_OBJECTS = 10;
+const MOST_WARNINGS = 5;
 const LONGEST_LINE = 240;
+const ROUTINE_WARNING = /^(CgroupV1|InvalidDiskCapacity)$/;
 const GOOD_PHASE = /^(active|available|bound|completed?|deployed|done|healthy|provisioned|ready|running|succeeded|synced)$/i;
 const BAD_CONDITION = /^((Ready|Available|Synced|Healthy|Accepted|Programmed|PodScheduled)=(False|Unknown)|(Failed|Stalled|Degraded)=True)$/;
 const fields = (value) => isRecord(value) ? value : {};
@@ -1802,12 +1804,25 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 	});
 	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
 	const isPlacedSince = (event) => event["reason"] === "FailedScheduling" && each(resources["pods"]).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)["nodeName"]);
-	const others = events.filter((event) => event["type"] === "Warning" && isNews(event["message"]) && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
+	const others = events.filter((event) => event["type"] === "Warning" && !ROUTINE_WARNING.test(String(event["reason"])) && isNews(event["message"]) && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
 	return [
 		...lines,
 		...more,
+		...unfinishedJobs(each(resources["pods"]), logs).slice(0, MOST_WARNINGS),
 		...others.slice(-5).map(describeWarning)
-	].map((line) => line.replace(/\s+/g, " ").slice(0, LONGEST_LINE));
+	].map((line) => shortened(line.replace(/\s+/g, " ")));
+}
+const shortened = (line) => line.length <= LONGEST_LINE ? line : `${line.slice(0, 157)}...${line.slice(-80)}`;
+function unfinishedJobs(pods, logs) {
+	return pods.filter(({ status }) => fields(status)["phase"] === "Running" && !podTrouble(fields(status))).flatMap(({ metadata }) => {
+		const { namespace, name, ownerReferences } = fields(metadata);
+		const job = each(ownerReferences).find(({ kind }) => kind === "Job");
+		const line = logs.findLast((one) => one.namespace === namespace && one.pod === name)?.text.trim().split("\n").at(-1);
+		return job ? texts(": its log ends with: ", `not finished: jobs ${nameOf({
+			...job,
+			namespace
+		})}`, line) : [];
+	});
 }
 const isDefaultStatus = (status) => Object.keys(status).length === 0 || Number(status["observedGeneration"]) < 1;
 const isAbout = (event, { uid }) => uid !== void 0 && fields(event["involvedObject"])["uid"] === uid;

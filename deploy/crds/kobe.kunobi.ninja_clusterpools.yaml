@@ -1014,7 +1014,7 @@ spec:
                       type: string
                     registryMirrors:
                       type: object
-                      description: Image registries and the mirrors to pull from instead. Backend k3s only.
+                      description: Image registries and the mirrors to pull from instead. For backend k3s, and for embedded members with containers.
                       additionalProperties:
                         description: Mirror endpoints in order of preference.
                         x-kubernetes-list-type: atomic

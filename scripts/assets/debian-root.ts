@@ -10,7 +10,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import type { Component } from '../bundle/libraries.ts'
 import { hasDebianPackages } from './debian.ts'
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
@@ -21,7 +20,7 @@ const run = (program: string, ...args: string[]): string =>
   execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' })
 
 /** The packages come from the mirrors that this machine uses. */
-function sources(): string[] {
+export function sources(): string[] {
   const mirrors = run('apt-get', 'indextargets', '--no-release-info', '--format', '$(REPO_URI)').split('\n')
   return Object.entries(SUITES).flatMap(([ending, suite]) => {
     const mirror = mirrors.find((url) => url.endsWith(ending))
@@ -36,24 +35,14 @@ export function whyNoDebianRoot(): string | undefined {
     : 'it needs Debian on amd64, with the main and security archives among the sources of apt'
 }
 
-/** Fills `root` with a shell, the packages and their dependencies. Returns what it has unpacked. */
-export function unpackDebianRoot(root: string, packages: readonly string[]): Component[] {
+/** Fills `root` with a shell, the packages and their dependencies. */
+export function unpackDebianRoot(root: string, packages: readonly string[]): void {
   using work = mkdtempDisposableSync(`${root}-apt-`)
-  const components = download(work.path, [...BASE, ...packages]).map((file) => {
-    run('dpkg-deb', '--extract', file, root)
-    return run('dpkg-deb', '--field', file, 'Package', 'Version').match(/(?<=: ).*/g) ?? []
-  })
+  for (const file of download(work.path, [...BASE, ...packages])) run('dpkg-deb', '--extract', file, root)
   configure(root)
-  return components.map(([name = '', version = '']) => ({
-    type: 'library',
-    name,
-    version,
-    purl: `pkg:deb/debian/${name}@${encodeURIComponent(version)}?distro=debian-13`,
-    licenses: licensesOf(root, name).map((license) => ({ license: { name: license } })),
-  }))
 }
 
-function download(work: string, packages: readonly string[]): string[] {
+export function download(work: string, packages: readonly string[]): string[] {
   for (const folder of ['lists/partial', 'archives/partial', 'none']) mkdirSync(join(work, folder), { recursive: true })
   writeFileSync(join(work, 'sources.list'), sources().join(''))
   writeFileSync(join(work, 'status'), '')
@@ -105,7 +94,7 @@ function configure(root: string): void {
 }
 
 /** A copyright file in free text names its licenses only by the paths of their texts, if at all. */
-function licensesOf(root: string, name: string): string[] {
+export function licensesOf(root: string, name: string): string[] {
   const path = `/usr/share/doc/${name}/copyright`
   const text = readFileSync(join(root, path), 'utf8')
   const named = text.match(/(?<=^License: *)\S.*/gm) ?? text.match(/(?<=common-licenses\/)[\w.-]*\w/g)

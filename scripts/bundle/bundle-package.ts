@@ -12,6 +12,7 @@ const ENTRIES = [
   'backends/embedded/programs/workloads',
   'control-plane/yaml/yaml-worker',
   'container-node/main',
+  'backends/embedded/containers/link-process',
   'envtest/main',
   'pki/certificates',
 ]

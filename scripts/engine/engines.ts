@@ -1,4 +1,5 @@
 /** Docker and Podman for tests. Each runs in a machine of its own, which `machine.sh` describes. */
+
 import { execFileSync, spawn } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
@@ -23,6 +24,7 @@ import { unpackDebianRoot, whyNoDebianRoot } from '../assets/debian-root.ts'
 import { ensureKubectl } from '../assets/kubectl.ts'
 import { copyBuildTo } from '../bundle/cached-build.ts'
 import { whyNoCluster } from '../cluster/clusters.ts'
+import { buildInputs } from '../node-image/build-inputs.ts'
 import { ensureNodeImage, nodeImageArchive } from '../node-image/build-node-image.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
@@ -45,7 +47,7 @@ const filesOf = (engine: EngineName): string =>
 export const whyNoEngine = (): string | undefined => whyNoCluster() ?? whyNoDebianRoot()
 
 export const hasEngine = (engine: EngineName): boolean =>
-  [filesOf(engine), nodeImageArchive(), ...baseImages()].every(existsSync)
+  [filesOf(engine), nodeImageArchive(), buildInputs(), ...baseImages()].every(existsSync)
 
 /** Also provides the node image and busybox. */
 export function ensureEngine(engine: EngineName): void {

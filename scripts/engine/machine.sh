@@ -12,7 +12,8 @@ here=$(dirname "$(realpath "$0")")
 command=$1 dir=$2
 shift 2
 root=$dir/root
-inside=(/usr/bin/env -i PATH=/work/bin:/usr/sbin:/usr/bin HOME=/root "TERM=${TERM:-dumb}"
+# A build of the node image first fetches the programs, so one without a mirror of its own fails before it asks any default source.
+inside=(/usr/bin/env -i PATH=/work/bin:/usr/sbin:/usr/bin HOME=/root KOBE_KUBERNETES_MIRROR=/no-mirror "TERM=${TERM:-dumb}"
   setpriv --bounding-set -sys_module,-sys_boot,-sys_time,-sys_rawio)
 
 run() {

@@ -17,9 +17,11 @@ export interface ImageBuild {
   readonly tag: string
   /** Where the image is written, in the format of `docker save`. */
   readonly archive: string
+  /** Makes one layer, without the files of the base that the build has deleted. */
+  readonly squash?: boolean
 }
 
-export function buildImage({ context, base, stages = {}, tag, archive }: ImageBuild): void {
+export function buildImage({ context, base, stages = {}, tag, archive, squash = false }: ImageBuild): void {
   if (process.getuid?.() !== 0) throw new Error('building without a container engine needs root; use `docker build .`')
   const work = mkdtempSync(join(tmpdir(), 'kobe-image-'))
   try {
@@ -28,7 +30,7 @@ export function buildImage({ context, base, stages = {}, tag, archive }: ImageBu
     const volumes = base === undefined ? [`--volume=${npmCacheVolume()}`] : []
     const sandbox = ['--isolation=chroot', '--network=host', ...volumes, ...currentLimits()]
     const given = Object.entries(stages).map(([name, folder]) => `--build-context=${name}=${folder}`)
-    buildah('build', ...sandbox, ...given, from, `--tag=${tag}`, context)
+    buildah('build', ...sandbox, ...given, from, `--squash=${squash}`, `--tag=${tag}`, context)
     mkdirSync(dirname(archive), { recursive: true })
     rmSync(`${archive}.new`, { force: true })
     buildah('push', tag, `docker-archive:${archive}.new:${tag}`)

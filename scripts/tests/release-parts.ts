@@ -37,6 +37,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'src/{container-engine,container-node,backends/embedded/containers}/**',
     'src/client/load-images.ts',
     'scripts/{engine,node-image}/**',
+    'deploy/node-image/**',
   ],
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { collectNames, fullName } from './archive-names.ts'
+import { fullName } from '../base/image-name.ts'
+import { collectNames } from './archive-names.ts'
 
 async function namesOf(files: Record<string, unknown>, chunkBytes: number): Promise<string[]> {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-names-'))

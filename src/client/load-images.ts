@@ -2,10 +2,12 @@
  * Imports an image archive on every node of a leased member. It needs only the lease's own token. A short-lived pod on each k3s
  * node runs the node's `ctr`, and Kobe's own node offers it through its proxy. The archive is streamed to all nodes at once.
  */
+
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
+import { fullName } from '../base/image-name.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { KobeApi } from './api.ts'
-import { collectNames, fullName } from './archive-names.ts'
+import { collectNames } from './archive-names.ts'
 import { ignoreError, KobeError } from './errors.ts'
 import { execInPod, type PodCommand } from './pod-exec.ts'
 import { poll } from './poll.ts'
@@ -34,7 +36,8 @@ export interface Load {
   readonly cluster: ApiTarget
   readonly member: string
   readonly nodes: readonly GuestNode[]
-  readonly archive: AsyncIterable<Uint8Array>
+  /** With `image`, it is not sent if every node has that ID under that name. */
+  readonly archive: AsyncIterable<Uint8Array> & { readonly image?: Record<'name' | 'id', string> }
   readonly signal: AbortSignal
 }
 
@@ -84,6 +87,7 @@ export async function loadImages(load: Load): Promise<string[]> {
     }
     await onEach(pods, async (pod) => isPod(pod) && (await untilRunning(running, pod)))
     const before = await onEach(pods, (pod) => imagesIn(running, pod))
+    if (before.every((images) => hasImage(images, load.archive))) return []
     const names = await importArchive(running, pods)
     const after = await onEach(pods, (pod) => completeNames(running, pod, names), remedyFor(nodes))
     const isChanged = (name: string): boolean => after.some((images, at) => images.get(name) !== before[at]?.get(name))
@@ -94,6 +98,11 @@ export async function loadImages(load: Load): Promise<string[]> {
     const remove = (path: string) => ask(cluster, { method: 'DELETE', path, timeoutMs: 10_000 }).catch(ignoreError())
     await Promise.all([...pods.values()].filter(isPod).map(remove))
   }
+}
+
+/** containerd also lists an image under the digest of its configuration. An engine's ID is that digest, or that of the manifest. */
+function hasImage(images: ReadonlyMap<string, string>, { image }: Load['archive']): boolean {
+  return image !== undefined && images.get(fullName(image.name)) === (images.get(image.id) ?? image.id)
 }
 
 const isPod = (path: string): boolean => path.startsWith(PODS)

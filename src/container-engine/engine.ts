@@ -1,5 +1,10 @@
-/** Docker or Podman on this machine, through its own command. */
-import { execFile } from 'node:child_process'
+/** Docker or Podman, through its own command. */
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
+import { stripVTControlCharacters } from 'node:util'
 import { codeOf } from '../base/error-code.ts'
 import { ConfigError, processEnv } from '../config.ts'
 
@@ -8,8 +13,10 @@ export type EngineName = (typeof ENGINE_NAMES)[number]
 
 export interface Engine {
   readonly name: EngineName
-  /** Docker's socket. It is recorded, so that a later command finds the containers under any context. */
+  /** Its socket or address. It is recorded, so that a later command finds the containers under any context. */
   readonly host?: string
+  /** The folder with Docker's `ca.pem`, `cert.pem` and `key.pem`, if it is reached with TLS. */
+  readonly certPath?: string
 }
 
 export class EngineError extends Error {
@@ -33,8 +40,23 @@ interface CallOptions {
 export const isEngineName = (name: string): name is EngineName => ENGINE_NAMES.some((known) => known === name)
 
 /** An engine may come from a file, which must not be able to name another program. */
-export const commandOf = ({ name, host }: Engine, args: readonly string[]): [EngineName, string[]] =>
-  name === 'podman' ? ['podman', [...args]] : ['docker', [...(host === undefined ? [] : [`--host=${host}`]), ...args]]
+export function commandOf({ name, host, certPath }: Engine, args: readonly string[]): [EngineName, string[]] {
+  if (name === 'podman') return ['podman', [...(host === undefined ? [] : [`--url=${host}`]), ...args]]
+  const tls =
+    certPath === undefined
+      ? []
+      : [
+          '--tlsverify',
+          `--tlscacert=${certPath}/ca.pem`,
+          `--tlscert=${certPath}/cert.pem`,
+          `--tlskey=${certPath}/key.pem`,
+        ]
+  return ['docker', [...(host === undefined ? [] : [`--host=${host}`]), ...tls, ...args]]
+}
+
+/** The address of an engine that is reached over the network, without a password. */
+export const remoteAddress = ({ host }: Engine): string | undefined =>
+  host === undefined || host.startsWith('unix://') ? undefined : host.replace(/(\/\/[^:/@]*):[^/]*@/, '$1@')
 
 /** Returns the last line of an engine's errors that is not a warning or a pointer to its help. */
 export const causeIn = (errors: string): string | undefined =>
@@ -52,6 +74,36 @@ export function callEngine(engine: Engine, args: readonly string[], options: Cal
   })
 }
 
+export interface Work {
+  readonly signal: AbortSignal
+  progress(text: string): void
+}
+
+const KEPT_LINES = 8
+
+/** Runs a long command that reads `input`, so that the engine need not see Kobe's files. @throws EngineError */
+export async function feedEngine(
+  engine: Engine,
+  args: readonly string[],
+  input: AsyncIterable<Buffer>,
+  { signal, fix, onLine }: { signal: AbortSignal; fix: string; onLine?: (line: string) => void },
+): Promise<void> {
+  const child = spawn(...commandOf(engine, args), { signal })
+  let lines: string[] = []
+  for (const output of [child.stdout, child.stderr])
+    createInterface({ input: output }).on('line', (line) => {
+      if (line.trim() !== '') lines = [...lines, stripVTControlCharacters(line).trim().slice(0, 300)].slice(-KEPT_LINES)
+      onLine?.(line)
+    })
+  // A command that fails stops reading, and its own output has the cause.
+  const [[code], unsent] = await Promise.all([
+    once(child, 'close'),
+    pipeline(input, child.stdin).catch((error: unknown) => error),
+  ])
+  if (unsent instanceof EngineError) throw unsent
+  if (code !== 0) throw new EngineError(`\`${engine.name} ${args[0]}\` failed: ${lines.join(' | ')}`, fix)
+}
+
 /** Returns the engine of `KOBE_CONTAINER_ENGINE`, or else the first that is installed. It contacts no daemon. */
 export async function findEngine(): Promise<Engine> {
   const chosen = processEnv()['KOBE_CONTAINER_ENGINE']
@@ -60,11 +112,17 @@ export async function findEngine(): Promise<Engine> {
     throw new ConfigError(`KOBE_CONTAINER_ENGINE=${chosen} is not an engine; use docker or podman`)
   for (const name of names) {
     try {
-      // Some systems install Podman under the name docker.
-      return { name: /^podman/i.test(await callEngine({ name }, ['--version'])) ? 'podman' : name }
+      // Some systems install Podman under the name docker. Docker itself writes its name with a capital.
+      return { name: /^(podman|docker) version/.test(await callEngine({ name }, ['--version'])) ? 'podman' : name }
     } catch (error) {
       if (!(error instanceof EngineError) || codeOf(error.cause) !== 'ENOENT') throw error
     }
   }
   throw new EngineError(`there is no ${names.join(' or ')} on the PATH`, 'install Docker or Podman')
 }
+
+/** The names of the proxy variables that are set. Passing one that is not would suppress the proxy in the client's configuration. */
+export const proxyVariables = (): string[] =>
+  ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY']
+    .flatMap((name) => [name, name.toLowerCase()])
+    .filter((name) => processEnv()[name])

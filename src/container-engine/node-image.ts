@@ -1,49 +1,55 @@
-/** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or by building it in a clone. */
-import { execFile } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { createReadStream, createWriteStream, existsSync, readFileSync } from 'node:fs'
+/** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or else by building it there. */
+import { hash } from 'node:crypto'
+import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
-import { errorMessage } from '../base/error-message.ts'
 import { processEnv } from '../config.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { callEngine, type Engine, EngineError } from './engine.ts'
+import { callEngine, type Engine, EngineError, feedEngine, proxyVariables, type Work } from './engine.ts'
+import { fetchChecked, readRemote } from './fetch-file.ts'
+import { KUBELET_VERSION, NODE_PROGRAMS, provideProgram } from './kubernetes-programs.ts'
+import { tarOf } from './program-output.ts'
+import type { SuitableEngine } from './suitable-engine.ts'
 
-/** Raise the last number with every change in `scripts/node-image`, because an engine keeps the image that it has. */
-export const NODE_IMAGE = `localhost/kobe-node:${KOBE_VERSION}-1`
 export const NODE_IMAGE_FILE = `kobe-node-${KOBE_VERSION}-linux-amd64.tar.gz`
 
 const ROOT = join(import.meta.dirname, '..', '..')
-const BUILDER = join(ROOT, 'scripts', 'node-image', 'index.ts')
+const RECIPE_FOLDER = join(ROOT, 'deploy', 'node-image')
+const RECIPE = ['Dockerfile', 'start.sh']
 const SUMS = 'SHA256SUMS'
-const LOAD_TIMEOUT_MS = 1_200_000
-const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release that has ${NODE_IMAGE_FILE} and ${SUMS}`
+const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release that has ${NODE_IMAGE_FILE} and ${SUMS}, or to none to build the image`
 
-interface Work {
-  readonly signal: AbortSignal
-  progress(text: string): void
+/** The tag has a digest of the build's inputs. It is part of the spec hash, so another build of the same inputs rolls no pool. */
+export function nodeImageName(base: string | undefined = processEnv()['KOBE_NODE_BASE']): string {
+  const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), KUBELET_VERSION, base]
+  return `localhost/kobe-node:${KOBE_VERSION}-${hash('sha256', inputs.join()).slice(0, 12)}`
 }
 
-/** Returns the ID of the image. @throws EngineError */
-export async function provideNodeImage(engine: Engine, work: Work): Promise<string> {
-  const find = () => callEngine(engine, ['images', '--quiet', '--no-trunc', NODE_IMAGE])
-  const present = await find()
-  if (present !== '') return present
+export const hasNodeImage = async (engine: Engine): Promise<boolean> =>
+  (await callEngine(engine, ['images', '--quiet', nodeImageName()])) !== ''
+
+/** Returns the name of the image. @throws EngineError */
+export async function provideNodeImage(suitable: SuitableEngine, work: Work): Promise<string> {
+  const { engine, architecture } = suitable
+  if (await hasNodeImage(engine)) return nodeImageName()
+  const { KOBE_RELEASE, KOBE_NODE_BASE } = processEnv()
+  const release = KOBE_RELEASE || installed('release-source') || 'none'
+  const isReleased = release !== 'none' && architecture === 'amd64' && !KOBE_NODE_BASE
   const folder = await mkdtemp(join(tmpdir(), 'kobe-node-'))
   try {
-    const release = processEnv()['KOBE_RELEASE'] || installed('release-source')
-    const archive = release ? await fetchArchive(release, folder, work) : await build(work)
-    work.progress(`loading the node image into ${engine.name}`)
-    await callEngine(engine, ['load', '--input', archive], { timeoutMs: LOAD_TIMEOUT_MS, signal: work.signal })
+    await (isReleased ? load(engine, release, folder, work) : build(suitable, folder, work))
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
-  const loaded = await find()
-  if (loaded !== '') return loaded
-  throw new EngineError(`${NODE_IMAGE_FILE} does not hold ${NODE_IMAGE}`, 'use the release of this build of Kobe')
+  if (await hasNodeImage(engine)) return nodeImageName()
+  throw isReleased
+    ? new EngineError(`${NODE_IMAGE_FILE} does not hold ${nodeImageName()}`, HOW_TO_GET)
+    : new EngineError(
+        `the build has not stored ${nodeImageName()} in ${engine.name}`,
+        'set BUILDX_BUILDER=default, and try again',
+      )
 }
 
 /** Reads a file that the install script has left beside the package. */
@@ -51,54 +57,54 @@ function installed(name: string): string | undefined {
   return existsSync(join(ROOT, name)) ? readFileSync(join(ROOT, name), 'utf8').trim() : undefined
 }
 
-/** A local file is copied too, so that the engine gets the very bytes that were checked. */
-async function fetchArchive(release: string, folder: string, { signal, progress }: Work): Promise<string> {
-  const sums = installed(SUMS) ?? (await text(read(release, SUMS, signal)))
+async function load(engine: Engine, source: string, folder: string, work: Work): Promise<void> {
+  const file = { source, name: NODE_IMAGE_FILE, fix: HOW_TO_GET }
+  const sums = installed(SUMS) ?? (await text(readRemote({ ...file, name: SUMS }, work.signal)))
   const line = sums.split(/\r?\n/).find((one) => one.slice(66) === NODE_IMAGE_FILE)
   if (line === undefined) throw new EngineError(`the release's ${SUMS} does not list ${NODE_IMAGE_FILE}`, HOW_TO_GET)
-  const [archive, hash] = [join(folder, NODE_IMAGE_FILE), createHash('sha256')]
-  async function* counted(): AsyncIterable<Buffer> {
-    let [bytes, shownAt] = [0, Date.now()]
-    progress('fetching the node image')
-    for await (const chunk of read(release, NODE_IMAGE_FILE, signal)) {
-      hash.update(chunk)
-      bytes += chunk.length
-      yield chunk
-      if (Date.now() - shownAt < 2_000) continue
-      shownAt = Date.now()
-      progress(`fetching the node image: ${Math.round(bytes / 1e6)} MB`)
-    }
+  const archive = join(folder, NODE_IMAGE_FILE)
+  await fetchChecked({ ...file, title: 'the node image', sha256: line.slice(0, 64) }, archive, work)
+  work.progress(`loading the node image into ${engine.name}`)
+  const input = createReadStream(archive, { highWaterMark: 1 << 20 })
+  await feedEngine(engine, ['load'], input, { signal: work.signal, fix: "check the free space on the engine's disk" })
+}
+
+/** npm does not keep the script's permissions. */
+export function copyRecipeTo(folder: string): void {
+  for (const name of RECIPE) {
+    copyFileSync(join(RECIPE_FOLDER, name), join(folder, name))
+    chmodSync(join(folder, name), 0o755)
   }
-  await pipeline(counted, createWriteStream(archive))
-  if (hash.digest('hex') === line.slice(0, 64)) return archive
-  throw new EngineError(
-    `${NODE_IMAGE_FILE} does not match its checksum, so it was not loaded`,
-    'download the files of the release again',
+}
+
+/** A step, as Docker's two builders and Podman print it. */
+const STEP = /^(?:step |#\d+ \[)(\d+)\/(\d+)\W+(\w+)/i
+
+async function build({ engine, architecture, pulls }: SuitableEngine, folder: string, work: Work): Promise<void> {
+  const { signal, progress } = work
+  copyRecipeTo(folder)
+  for (const program of NODE_PROGRAMS)
+    symlinkSync(await provideProgram(program, architecture, work), join(folder, program))
+  progress(`building the node image in ${engine.name}, which takes a minute or two`)
+  const base = processEnv()['KOBE_NODE_BASE']
+  const given = proxyVariables()
+  // apt reads only the names in lower case.
+  const proxies =
+    given.length > 0
+      ? given
+      : Object.entries(pulls.proxies).flatMap(([name, value]) => (value ? `${name.toLowerCase()}=${value}` : []))
+  const args = [...(base ? [`BASE=${base}`] : []), ...proxies].map((arg) => `--build-arg=${arg}`)
+  await feedEngine(
+    engine,
+    ['build', '--force-rm', `--platform=linux/${architecture}`, `--tag=${nodeImageName()}`, ...args, '-'],
+    tarOf(folder, [...RECIPE, ...NODE_PROGRAMS]),
+    {
+      signal,
+      fix: "the build needs its base image and Debian's packages; set http_proxy, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 24 that uses your mirror",
+      onLine(line) {
+        const [, step, steps, instruction] = STEP.exec(line) ?? []
+        if (step !== undefined) progress(`building the node image: step ${step} of ${steps} (${instruction})`)
+      },
+    },
   )
-}
-
-async function* read(release: string, name: string, signal: AbortSignal): AsyncIterable<Buffer> {
-  const place = `${release.replace(/\/+$/, '')}/${name}`
-  const { download, shownUrl } = await import('../net/request.ts')
-  try {
-    yield* /^https?:\/\//.test(place)
-      ? download(place, signal)
-      : createReadStream(place, { signal, highWaterMark: 1 << 20 })
-  } catch (cause) {
-    throw (
-      signal.reason ?? new EngineError(`cannot read ${shownUrl(place)}: ${errorMessage(cause)}`, HOW_TO_GET, { cause })
-    )
-  }
-}
-
-function build({ signal, progress }: Work): Promise<string> {
-  if (!existsSync(BUILDER))
-    throw new EngineError(`the image ${NODE_IMAGE} is missing, and Kobe does not know where its release is`, HOW_TO_GET)
-  progress('building the node image, which takes about a minute')
-  return new Promise((resolve, reject) => {
-    execFile(process.execPath, [BUILDER], { signal }, (cause, archive, problem) => {
-      if (cause === null) resolve(archive.trim())
-      else reject(signal.reason ?? new EngineError(problem.trim() || cause.message, HOW_TO_GET, { cause }))
-    })
-  })
 }

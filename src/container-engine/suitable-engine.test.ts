@@ -1,45 +1,54 @@
 /** The PATH holds only a script, so no engine of this machine is reached. The release tests use real engines. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { release, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { findSuitableEngine } from './suitable-engine.ts'
 
-const LINUX = 'linux/x64'
 let bin: string
 
 beforeEach(() => {
   bin = mkdtempSync(join(tmpdir(), 'kobe-bin-'))
   vi.stubEnv('PATH', bin)
-  vi.stubEnv('KOBE_CONTAINER_ENGINE', '')
+  for (const name of ['KOBE_CONTAINER_ENGINE', 'DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'HTTPS_PROXY', 'https_proxy'])
+    vi.stubEnv(name, '')
 })
 afterEach(() => {
   vi.unstubAllEnvs()
   rmSync(bin, { recursive: true })
 })
 
-function installDocker({ host = 'unix:///none', info = `${release()} Debian [name=seccomp]` }): void {
+function installDocker({ host = 'unix:///none', ...fields }: Record<string, unknown>): void {
+  const info = JSON.stringify({ OSType: 'linux', Architecture: 'x86_64', ...fields })
   const script = `#!/bin/sh\ncase "$*" in context*) echo '${host}' ;; *' info '*) echo '${info}' ;; esac`
   writeFileSync(join(bin, 'docker'), script, { mode: 0o755 })
 }
 
 test('a local Docker is recorded with its socket', async () => {
   installDocker({})
-  expect(await findSuitableEngine(LINUX)).toEqual({ name: 'docker', host: 'unix:///none' })
+  expect(await findSuitableEngine()).toMatchObject({ engine: { name: 'docker', host: 'unix:///none' }, warnings: [] })
 })
 
 test.each([
-  ['remote', { host: 'ssh://build.invalid' }],
-  ['remote', { info: '1.0-other Debian []' }],
-  ['rootless', { info: `${release()} Debian [name=seccomp name=rootless]` }],
-])('a %s Docker is refused: %j', async (why, answers) => {
+  ['another machine', { host: 'ssh://build.invalid' }],
+  ['windows/x86_64', { OSType: 'windows' }],
+  ['rootless', { SecurityOptions: ['name=seccomp', 'name=rootless'] }],
+])('a Docker is refused for %s', async (why, answers) => {
   installDocker(answers)
-  await expect(findSuitableEngine(LINUX)).rejects.toThrow(why)
+  await expect(findSuitableEngine()).rejects.toThrow(why)
 })
 
-test('another system, a missing engine and an unknown one are refused', async () => {
-  await expect(findSuitableEngine('darwin/arm64')).rejects.toThrow('needs Linux on amd64')
-  await expect(findSuitableEngine(LINUX)).rejects.toThrow('there is no docker or podman on the PATH')
+test.each([
+  ['not been tested on arm64', { Architecture: 'aarch64' }],
+  ['not been tested with Docker Desktop', { OperatingSystem: 'Docker Desktop' }],
+  ["cannot use the daemon's proxy", { HttpsProxy: 'http://xxxxx:xxxxx@proxy.invalid' }],
+])('a Docker gets the warning: %s', async (text, answers) => {
+  installDocker(answers)
+  expect((await findSuitableEngine()).warnings).toMatchObject([{ message: expect.stringContaining(text) }])
+})
+
+test('a missing engine and an unknown one are refused', async () => {
+  await expect(findSuitableEngine()).rejects.toThrow('there is no docker or podman on the PATH')
   vi.stubEnv('KOBE_CONTAINER_ENGINE', 'rkt')
-  await expect(findSuitableEngine(LINUX)).rejects.toThrow('use docker or podman')
+  await expect(findSuitableEngine()).rejects.toThrow('use docker or podman')
 })

@@ -1,26 +1,24 @@
 /** The API server of a node, and the objects that a new cluster has. */
-import { type MemberRecord, NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../backends/embedded/records/member-record.ts'
+
+import { NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../backends/embedded/records/member-record.ts'
+import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import {
   type ControlPlaneOptions,
   createPki,
   issueServingCertificate,
-  type Pki,
   renderKubeconfig,
   startControlPlane,
 } from '../control-plane/index.ts'
 import type { Log } from '../kube/log.ts'
 import { reachService, serviceRanges } from '../vkobe/server/services.ts'
+import { COMPONENT_RIGHTS, createIdentities } from './identities.ts'
+import type { JobReview } from './job-review.ts'
+import type { NodeAccess } from './programs.ts'
+import { CLUSTER_DOMAIN } from './programs.ts'
+import type { ServiceRange } from './service-range.ts'
 import { STORAGE_CLASS } from './volumes.ts'
 
-export interface NodeAccess {
-  readonly address: string
-  /** Its serving certificate has the node's address. All programs of the node use the administrator's certificate. */
-  readonly pki: Pki
-  readonly kubeconfig: string
-}
-
-export const CLUSTER_DOMAIN = 'cluster.local'
 const API_NAMES = ['', '.default', '.default.svc', `.default.svc.${CLUSTER_DOMAIN}`].map((rest) => `kubernetes${rest}`)
 const DNS_PORTS = [
   { name: 'dns', port: 53, protocol: 'UDP' as const },
@@ -30,21 +28,22 @@ const DNS_PORTS = [
 /** Pods ask the node directly. Programs such as nginx are often configured with this name. */
 export const DNS_SERVICE = {
   metadata: { namespace: 'kube-system', name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' } },
-  spec: { clusterIP: '10.96.0.10', ports: DNS_PORTS },
+  spec: { ports: DNS_PORTS },
 }
 
 export async function startApiServer(
-  record: MemberRecord,
-  stored: Pki,
-  address: string,
+  { record, pki: stored }: NodeStart,
+  { address, services }: { readonly address: string; readonly services: ServiceRange },
+  review: JobReview,
   log: Log,
 ): Promise<NodeAccess> {
   const { caCert, adminCert: cert, adminKey: key } = stored
   const { apiPort: port } = NODE_CONTAINER
   const [tls, front] = await Promise.all([
-    issueServingCertificate({ ...stored, hosts: [address, record.name, '10.96.0.1', ...API_NAMES] }),
+    issueServingCertificate({ ...stored, hosts: [address, record.name, services.apiServer, ...API_NAMES] }),
     createPki({ commonName: 'front-proxy', hosts: [] }),
   ])
+  const identities = createIdentities(record.name)
   const options: ControlPlaneOptions = omitUndefined({
     host: '0.0.0.0',
     port,
@@ -53,9 +52,13 @@ export async function startApiServer(
     storageLimitBytes: STORAGE_LIMIT_BYTES.container,
     tls,
     clientCa: caCert,
+    serviceRange: services.cidr,
+    tokens: [...identities.values()],
+    simulationReport: (isFinal: boolean) => review.report(isFinal),
     initialObjects: () => [
+      COMPONENT_RIGHTS,
       { resource: 'storageclasses.storage.k8s.io', object: STORAGE_CLASS },
-      ...serviceRanges(['10.96.0.0/12']),
+      ...serviceRanges([services.cidr]),
       ...endpointsAt(address, { namespace: 'default', name: 'kubernetes' }, [{ name: 'https', port, protocol: 'TCP' }]),
       ...endpointsAt(address, DNS_SERVICE.metadata, DNS_PORTS),
     ],
@@ -66,6 +69,7 @@ export async function startApiServer(
       kubelet: { host: '127.0.0.1', port: 10250, ca: caCert, cert, key },
       frontProxy: { user: 'kubernetes-admin', ca: front.caCert, cert: front.adminCert, key: front.adminKey },
       hasOwnNode: true,
+      onWebSocketInput: (pod: string) => review.noteWebSocketInput(pod),
     },
     onError: (err: unknown, context: string) => log.error({ err }, context),
   })
@@ -74,7 +78,8 @@ export async function startApiServer(
   return {
     address,
     pki: { ...stored, servingCert: tls.cert, servingKey: tls.key },
-    kubeconfig: renderKubeconfig({ name: record.name, server, caCert, clientCert: cert, clientKey: key }),
+    kubeconfigOf: (component) =>
+      renderKubeconfig({ name: record.name, server, caCert, token: identities.get(component)?.token ?? '' }),
   }
 }
 

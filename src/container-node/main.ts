@@ -1,16 +1,19 @@
 /**
- * Kobe's process in the container of a member with `workloads: containers`: `main.ts <launch id>`. It runs the API server, the
+ * Kobe's process in the container of a member with `workloads: containers`. It runs the API server, the
  * controllers and DNS beside a real kubelet and kube-proxy. Nothing is restarted: if a part fails, the container ends.
  */
 
 import { randomUUID } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
+import { dirname } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { findCondition } from '../api/builtin/common.ts'
 import { SERVICES } from '../api/builtin/core.ts'
-import { openMemberFolder } from '../backends/embedded/records/member-folder.ts'
 import { NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
+import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import { errorMessage } from '../base/error-message.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
 import { type Log, silentLog } from '../kube/log.ts'
 import { createNodeLifecycleController, createPodCollector } from '../simulation/node-lifecycle/controller.ts'
@@ -18,20 +21,23 @@ import { createScheduler } from '../simulation/scheduler/controller.ts'
 import { resolveTimings } from '../simulation/timings.ts'
 import { createResponder } from '../vkobe/syncer/dns/responder.ts'
 import { serveDns } from '../vkobe/syncer/dns/server.ts'
+import type { HostDns } from '../vkobe/syncer/dns/upstream.ts'
 import { readHostDns } from '../vkobe/syncer/dns/upstream.ts'
 import { zoneOf } from '../vkobe/syncer/dns/zone.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
+import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { createManager, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
 import { runSigner } from '../workload-controllers/signer.ts'
-import { CLUSTER_DOMAIN, DNS_SERVICE, startApiServer } from './api-server.ts'
+import { DNS_SERVICE, startApiServer } from './api-server.ts'
 import { serveImages } from './image-server.ts'
-import { importPauseImage, startNodePrograms } from './programs.ts'
+import { JobReview } from './job-review.ts'
+import { serveLink } from './link.ts'
+import { CLUSTER_DOMAIN, importPauseImage, startNodePrograms } from './programs.ts'
+import { serviceRangeWithout } from './service-range.ts'
 import { createVolumeControllers } from './volumes.ts'
 
-const CHECK_EVERY_MS = 2_000
 /** Those of Kubernetes, because a real kubelet reports less often than a simulated one. */
 const TIMINGS = { nodeGraceMs: 50_000, orphanGraceMs: 40_000 }
-const folder = openMemberFolder(NODE_CONTAINER.folder)
 
 const report = (fields: object, message: string): boolean =>
   process.stderr.write(`${message}: ${'err' in fields ? errorMessage(fields.err) : JSON.stringify(fields)}\n`)
@@ -43,41 +49,60 @@ function fail(error: unknown): never {
   process.exit(1)
 }
 
-async function currentRecord() {
-  const record = await folder.readRecord()
-  if (record === undefined || record.launch?.id !== process.argv[2]) fail("the member's folder is gone")
-  return record
-}
-
-async function main(): Promise<void> {
-  const record = await currentRecord()
-  // A record that cannot be read just now is no reason to lose the cluster.
-  setInterval(() => currentRecord().catch((err: unknown) => report({ err }, 'cannot read the record')), CHECK_EVERY_MS)
+async function startNode(settings: NodeStart): Promise<void> {
+  for (const [path, text] of Object.entries(settings.files)) {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text, { mode: 0o600 })
+  }
+  const { name } = settings.record
   const address = networkInterfaces()['eth0']?.find(({ family }) => family === 'IPv4')?.address
   if (address === undefined) throw new Error("the engine's default network gave the container no IPv4 address")
-  const [node] = await Promise.all([startApiServer(record, await folder.readPki(), address, log), importPauseImage()])
+  const services = serviceRangeWithout([address, ...readHostDns().resolvers.map((resolver) => resolver.address)])
+  const review = new JobReview(settings)
+  const [node] = await Promise.all([startApiServer(settings, { address, services }, review, log), importPauseImage()])
   startNodePrograms(node, fail)
-  const client = createKubeClient({ kubeconfig: node.kubeconfig, userAgent: 'kobe-controllers' })
-  await client.create(SERVICES, DNS_SERVICE)
-  const { deps, signal, start } = createManager({ client, log })
+  const clientOf = (component: string): KubeClient =>
+    createKubeClient({ kubeconfig: node.kubeconfigOf(component), userAgent: 'kobe-controllers' })
+  const { deps, signal, start } = createManager({ client: clientOf('manager'), log })
+  await deps.client.create(SERVICES, { ...DNS_SERVICE, spec: { ...DNS_SERVICE.spec, clusterIP: services.dns } })
   const zone = zoneOf(CLUSTER_DOMAIN, deps.caches.services, deps.caches.slices)
-  const extended = {
+  await start(createControllers(deps, clientOf))
+  runSigner({ client: clientOf('signer'), log, signal }, () => node.pki).catch(fail)
+  const host: HostDns = {
+    // The engine changes the resolver when the node joins another network.
+    get resolvers() {
+      return readHostDns().resolvers
+    },
+    // There is no host cluster whose names would have to be hidden.
+    domain: 'invalid',
+    node: { name, address },
+  }
+  await Promise.all([
+    serveDns(createResponder(zone, host, log), { address, port: 53 }, log, signal),
+    serveImages(node.pki),
+    review.follow(deps, signal),
+  ])
+  await untilNodeReady(deps, name)
+}
+
+function createControllers(deps: ManagerDeps, clientOf: (component: string) => KubeClient): ManagedController[] {
+  const shared = {
     ...deps,
     checks: { strict: true, assumePresent: [] },
     timings: resolveTimings(TIMINGS),
     uuid: randomUUID,
   }
-  await start([
-    ...Object.values(WORKLOAD_CONTROLLERS).map((create) => create(deps)),
-    ...[createScheduler, createNodeLifecycleController, createPodCollector].map((create) => create(extended)),
-    ...createVolumeControllers(deps),
-  ])
-  runSigner({ client, log, signal }, () => node.pki).catch(fail)
-  // There is no host cluster whose names would have to be hidden.
-  const responder = createResponder(zone, { ...readHostDns(), domain: 'invalid' }, log)
-  await Promise.all([serveDns(responder, { address, port: 53 }, log, signal), serveImages(node.pki)])
-  await untilNodeReady(deps, record.name)
-  process.stdout.write('ready\n')
+  const depsOf = (component: string): typeof shared => ({ ...shared, client: clientOf(component) })
+  const creators = {
+    ...WORKLOAD_CONTROLLERS,
+    scheduler: createScheduler,
+    nodes: createNodeLifecycleController,
+    podCollector: createPodCollector,
+  }
+  return [
+    ...Object.entries(creators).map(([component, create]) => create(depsOf(component))),
+    ...createVolumeControllers(depsOf('volumes')),
+  ]
 }
 
 /** Gives up before the launcher does, which could not say why. */
@@ -91,4 +116,4 @@ async function untilNodeReady({ caches }: ManagerDeps, name: string): Promise<vo
 }
 
 process.on('uncaughtException', fail)
-main().catch(fail)
+serveLink(startNode, fail)

@@ -100,6 +100,8 @@ export interface ContainerOptions {
   readonly kubelet: ClientCredentials & { readonly host: string; readonly port: number }
   /** The kubelet runs only this cluster's pods, so `nodes/NAME/proxy` may lead to its machine. Default false. */
   readonly hasOwnNode?: boolean
+  /** Called with `namespace/name` when a session with input accepts a WebSocket protocol that cannot end that input. */
+  readonly onWebSocketInput?: (pod: string) => void
   /** With this certificate, whose CN is `user`, the server tells aggregated APIs who is calling. `ca` has signed it. */
   readonly frontProxy: ClientCredentials & { readonly user: string }
   /** Aggregated APIs that run beside the server, by the `namespace/name` of their Service. No object can lead to such an address. */

@@ -8,6 +8,9 @@ import type { Collected } from './collect.ts'
 const MOST_OBJECTS = 10
 const MOST_WARNINGS = 5
 const LONGEST_LINE = 240
+const KEPT_END = 80
+/** A sound kubelet warns of these at its start. */
+const ROUTINE_WARNING = /^(CgroupV1|InvalidDiskCapacity)$/
 const GOOD_PHASE =
   /^(active|available|bound|completed?|deployed|done|healthy|provisioned|ready|running|succeeded|synced)$/i
 const BAD_CONDITION =
@@ -69,13 +72,36 @@ export function summarize(
   const others = events.filter(
     (event) =>
       event['type'] === 'Warning' &&
+      !ROUTINE_WARNING.test(String(event['reason'])) &&
       isNews(event['message']) &&
       !isPlacedSince(event) &&
       !shown.some(({ metadata }) => isAbout(event, metadata)),
   )
-  return [...lines, ...more, ...others.slice(-MOST_WARNINGS).map(describeWarning)].map((line) =>
-    line.replace(/\s+/g, ' ').slice(0, LONGEST_LINE),
-  )
+  return [
+    ...lines,
+    ...more,
+    ...unfinishedJobs(each(resources['pods']), logs).slice(0, MOST_WARNINGS),
+    ...others.slice(-MOST_WARNINGS).map(describeWarning),
+  ].map((line) => shortened(line.replace(/\s+/g, ' ')))
+}
+
+/** A chain of errors ends with its cause, so the middle is cut. */
+const shortened = (line: string): string =>
+  line.length <= LONGEST_LINE ? line : `${line.slice(0, LONGEST_LINE - KEPT_END - 3)}...${line.slice(-KEPT_END)}`
+
+/** A test that hangs has pods that look healthy. */
+function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): string[] {
+  const running = pods.filter(({ status }) => fields(status)['phase'] === 'Running' && !podTrouble(fields(status)))
+  return running.flatMap(({ metadata }) => {
+    const { namespace, name, ownerReferences } = fields(metadata)
+    const job = each(ownerReferences).find(({ kind }) => kind === 'Job')
+    const line = logs
+      .findLast((one) => one.namespace === namespace && one.pod === name)
+      ?.text.trim()
+      .split('\n')
+      .at(-1)
+    return job ? texts(': its log ends with: ', `not finished: jobs ${nameOf({ ...job, namespace })}`, line) : []
+  })
 }
 
 const isDefaultStatus = (status: Fields): boolean =>

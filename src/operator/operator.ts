@@ -39,6 +39,8 @@ import { type CertificateEnds, createCertificateMetric } from './tls/certificate
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 
 export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<HttpDeps, 'ownAttention'> {
+  /** Further checks for `kobe doctor`. */
+  readonly ownChecks?: HttpDeps['examine']
   readonly client: KubeClient
   readonly namespace: string
   /** Leader election identity; unique among running processes. */
@@ -119,6 +121,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       publicUrl: options.publicUrl,
       ca,
       certificates: certificates?.(),
+      ownChecks: options.ownChecks,
     })
   const http = await serve(options, deps, { registry, diagnostics, examine })
   const started = waitForCaches(startCaches(caches, stopped.signal), requiredCaches(caches), options)

@@ -1,3 +1,4 @@
+import type { KubeObject } from '../resource.ts'
 import { kindsOf } from '../resource.ts'
 import type * as k8s from './generated/types.ts'
 
@@ -15,3 +16,8 @@ export const PERSISTENT_VOLUMES = core<PersistentVolume>('PersistentVolume', 'pe
 export const STORAGE_CLASSES = storage<StorageClass>('StorageClass', 'storageclasses', false)
 export const VOLUME_ATTACHMENTS = storage<VolumeAttachment>('VolumeAttachment', 'volumeattachments', false)
 export const CSI_NODES = storage<CsiNode>('CSINode', 'csinodes', false)
+export const CSI_DRIVERS = storage<KubeObject & { readonly spec?: { attachRequired?: boolean } }>(
+  'CSIDriver',
+  'csidrivers',
+  false,
+)

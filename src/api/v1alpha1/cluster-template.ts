@@ -120,7 +120,7 @@ export const ClusterTemplateSchema = object('The template for each member.', {
   ),
   registryMirrors: optional(
     mapOf(
-      'Image registries and the mirrors to pull from instead. Backend k3s only.',
+      'Image registries and the mirrors to pull from instead. For backend k3s, and for embedded members with containers.',
       list('Mirror endpoints in order of preference.', text('URL of a mirror, without a login.')),
     ),
   ),

@@ -228,7 +228,13 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     version,
     ...settings(target.backend),
     ...(runsContainers(target.backend)
-      ? { node: options.containers && { ...options.containers, stateDir: realpathSync(options.stateDir) } }
+      ? {
+          node: options.containers && {
+            ...options.containers,
+            stateDir: realpathSync(options.stateDir),
+            registryMirrors: target.cluster.registryMirrors ?? {},
+          },
+        }
       : { host: options.host }),
     mustExist: target.provisioned !== undefined,
     simulatedNodes,

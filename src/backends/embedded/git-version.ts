@@ -18,9 +18,9 @@ export function gitVersion(version: string): string | undefined {
 /** Kubernetes supports three minor versions at a time. Their APIs are too close for a warning to help. */
 const OLDER_SUPPORTED_RELEASES = 2
 
-export function versionNotice(version: string): string | undefined {
+export function versionNotice(version: string, toleratedReleases = OLDER_SUPPORTED_RELEASES): string | undefined {
   const behind = releaseOf(EMBEDDED_VERSION) - releaseOf(version)
-  if (behind >= 0 && behind <= OLDER_SUPPORTED_RELEASES) return undefined
+  if (behind >= 0 && behind <= toleratedReleases) return undefined
   return `spec.cluster.version ${version} only sets what /version reports: embedded members serve the API of ${EMBEDDED_VERSION}`
 }
 

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest'
 import { ignoredSettings, unsupportedSettings } from './ignored-settings.ts'
 
-const template = (version: string) => ({ cluster: { version, servers: 1, serverArgs: [] } })
+const template = (version: string) => ({
+  backend: { type: 'embedded' as const },
+  cluster: { version, servers: 1, serverArgs: [] },
+})
 
 test.each(['latest', 'V1.34.3'])('no member can be made of version %s', (version) => {
   expect(unsupportedSettings(template(version))).toEqual([

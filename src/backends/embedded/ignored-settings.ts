@@ -63,9 +63,17 @@ export function unsupportedWithContainers(backend: MemberTarget['backend'], isAl
   )
 }
 
-export function ignoredSettings({ cluster, resources }: Pick<MemberTarget, 'cluster' | 'resources'>): string[] {
+export function ignoredSettings({
+  backend,
+  cluster,
+  resources,
+}: Pick<MemberTarget, 'backend' | 'cluster' | 'resources'>): string[] {
   const { version, servers, ...rest } = cluster
-  const paths = Object.entries({ servers: servers > 1, ...rest })
+  const paths = Object.entries({
+    servers: servers > 1,
+    ...rest,
+    ...(runsContainers(backend) && { registryMirrors: undefined }),
+  })
     .filter(([, value]) => (Array.isArray(value) ? value.length > 0 : Boolean(value)))
     .map(([key]) => `spec.cluster.${key}`)
   if (resources !== undefined) paths.push('spec.resources')

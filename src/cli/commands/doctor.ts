@@ -29,6 +29,7 @@ export const doctorCommand = defineCommand({
     ['kobe doctor --quiet', 'only what needs attention'],
   ],
   options: [
+    { flags: '--containers', description: 'check only Docker or Podman, without a running Kobe' },
     {
       flags: '--kubeconfig <path>',
       description: "check through the host cluster's API, with an administrator's kubeconfig",
@@ -47,6 +48,8 @@ export const doctorCommand = defineCommand({
 })
 
 async function examine(context: CommandContext, input: CommandInput): Promise<Report> {
+  if (input.options['containers'] === true)
+    return { findings: await (await import('../../container-engine/examine-engine.ts')).examineEngine() }
   const [kubeconfig, namespace] = [stringOption(input, 'kubeconfig'), stringOption(input, 'namespace')]
   if (kubeconfig !== undefined) {
     requireCurrentNode('doctor --kubeconfig')

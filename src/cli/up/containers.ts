@@ -1,13 +1,32 @@
 /** What `--containers` needs before Kobe starts. */
+
+import { execFile } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { isBuildCurrent } from '../../backends/embedded/processes/clone-build.ts'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
-import type { Engine } from '../../container-engine/engine.ts'
+import { describeRemote } from '../../container-engine/examine-engine.ts'
 import { provideNodeImage } from '../../container-engine/node-image.ts'
+import type { SuitableEngine } from '../../container-engine/suitable-engine.ts'
 import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
 import type { CommandContext } from '../define-command.ts'
 
+const ROOT = join(import.meta.dirname, '..', '..', '..')
+
 /** @throws EngineError */
-export async function prepareContainers({ output, signal }: CommandContext, known?: Engine): Promise<NodeRuntime> {
-  const engine = known ?? (await findSuitableEngine())
-  const image = await provideNodeImage(engine, { signal, progress: output.progress }).finally(output.progressDone)
-  return { engine, image }
+export async function prepareContainers(
+  { output, signal }: CommandContext,
+  known?: SuitableEngine,
+): Promise<NodeRuntime> {
+  const suitable = known ?? (await findSuitableEngine())
+  const { engine, pulls, warnings } = suitable
+  const remote = describeRemote(engine)
+  if (remote !== undefined) output.note(`kobe: ${remote}`)
+  for (const { message, fix } of warnings) output.note(`kobe: warning: ${message}; ${fix}`)
+  // A node gets the bundled code, also from a clone that runs its sources.
+  if (import.meta.url.endsWith('.ts') && !isBuildCurrent(ROOT))
+    await promisify(execFile)(process.execPath, [join(ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
+  const image = await provideNodeImage(suitable, { signal, progress: output.progress }).finally(output.progressDone)
+  return { engine, image, pulls, owner: randomBytes(8).toString('hex') }
 }

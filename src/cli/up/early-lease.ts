@@ -11,7 +11,6 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
-import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import type { MemberTarget } from '../../backends/backend.ts'
 import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
 import type { Input, KobeApi } from '../../client/api.ts'
@@ -29,18 +28,12 @@ import { ADMIN } from './seed.ts'
 
 type Request = Input<'createLease'>
 
-const STOPPED = 'its container was stopped'
-
 export interface EarlyLease {
   readonly id: string
   readonly token: string
   readonly guest: Guest
   /** What the operator would return for the lease. */
   readonly view: UsableLease
-  /** The lease as it has ended, if its cluster was lost before the operator could know that it was leased. */
-  lost(): UsableLease | undefined
-  /** Looks for such a loss. Call it only before the operator starts. */
-  observe(): Promise<void>
   /** Returns the backend for the operator. */
   handOver(client: KubeClient): EmbeddedBackend
   /** Resolves when the operator has bound the lease. `api` must reach it directly. */
@@ -90,7 +83,6 @@ export async function startEarlyLease(
     ttl: pool.spec.ttl,
     kubeconfig,
   }
-  let loss: string | undefined
   const created = Promise.withResolvers<unknown>()
   let adopted: Promise<void> | undefined
 
@@ -106,13 +98,6 @@ export async function startEarlyLease(
     token,
     guest: parseGuest(await backend.kubeconfig(member)),
     view,
-    lost: () =>
-      loss === undefined ? undefined : { ...view, phase: 'Expired', message: `its cluster is lost: ${loss}` },
-    async observe() {
-      // Any other member runs in this process.
-      const found = runsContainers(member.backend) ? await backend.ensure(member) : undefined
-      if (found?.state === 'Failed') loss ??= found.message ?? STOPPED
-    },
     handOver: (client) => ({
       ...backend,
       async ensure(target) {
@@ -125,11 +110,7 @@ export async function startEarlyLease(
       created.resolve(await api.call('createLease', request))
       const bound = await waitForLease(api, id, { timeoutMs: 60_000 })
       // The pool has replaced the member, and the command must not go on with an empty cluster.
-      if (bound.cluster_name !== clusterName) {
-        loss ??= STOPPED
-        await api.call('releaseLease', { params: { id } })
-        return
-      }
+      if (bound.cluster_name !== clusterName) return await api.call('releaseLease', { params: { id } })
       // The lease began when its command got the cluster.
       const patch = { type: 'merge', body: { status: times } } as const
       caches.leases.record(

@@ -1,13 +1,12 @@
 /** The ports of a `--local` run. They are open before its operator has started, and hand every request to it afterwards. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { IMAGE_PORT } from '../../api/exec-protocol.ts'
 import { errorMessage, toError } from '../../base/error-message.ts'
 import { destinationIn, type Guest } from '../../http/connect/guest.ts'
 import { routeOf } from '../../http/connect/route.ts'
 import { type RunningHttp, type ServedApp, startHttp } from '../../http/listen.ts'
 import type { ServingTls } from '../../http/serving-tls.ts'
-import { forward, type Relay, tunnel } from '../../net/relay.ts'
+import { forward, type Relay } from '../../net/relay.ts'
 import { ORIGIN_HEADERS } from '../../net/relay-headers.ts'
 
 export const LOOPBACK = '127.0.0.1'
@@ -69,10 +68,8 @@ export function startFront({ tls, started, start, early }: FrontOptions): Promis
       },
       async handleUpgrade(route, incoming, client, head) {
         client.on('error', () => client.destroy())
-        // `--load` need not wait for the operator. Other sessions do, because it ends them with their lease.
-        const guest = route.target.includes(`:${IMAGE_PORT}/proxy/`) ? earlyGuest(route) : undefined
-        if (guest === undefined) await (await start()).connectProxy.handleUpgrade(route, incoming, client, head)
-        else await tunnel(relayOf(guest, route.target, incoming, closing.signal), client, head)
+        // The operator ends a session with its lease.
+        await (await start()).connectProxy.handleUpgrade(route, incoming, client, head)
       },
       finishRequests: () => Promise.resolve(),
     },

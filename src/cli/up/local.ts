@@ -1,11 +1,12 @@
 /**
  * The Kobe of `kobe with-lease --local`. The host API, the operator and the members all run in this process, which is the
- * fastest way to start them, and leaves no process behind however this one ends. The first cluster starts first. The operator
+ * fastest way to start them, and leaves no process behind however this one ends. A simulated cluster starts first. The operator
  * follows when something needs it, or after a few seconds.
  */
 
 import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
@@ -47,8 +48,6 @@ const namespace = 'kobe-system'
 const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
 /** Most commands that are this short never need the operator. */
 const OPERATOR_DELAY_MS = 3_000
-/** Real pods take seconds to start, and the operator would compete with them for the processor. */
-const OPERATOR_DELAY_WITH_CONTAINERS_MS = 10_000
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
 export function withLocalKobe<T>(
@@ -119,7 +118,8 @@ async function serveOnDemand(
   signal: AbortSignal,
   onStop: OnStop,
 ): Promise<KobeApi> {
-  const delayMs = runsContainers(given.pool.spec.backend) ? OPERATOR_DELAY_WITH_CONTAINERS_MS : OPERATOR_DELAY_MS
+  // Only the operator installs the addons of a file, and notices a lost container.
+  const mayLeaseEarly = given.chosen === undefined && !runsContainers(given.pool.spec.backend)
   let early: EarlyLease | undefined
   let starting: Promise<ServedApp> | undefined
   let operator: RunningOperator | undefined
@@ -161,36 +161,37 @@ async function serveOnDemand(
 
   async function call(...[operation, input, options]: Parameters<KobeApi['call']>): Promise<unknown> {
     const request = input as Input<'createLease'>
-    if (
-      starting === undefined &&
-      operation === 'createLease' &&
-      given.chosen === undefined &&
-      cannotBeRefused(request)
-    ) {
+    if (starting === undefined && operation === 'createLease' && mayLeaseEarly && cannotBeRefused(request)) {
       early = await startEarlyLease(request, parts, signal)
       const report = (error: KobeError) => given.log.error({ err: error.why }, error.message)
-      onStop(clock.setTimer(delayMs, () => start().catch(report)))
+      onStop(clock.setTimer(OPERATOR_DELAY_MS, () => start().catch(report)))
       return early.view
     }
-    if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation)) {
-      await early.observe()
-      return early.lost() ?? early.view
-    }
+    if (starting === undefined && early !== undefined && ['getLease', 'releaseLease'].includes(operation))
+      return early.view
     await start()
-    if (operation === 'getLease' && early?.lost()) return early.lost()
     return failOnMistake(await api.call(operation, input, options))
   }
 
-  /** A lease must not wait for a pool whose file is wrong. */
+  /** A lease must not wait for a pool whose file is wrong, or whose node cannot start. */
   function failOnMistake(answer: unknown): unknown {
     const { chosen } = given
-    if (chosen === undefined || !isRecord(answer) || answer['phase'] !== 'Pending') return answer
-    const pool = operator?.caches.pools.get(namespace, chosen.name)
-    const mistake = pool && (chosen.missingBootstrap(pool, []) ?? chosen.mistakeIn(pool))
+    if (!isRecord(answer) || answer['phase'] !== 'Pending') return answer
+    const pool = operator?.caches.pools.list()[0]
+    const mistake = pool && mistakeIn(pool, chosen)
     if (mistake !== undefined) throw mistake
-    return answer
+    // The pool's advice about its size and queue does not apply to a run that has no pool file.
+    return chosen
+      ? answer
+      : { id: answer['id'], profile: answer['profile'], phase: 'Pending', message: 'the cluster is starting' }
   }
   return { ...api, call: call as KobeApi['call'] }
+}
+
+function mistakeIn(pool: ClusterPool, file: LocalParts['chosen']): Error | undefined {
+  if (file !== undefined) return file.missingBootstrap(pool, []) ?? file.mistakeIn(pool)
+  const why = pool.status?.lastFailureReason
+  return why === undefined ? undefined : new UserError('the cluster did not start', { why })
 }
 
 /** A log file would be removed with everything else, so errors go to the terminal. */

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import type { LogLevel } from '../../config.ts'
-import type { Engine } from '../../container-engine/engine.ts'
+import type { SuitableEngine } from '../../container-engine/suitable-engine.ts'
 import type { Log } from '../../kube/log.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'
@@ -26,7 +26,7 @@ export interface PoolChoice {
 
 export interface LocalChoice extends PoolChoice {
   /** The engine for `containers`. */
-  readonly engine: Engine | undefined
+  readonly engine: SuitableEngine | undefined
 }
 
 export interface UpOptions extends ListenerOptions, PoolChoice {

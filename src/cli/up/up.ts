@@ -9,6 +9,7 @@ import { describeRunningContainers, removeContainersOf } from '../../backends/em
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { writePrivate } from '../../client/save-file.ts'
 import { processEnv, readChartSettings } from '../../config.ts'
+import { examineEngine } from '../../container-engine/examine-engine.ts'
 import { createLoginLinks } from '../../http/page/login-links.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock } from '../../kube/clock.ts'
@@ -146,6 +147,7 @@ async function startParts(
     omitUndefined({
       client,
       backends: backends.all,
+      ownChecks: given.containers && examineEngine,
       ownAttention: () => diskAttention(dir.path),
       namespace,
       // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.

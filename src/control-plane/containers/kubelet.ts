@@ -28,6 +28,9 @@ export async function relayToKubelet(
 ): Promise<undefined> {
   if (request.subresource !== 'log') requireConnection(request)
   const destination = { host, port, tls, path: kubeletPath(request, pod) }
+  const protocols = request.http.headers['sec-websocket-protocol'] ?? ''
+  if (isTrue(request.query.get('stdin')) && protocols.includes('v5.') && protocols.includes('v4.'))
+    request.core.containers?.onWebSocketInput?.(`${pod.metadata.namespace}/${pod.metadata.name}`)
   // A real kubelet has no WebSocket for logs.
   if (request.subresource === 'log' && request.core.containers?.hasOwnNode && isWebSocketRequest(request.http))
     await sendLog(request.http, destination)

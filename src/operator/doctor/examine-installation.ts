@@ -31,13 +31,14 @@ interface Replica {
   readonly certificates: CertificateEnds | undefined
   /** The CAs that kubeconfigs get, in PEM. */
   readonly ca: string | undefined
+  readonly ownChecks?: (() => Promise<readonly Finding[]>) | undefined
 }
 
 export async function examineInstallation(deps: ControllerDeps, replica: Replica): Promise<Finding[]> {
   const url = attempt(deps.clock, { check: 'operator', subject: 'public URL' }, (signal) =>
     tryPublicUrl(replica, signal),
   )
-  return (await Promise.all([url, examineFromInside(deps, replica)])).flat()
+  return (await Promise.all([url, examineFromInside(deps, replica), replica.ownChecks?.() ?? []])).flat()
 }
 
 /** Connects as the kubeconfig of a lease does. */

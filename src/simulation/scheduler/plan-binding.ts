@@ -52,7 +52,7 @@ export function planBinding(observed: ObservedPending, now: number): Plan {
   const claimCheck = (host: Host) => conflict ?? (writesOn(host) === undefined ? NO_VOLUME : [])
   const reasons = snapshot.hosts.map((host) => check(host) ?? [claimCheck(host)].flat())
   const [best] = snapshot.hosts.filter(({ at }) => reasons[at]?.length === 0).toSorted(byPreference(pod))
-  if (best === undefined) return unschedulable(pod, unschedulableMessage(reasons), now)
+  if (best === undefined) return unschedulable(pod, unschedulableMessage(pod, reasons), now)
   const node = best.node.metadata.name
   const { namespace, name } = pod.metadata
   const message = `Successfully assigned ${namespace}/${name} to ${node}`
@@ -79,8 +79,11 @@ function unschedulable(pod: Pod, message: string, now: number, reason = 'FailedS
 }
 
 /** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...` */
-function unschedulableMessage(reasons: ReadonlyArray<readonly string[]>): string {
-  const preemption = describeRejections(reasons.map(() => ['Preemption is not helpful for scheduling']))
+function unschedulableMessage({ spec }: Pod, reasons: ReadonlyArray<readonly string[]>): string {
+  const preemption =
+    (spec.priority ?? 0) > 0
+      ? 'not supported by this scheduler'
+      : describeRejections(reasons.map(() => ['Preemption is not helpful for scheduling']))
   return `${describeRejections(reasons)}${reasons.length === 0 ? '' : `. preemption: ${preemption}.`}`
 }
 

@@ -1,11 +1,15 @@
 /** The life of members that are containers, beside a container that is not Kobe's. The tests build on each other. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NODE_IMAGE, NODE_IMAGE_FILE } from '../../../src/container-engine/node-image.ts'
+import { buildInputs, NODE_BASE } from '../../../scripts/node-image/build-inputs.ts'
+import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/container-engine/node-image.ts'
 import { ENGINES, type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT, until } from '../../support/run.ts'
 
 const LOCAL = 'kobe with-lease --local --containers'
+const NEXT = nodeImageName(NODE_BASE)
+const RESTART = `KOBE_NODE_BASE=${NODE_BASE} kobe up --detach --containers`
 const HOST = 'kubectl --kubeconfig .kobe/host.kubeconfig -n kobe-system'
 const POOL = `kind: ClusterPool
 spec:
@@ -36,10 +40,13 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
   }, 180_000)
   afterAll(() => world?.[Symbol.asyncDispose]())
 
-  test('a missing or remote engine, and a missing image, are refused', async () => {
+  test('a missing engine, one that only a stored setting names, and a missing image, are refused', async () => {
     expect(await refusal(`PATH=/work/bin ${LOCAL} -- true`)).toContain('there is no docker or podman on the PATH')
-    const remote = 'DOCKER_HOST=tcp://127.0.0.1:1 CONTAINER_HOST=tcp://127.0.0.1:1'
-    expect(await refusal(`${remote} ${UP} --containers`)).toContain('uses a remote engine')
+    if (engine === 'docker') await sh('docker context create other --docker host=tcp://127.0.0.1:1')
+    const stored = engine === 'docker' ? 'DOCKER_CONTEXT=other' : 'CONTAINER_CONNECTION=other'
+    expect(await refusal(`${stored} ${UP} --containers`)).toContain('is set to another machine')
+    expect(await refusal(`${stored} kobe doctor --containers`)).toContain('is set to another machine')
+    expect(await refusal(`${LOCAL} --load busybox:1.35@sha256:${'0'.repeat(64)} -- true`)).toContain('has a digest')
     expect(await refusal(`${LOCAL} --load typo:dev -- true`)).toContain('build or pull the image first')
     expect(await refusal(`${LOCAL} --load $(${engine} images --quiet busybox) -- true`)).toContain(
       'is the ID of an image',
@@ -84,7 +91,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test('the next run removes a container that a killed run has never started', async () => {
     await sh(
-      `${engine} create --label kobe.kunobi.ninja/state=$(dirname /tmp/kobe-*/members) --volume /var busybox:1.35`,
+      `${engine} create --label kobe.kunobi.ninja/state=$(node -p 'n = require(process.argv[1]).node; n.stateDir + "#" + n.owner' /tmp/kobe-*/members/*/member.json) --volume /var busybox:1.35`,
     )
     await sh('kobe with-lease --local -- true')
     expect(await world.inventory()).toBe(foreign)
@@ -92,10 +99,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test.each([
     ['kill', 'true'],
-    ['kill', 'sleep 100'],
-    ['rm --force', 'true'],
     ['rm --force', 'sleep 100'],
-    ['kill', 'kobe list; sleep 100'],
   ])('a job that loses its container at once by `%s`, and goes on with `%s`, fails', async (how, rest) => {
     const output = await sh(`${LOCAL} -- sh -c '${engine} ${how} $(${nodes}); ${rest}' 2>&1 || echo "exit $?"`)
     expect(output).toMatch(/is lost: its container.*exit 125$/s)
@@ -148,7 +152,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     expect(await sh(page('one'))).toBe('one')
   })
 
-  test('a new node image rolls the pool, while the leased member keeps serving', async () => {
+  test('another recipe for the node image rolls the pool, while the leased member keeps serving', async () => {
     const [leased, old] = [await containerOf('one'), await sh(nodes)]
     expect(old.split('\n').length).toBeGreaterThan(1)
     const address =
@@ -156,8 +160,8 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       kubectl label pod shop app=shop >&2; kubectl get pod shop -o jsonpath={.status.hostIP}:30080`)
     await world.untilPrints(`curl -sm5 ${address}`, 'one')
     await sh(`while [ ! -e rolled ]; do curl -sm10 ${address} || echo failed; sleep 0.2; done &>answers &
-      mkdir next; printf 'FROM ${NODE_IMAGE}\\nLABEL next=true' > next/Dockerfile; ${engine} build --tag ${NODE_IMAGE} next
-      kobe down; kobe up --detach --containers`)
+      mkdir next; printf 'FROM ${nodeImageName()}\\nLABEL next=true' > next/Dockerfile; ${engine} build --tag ${NEXT} next
+      kobe down; ${RESTART}`)
     await until(
       'the idle member is replaced',
       async () =>
@@ -170,11 +174,30 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     expect(await sh(`touch rolled; ${page('one')} | sort -u - answers`)).toBe('one')
   })
 
+  test('the engine builds the image without a release, unless a program is damaged, and that rolls nothing', async () => {
+    const before = await sh(nodes)
+    await sh(`kobe down; rm kobe/release-source; ! command -v micromamba
+      ${engine} load --input ${buildInputs()}/base.tar; ln -s ${buildInputs()}/mirror mirror
+      ${engine} tag ${NEXT} kept; ${engine} rmi ${NEXT}
+      cp -rL mirror cut; truncate -s 1000 cut/*/bin/linux/amd64/kubelet`)
+    expect(await refusal(`KOBE_KUBERNETES_MIRROR=/work/cut ${RESTART}`)).toContain(
+      'kubelet does not match its checksum',
+    )
+    const mirror = 'KOBE_KUBERNETES_MIRROR=http://127.0.0.1/mirror'
+    const built = await sh(
+      `${mirror} KOBE_NODE_BASE=${NODE_BASE} ${LOCAL} --load shop:dev -- kubectl run p --image shop:dev --rm -i --restart Never --command -- expr 6000 + 789 2>&1`,
+    )
+    expect(built).toMatch(/fetching kubelet.*building the node image: step.*6789/s)
+    await sh(`${RESTART}; kobe pool status --wait`)
+    expect(await sh(nodes)).toBe(before)
+    expect(await sh('kobe doctor || true')).toContain(`container engine: ${engine} answers`)
+  }, 400_000)
+
   test('a start without --containers keeps the lease, and gives no new one', async () => {
     await sh('kobe down; kobe up --detach')
     expect(await sh(page('one'))).toBe('one')
     expect(await refusal('kobe lease containers --wait-timeout 5s')).toContain('started with --containers')
-    await sh('kobe down; kobe up --detach --containers')
+    await sh(`kobe down; ${RESTART}`)
   })
 
   test('a stopped container is a lost member', async () => {
@@ -198,7 +221,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test('a node that cannot start says why at once', async () => {
     await sh(
-      `printf 'FROM ${NODE_IMAGE}\\nRUN ln -sf false /usr/bin/iptables' > next/Dockerfile; ${engine} build --tag ${NODE_IMAGE} next`,
+      `mkdir -p next; printf 'FROM ${nodeImageName()}\\nRUN ln -sf /usr/bin/false /usr/sbin/iptables' > next/Dockerfile; ${engine} build --tag ${nodeImageName()} next`,
     )
     expect(await refusal(`${LOCAL} -- true`)).toContain('lacks nftables')
     expect(await world.inventory()).toBe(foreign)

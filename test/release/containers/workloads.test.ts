@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NODE_IMAGE } from '../../../src/container-engine/node-image.ts'
+import { nodeImageName } from '../../../src/container-engine/node-image.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { ENGINES, type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
@@ -78,6 +78,13 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       '10.244.0.',
     ],
     ['a pod reaches the outside by name', inClient('wget -qO- http://outside.test'), 'outside'],
+    ['a pod resolves its node', inClient('ping -c1 pool-containers-1'), '1 packets received'],
+    [
+      'any user may listen on port 80',
+      inClient('echo is $(cat /proc/sys/net/ipv4/ip_unprivileged_port_start)'),
+      'is 0',
+    ],
+    ['an unchanged image is not sent again', 'kobe load dev --image shop:dev 2>&1', 'No image changed'],
     ['a NodePort answers', 'curl -sm5 $(kubectl get pod client -o jsonpath={.status.hostIP}):30080', 'first'],
     ['a static volume is a host path', inClient('echo kept > /static/file; cat /node/static/file'), 'kept'],
     ['the Service proxy answers', 'kubectl get --raw /api/v1/namespaces/default/services/shop:80/proxy/', 'first'],
@@ -155,7 +162,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
   test("Kobe's chart becomes ready, and a webhook in a pod is called", async () => {
     world.write(
       'kobe/Dockerfile',
-      `FROM ${NODE_IMAGE}\nCOPY . /app\nUSER 1000\nENTRYPOINT ["node", "/app/bin/kobe.js"]`,
+      `FROM ${nodeImageName()}\nCOPY . /app\nUSER 1000\nENTRYPOINT ["node", "/app/bin/kobe.js"]`,
     )
     await sh(`${engine} build --quiet --tag kobe:dev kobe; ${engine} save kobe:dev | kobe load dev -`)
     await sh(
@@ -184,13 +191,46 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     await world.untilPrints('! kubectl create quota some 2>&1', 'the pod says no')
   }, 400_000)
 
+  test("admission sees Kubernetes' identities, and the kubelet knows the API server's fields", async () => {
+    const apiVersion = 'admissionregistration.k8s.io/v1'
+    const metadata = { name: 'creators' }
+    const matchConstraints = {
+      objectSelector: { matchLabels: { app: 'guarded' } },
+      resourceRules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
+    }
+    const expression =
+      "request.userInfo.username == 'system:serviceaccount:kube-system:replicaset-controller' && !('system:masters' in request.userInfo.groups)"
+    await create({
+      apiVersion,
+      kind: 'ValidatingAdmissionPolicy',
+      metadata,
+      spec: { matchConstraints, validations: [{ expression }] },
+    })
+    await create({
+      apiVersion,
+      kind: 'ValidatingAdmissionPolicyBinding',
+      metadata,
+      spec: { policyName: 'creators', validationActions: ['Deny'] },
+    })
+    await world.untilPrints(
+      '! kubectl run guarded --image shop:dev --labels app=guarded --dry-run=server 2>&1',
+      'creators',
+    )
+    await sh(`kubectl create deployment guarded --image shop:dev
+      kubectl patch deployment guarded -p '{"spec":{"template":{"spec":{"hostnameOverride":"chosen"}}}}'`)
+    await world.untilPrints('kubectl exec deploy/guarded -- hostname', 'chosen')
+  })
+
   test('a cut archive is refused', async () => {
     const { code, stderr } = await world.attempt(`${engine} save shop:dev | head -c 100000 | kobe load dev -`)
     expect([code === 0, stderr]).toEqual([false, expect.stringContaining('check that the archive is complete')])
   })
 
-  test('only loopback has a port, the kernel keeps its settings, and the manual has the versions', async () => {
-    expect(await sh(`${engine} port $(${engine} ps --quiet)`)).toMatch(/^6443\/tcp -> 127\.0\.0\.1:\d+$/)
+  test('the container has no port and no bind mount, the kernel keeps its settings, and the manual has the versions', async () => {
+    expect(await sh(`${engine} port $(${engine} ps --quiet)`)).toBe('')
+    expect(await sh(`${engine} inspect --format '{{range .Mounts}}{{.Type}}{{end}}' $(${engine} ps --quiet)`)).toBe(
+      'volume',
+    )
     expect(kernelSettings()).toEqual(settings)
     const versions = await sh('kubectl get nodes -o jsonpath="{..kubeletVersion} {..containerRuntimeVersion}"')
     const [kubelet, containerd] = versions.match(/\d+\.\d+\.\d+/g) ?? []

@@ -30,6 +30,10 @@ export async function startEngineWorld(engine: EngineName, folders?: readonly st
       sh(`cd $(mktemp -d); echo ${text} > index.html
         printf 'FROM busybox:1.35\\nCOPY index.html /www/\\nSTOPSIGNAL SIGKILL\\nCMD ["httpd","-f","-p","8080","-h","/www"]' > Dockerfile
         ${engine} build --quiet --tag ${tag} .`),
+    restartDocker: (flags: string) =>
+      sh(`kill $(cat /run/docker.pid); while [ -e /run/docker.pid ]; do sleep 0.1; done
+        dockerd --host unix:///run/docker.sock ${flags} &>/var/log/docker.log &
+        until docker version &>/dev/null; do kill -0 $! || { tail /var/log/docker.log; exit 1; }; sleep 0.1; done`),
     /** All containers, volumes and networks. */
     inventory: () => sh(`${engine} ps --all --quiet; ${engine} volume ls --quiet; ${engine} network ls --quiet`),
     follow(page: string, ...variables: string[]): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * `workloads: containers`: each member is one container. The engine's client runs for as long as the container does, and counts as the
+ * `workloads: containers`: each member is one container. Its link runs for as long as the container does, and counts as the
  * member's process, so observing a running member needs no call of the engine.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { callEngine, causeIn, commandOf, EngineError } from '../../../container-engine/engine.ts'
+import { callEngine, causeIn, EngineError } from '../../../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
@@ -23,7 +23,6 @@ import {
   recordVolume,
   removeContainers,
   removeRecordedVolume,
-  runArguments,
 } from './node-container.ts'
 
 interface RunnerOptions {
@@ -33,6 +32,18 @@ interface RunnerOptions {
   readonly onChange: OnChange
 }
 
+const LINK = join(
+  import.meta.dirname,
+  '..',
+  '..',
+  '..',
+  '..',
+  'dist',
+  'backends',
+  'embedded',
+  'containers',
+  'link-process.js',
+)
 const READY_POLL_MS = 50
 const ENGINE_RETRY_MS = 1_000
 const EXIT_TIMEOUT_MS = 10_000
@@ -54,22 +65,22 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
       onChange(name)
     }
     // The observation that follows reports an error.
-    const check = () => hasAnnounced(folder).then((isReady) => isReady && wake(), wake)
+    const check = () => announcementOf(folder).then((isReady) => isReady && wake(), wake)
     polls.set(launch.id, setInterval(check, READY_POLL_MS))
   }
 
   return {
     async start(folder, record) {
-      const client = startClient(folder, record, isAttached)
-      await once(client, 'spawn')
-      client.unref()
-      if (isAttached) attached.add(client)
-      client.once('exit', () => {
-        attached.delete(client)
+      const link = startLink(folder, record, isAttached)
+      await once(link, 'spawn')
+      link.unref()
+      if (isAttached) attached.add(link)
+      link.once('exit', () => {
+        attached.delete(link)
         started.delete(record.launch.id)
         onChange(record.name)
       })
-      const { pid = 0 } = client
+      const { pid = 0 } = link
       const identity = (await identify(pid)) ?? { pid, startTime: 'ended' }
       started.set(record.launch.id, identity)
       pollUntilReady(folder, record)
@@ -77,26 +88,26 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
     },
     async observe(folder, record) {
       stopPolling(record.launch.id)
-      const client = await livingProcess(started, folder, record)
-      if (client === undefined) return await describeEnd(folder, record)
-      processes.watch(client, () => onChange(record.name))
-      const ready = (await folder.readReady(record.launch.id)) ?? (await recordReady(folder, record, client))
+      const link = await livingProcess(started, folder, record)
+      if (link === undefined) return await describeEnd(folder, record)
+      processes.watch(link, () => onChange(record.name))
+      const ready = (await folder.readReady(record.launch.id)) ?? (await recordReady(folder, record, link))
       if (ready !== undefined) return { liveness: 'Ready', ready }
       pollUntilReady(folder, record)
       return { liveness: 'Starting' }
     },
     async stop(folder, record, force) {
       stopPolling(record.launch.id)
-      // A client that still runs may create its container after the removal, so it is looked up first.
-      const client = await livingProcess(started, folder, record)
+      // A link that still runs may create its container after the removal, so it is looked up first.
+      const link = await livingProcess(started, folder, record)
       const { engine } = nodeOf(record)
       const problem = await removeContainers(engine, labelsOf(record))
         .then(() => removeRecordedVolume(engine, folder.path))
         .catch(pauseAfter)
-      if (client !== undefined && force) await signalProcess(client, 'SIGKILL')
+      if (link !== undefined && force) await signalProcess(link, 'SIGKILL')
       if (problem instanceof EngineError) return [`container ${containerName(record)} (${problem.message})`]
-      if (client === undefined) return []
-      processes.watch(client, () => onChange(record.name))
+      if (link === undefined) return []
+      processes.watch(link, () => onChange(record.name))
       return [`container ${containerName(record)}`]
     },
     async close() {
@@ -106,27 +117,31 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
   }
 }
 
-function startClient(folder: MemberFolder, record: LaunchedRecord, isAttached: boolean): ChildProcess {
-  const command = commandOf(nodeOf(record).engine, runArguments(folder.path, record, isAttached))
+function startLink(folder: MemberFolder, record: LaunchedRecord, isAttached: boolean): ChildProcess {
+  const args = ['--max-semi-space-size=2', LINK, folder.path, isAttached ? 'attached' : 'detached', record.launch.id]
   const files = [memberFile.announcement, memberFile.log].map((name) => openSync(join(folder.path, name), 'w', 0o600))
   try {
-    // In a process group of its own, the client outlives a kill of Kobe's group, and sees the container removed.
-    return spawn(...command, { detached: true, cwd: '/', stdio: [isAttached ? 'pipe' : 'ignore', ...files] })
+    // In a process group of its own, the link outlives a kill of Kobe's group, and sees the container removed.
+    return spawn(process.execPath, args, {
+      detached: true,
+      cwd: '/',
+      stdio: [isAttached ? 'pipe' : 'ignore', ...files],
+    })
   } finally {
     for (const file of files) closeSync(file)
   }
 }
 
-async function endAttached(client: ChildProcess): Promise<void> {
-  const timer = setTimeout(() => client.kill('SIGKILL'), EXIT_TIMEOUT_MS)
-  client.ref()
-  client.stdin?.destroy()
-  await once(client, 'exit')
+async function endAttached(link: ChildProcess): Promise<void> {
+  const timer = setTimeout(() => link.kill('SIGKILL'), EXIT_TIMEOUT_MS)
+  link.ref()
+  link.stdin?.destroy()
+  await once(link, 'exit')
   clearTimeout(timer)
 }
 
-const hasAnnounced = async (folder: MemberFolder): Promise<boolean> =>
-  Boolean(await readTextIfThere(join(folder.path, memberFile.announcement)))
+const announcementOf = (folder: MemberFolder): Promise<string | undefined> =>
+  readTextIfThere(join(folder.path, memberFile.announcement))
 
 /** The caller tries again at once, which an engine that is down must not turn into a busy loop. */
 async function pauseAfter(error: unknown): Promise<EngineError> {
@@ -138,27 +153,25 @@ async function pauseAfter(error: unknown): Promise<EngineError> {
 async function recordReady(
   folder: MemberFolder,
   record: LaunchedRecord,
-  client: ProcessIdentity,
+  link: ProcessIdentity,
 ): Promise<ReadyRecord | undefined> {
-  if (!(await hasAnnounced(folder))) return undefined
+  const announced = await announcementOf(folder)
+  if (!announced) return undefined
   const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
   const address = await recordVolume(folder.path, record)
-    .then(() => callEngine(nodeOf(record).engine, args))
+    // The container of an earlier release announces no port, because the engine publishes one.
+    .then(() => (nodeOf(record).owner ? announced : callEngine(nodeOf(record).engine, args)))
     .catch(pauseAfter)
-  // If the container or the engine has just ended, the client follows, and its log has the cause.
+  // If the container or the engine has just ended, the link follows, and its log has the cause.
   if (address instanceof EngineError) return undefined
-  const ready = { launch: record.launch.id, process: client, port: Number(address.split(':').at(-1)) }
+  const ready = { launch: record.launch.id, process: link, port: Number(address.split(':').at(-1)) }
   await writeFileAtomically(join(folder.path, memberFile.ready), JSON.stringify(ready))
   return ready
 }
 
 async function describeEnd(folder: MemberFolder, { launch, lastCrash }: LaunchedRecord): Promise<MemberObservation> {
   const log = (await readTextIfThere(join(folder.path, memberFile.log))) ?? ''
-  const last = causeIn(log)
-  const advice = last?.includes('bind source path does not exist')
-    ? " The engine does not see Kobe's files. Run Kobe on the engine's machine, and not in a container that only has its socket."
-    : ''
-  const cause = last ?? lastCrash?.message
-  const message = cause === undefined ? 'its container was stopped' : `its container ended: ${cause}${advice}`
+  const cause = causeIn(log) ?? lastCrash?.message
+  const message = cause === undefined ? 'its container was stopped' : `its container ended: ${cause}`
   return { liveness: 'Absent', failure: { launch: launch.id, code: 'ContainerEnded', message } }
 }

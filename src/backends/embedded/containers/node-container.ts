@@ -1,30 +1,19 @@
 /** The container of a member with `workloads: containers`: how it is created, and how it is found and removed by its labels. */
-import { existsSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
-import { callEngine, type Engine, EngineError } from '../../../container-engine/engine.ts'
+import { callEngine, type Engine, EngineError, proxyVariables } from '../../../container-engine/engine.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
-import { isBuildCurrent } from '../processes/clone-build.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
-import {
-  CorruptRecordError,
-  type MemberRecord,
-  memberFile,
-  NODE_CONTAINER,
-  type NodeSettings,
-} from '../records/member-record.ts'
+import { CorruptRecordError, type MemberRecord, memberFile, type NodeSettings } from '../records/member-record.ts'
 
-const ROOT = join(import.meta.dirname, '..', '..', '..', '..')
 const REMOVAL_TIMEOUT_MS = 20_000
-/** containerd reads the layout in which both engines keep the CAs of registries. */
-const REGISTRY_CAS = { docker: '/etc/docker/certs.d', podman: '/etc/containers/certs.d' }
-const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [name, name.toLowerCase()])
 
-export const stateLabel = (stateDir: string): string => `${GROUP}/state=${stateDir}`
+export const stateLabel = ({ stateDir, owner }: NodeSettings): string =>
+  `${GROUP}/state=${stateDir}${owner ? `#${owner}` : ''}`
 
 export const labelsOf = (record: LaunchedRecord): string[] => [
-  stateLabel(nodeOf(record).stateDir),
+  stateLabel(nodeOf(record)),
   `${GROUP}/launch=${record.launch.id}`,
 ]
 
@@ -35,32 +24,34 @@ export function nodeOf({ name, node }: MemberRecord): NodeSettings {
   return node
 }
 
-/** An attached container ends when the standard input of the engine's client closes. */
-export function runArguments(folder: string, record: LaunchedRecord, isAttached: boolean): string[] {
-  const { engine, image } = nodeOf(record)
-  const runsSources = import.meta.url.endsWith('.ts') && !isBuildCurrent(ROOT)
-  const code = ['package.json', ...(runsSources ? ['src', 'node_modules'] : ['dist'])]
-  const registries = REGISTRY_CAS[engine.name]
+/** The container has no bind mount and no published port, so the engine may be on any machine. */
+export function runArguments(record: LaunchedRecord): string[] {
+  const { image, pulls } = nodeOf(record)
   return [
-    ...['run', '--rm', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
+    ...['run', '--rm', '--interactive', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
     ...labelsOf(record).map((label) => `--label=${label}`),
-    ...['--privileged', '--cgroupns=private', '--userns=host', '--init=false', '--pids-limit=-1', '--log-driver=none'],
-    ...['--tmpfs=/run:exec', volume(record), `--publish=127.0.0.1::${NODE_CONTAINER.apiPort}`],
-    ...PROXY_VARIABLES.map((name) => `--env=${name}`),
-    ...code.map((name) => mount(join(ROOT, name), `/kobe/${name}`)),
-    mount(folder, NODE_CONTAINER.folder),
-    ...(existsSync(registries) ? [mount(registries, '/etc/containerd/certs.d')] : []),
-    ...(isAttached ? ['--interactive', image, 'attached'] : [image, 'detached']),
-    runsSources ? 'src/container-node/main.ts' : 'dist/container-node/main.js',
-    record.launch.id,
+    // The kubelet and containerd mount file systems, and make namespaces and cgroups.
+    '--privileged',
+    // The kubelet must see only the node's own cgroups.
+    '--cgroupns=private',
+    // An engine that remaps users refuses a privileged container without this.
+    '--userns=host',
+    // The start script moves itself to another cgroup, which it cannot do for an init process of the engine.
+    '--init=false',
+    // Podman's default would be shared by all pods.
+    '--pids-limit=-1',
+    // The standard output is the link, which carries all traffic of the API server.
+    '--log-driver=none',
+    '--tmpfs=/run:exec',
+    volume(record),
+    ...proxyVariables().map((name) => `--env=${name}`),
+    ...Object.entries(pulls?.proxies ?? {}).map(([name, value]) => `--env=ENGINE_${name}=${value}`),
+    image,
   ]
 }
 
 /** The value of `--mount` is a line of CSV, and a path may have commas. */
 const field = (name: string, value: string): string => `"${name}=${value.replaceAll('"', '""')}"`
-
-const mount = (source: string, target: string): string =>
-  `--mount=type=bind,${field('source', realpathSync(source))},target=${target},readonly`
 
 /** The layers of images cannot be stored on the container's own overlay. `docker rm` leaves a volume, so labels must find it. */
 function volume(record: LaunchedRecord): string {

@@ -6,7 +6,7 @@ import { silentLog } from '../../../kube/log.ts'
 import { listRecords } from '../launcher.ts'
 import { findByArgument } from '../processes/process-identity.ts'
 import type { MemberRecord } from '../records/member-record.ts'
-import { nodeOf, removeContainers, removeRecordedVolume, stateLabel } from './node-container.ts'
+import { labelsOf, nodeOf, removeContainers, removeRecordedVolume, stateLabel } from './node-container.ts'
 
 async function recordsIn(stateDir: string): Promise<MemberRecord[]> {
   const records = await listRecords(join(stateDir, 'members'), silentLog)
@@ -15,12 +15,13 @@ async function recordsIn(stateDir: string): Promise<MemberRecord[]> {
 
 /** Call it before the state is deleted. The copy of a state has another path, so it leaves the original's containers alone. */
 export async function removeContainersOf(stateDir: string): Promise<void> {
-  const records = await recordsIn(stateDir)
-  const engines = records.map((record) => nodeOf(record).engine)
-  for (const engine of new Map(engines.map((one) => [JSON.stringify(one), one])).values())
-    await removeContainers(engine, [stateLabel(realpathSync(stateDir))])
-  for (const record of records.filter((one) => nodeOf(one).stateDir === realpathSync(stateDir)))
-    await removeRecordedVolume(nodeOf(record).engine, join(stateDir, 'members', record.name))
+  for (const { launch, ...record } of await recordsIn(stateDir)) {
+    const node = nodeOf(record)
+    if (launch === undefined || node.stateDir !== realpathSync(stateDir)) continue
+    // The state label of an earlier release is only a path, which another Kobe on this engine may have too.
+    await removeContainers(node.engine, node.owner ? [stateLabel(node)] : labelsOf({ ...record, launch }))
+    await removeRecordedVolume(node.engine, join(stateDir, 'members', record.name))
+  }
 }
 
 /** Returns a sentence about the containers that a stop has left running, if there are any. */

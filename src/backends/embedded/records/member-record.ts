@@ -9,12 +9,13 @@
  * | `failure.json` | the member | why the launch that it names could not start |
  * | `data.sqlite*` | the member | its objects, storage `sqlite` |
  * | `copy.txt` | launcher | the objects that it starts with, until it has answered |
- * | `announcement.txt` | a member in a container | not empty once it is ready; the launcher then writes `ready.json` |
+ * | `announcement.txt` | a member in a container | the port of its link, once it is ready; the launcher then writes `ready.json` |
  * | `log.txt`, `log.1.txt` | the member | what it printed; bounded |
  *
  * This file is loaded by the members too: it imports nothing heavy.
  */
 import type { Engine } from '../../../container-engine/engine.ts'
+import type { PullSettings } from '../../../container-engine/suitable-engine.ts'
 import type { TokenRecord } from '../../../control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 
@@ -46,17 +47,22 @@ export interface SimulationSettings {
 /** Where a member with the isolation `container` runs. */
 export interface NodeRuntime {
   readonly engine: Engine
-  /** The ID of the node image. */
+  /** The name of the node image. */
   readonly image: string
+  readonly pulls?: PullSettings
+  /** A random ID, because two Kobes on one engine may have the same state path. Records of earlier releases have none. */
+  readonly owner?: string
 }
 
 export interface NodeSettings extends NodeRuntime {
   /** The real path of the state directory, which labels the container. */
   readonly stateDir: string
+  /** Those of the pool, which come before the engine's. */
+  readonly registryMirrors?: PullSettings['mirrors']
 }
 
 /** What the launcher and the program in such a container agree on. */
-export const NODE_CONTAINER = { folder: '/member', apiPort: 6443, startTimeoutMs: 300_000 } as const
+export const NODE_CONTAINER = { apiPort: 6443, startTimeoutMs: 300_000 } as const
 
 export interface MemberRecord {
   readonly schema: 1

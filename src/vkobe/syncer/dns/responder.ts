@@ -48,13 +48,18 @@ export function createResponder(zone: Zone, host: HostDns, log: Log): Responder 
     }
   }
 
+  const askOutside = async (question: Question, aliases: readonly Answer[]): Promise<Reply> =>
+    question.name === host.node?.name
+      ? { code: CODES.NOERROR, answers: [...aliases, ...addressOf(host.node, question)] }
+      : await forward(question, aliases)
+
   async function reply({ flags = 0, questions = [] }: DecodedPacket): Promise<Reply> {
     const [question] = questions
     if ((flags & OPCODE_BITS) !== 0) return { code: CODES.NOTIMP }
     if (question === undefined || questions.length > 1) return { code: CODES.FORMERR }
     if (question.class !== 'IN' || /^[AI]XFR$/.test(question.type)) return { code: CODES.REFUSED }
     const { code, forward: name, ...records } = answerQuestion(question, zone, host.domain)
-    if (name !== undefined) return await forward({ ...question, name }, records.answers)
+    if (name !== undefined) return await askOutside({ ...question, name }, records.answers)
     return { code: CODES[code], isAuthoritative: true, ...records }
   }
 
@@ -63,6 +68,9 @@ export function createResponder(zone: Zone, host: HostDns, log: Log): Responder 
     return query?.type === 'query' ? encoded(query, await reply(query), transport) : undefined
   }
 }
+
+const addressOf = ({ name, address }: NonNullable<HostDns['node']>, { type }: Question): Answer[] =>
+  type === 'A' ? [{ type, name, ttl: 30, data: address }] : []
 
 const pointsInto = (record: Answer, domain: string): boolean =>
   (record.type === 'PTR' || record.type === 'CNAME') && isWithin(record.data.toLowerCase(), domain)

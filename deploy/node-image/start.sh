@@ -1,10 +1,8 @@
 #!/bin/bash
-# The first process of Kobe's node image: `kobe-node attached|detached PROGRAM ARGUMENT...`. PROGRAM is a path below /kobe.
-# The container ends when one of its programs ends. An attached one also ends when its standard input closes.
+# The first process of Kobe's node image. Its standard input has a line with a size, a tar archive of that size with Kobe's code, and then
+# the link to Kobe (src/container-node/link.ts). The container ends when one of its programs ends.
 # Kobe shows the last line of the standard error as the cause.
 set -euo pipefail
-mode=$1 program=$2
-shift 2
 
 fail() { echo "$*" >&2 && exit 1; }
 
@@ -36,7 +34,7 @@ prepare_cgroups() {
 prepare_network() {
   [ -e /sys/class/net/eth0 ] || fail "the container has no interface eth0; enable the engine's default bridge network"
   echo 1 >/proc/sys/net/ipv4/ip_forward
-  iptables -t nat -A POSTROUTING -s 10.244.0.0/24 -o eth0 -j MASQUERADE ||
+  iptables -t nat -A POSTROUTING -s 10.244.0.0/24 ! -d 10.244.0.0/24 -j MASQUERADE ||
     fail "this machine's kernel lacks nftables with NAT; load the modules nf_tables, nft_compat and nft_chain_nat"
   mkdir /run/cni
   cat >/run/cni/pods.conflist <<JSON
@@ -54,24 +52,35 @@ version = 2
   sandbox_image = "localhost/pause:1"
   restrict_oom_score_adj = true
   disable_apparmor = true
+  enable_unprivileged_ports = true
+  enable_unprivileged_icmp = true
   cni = {bin_dir = "/usr/lib/cni", conf_dir = "/run/cni"}
   registry = {config_path = "/etc/containerd/certs.d"}
 TOML
+  # The daemon's own proxies apply where neither Kobe's environment nor the client's configuration has any.
+  local name own
+  if [ -z "${HTTP_PROXY:-}${HTTPS_PROXY:-}${http_proxy:-}${https_proxy:-}" ]; then
+    for name in HTTP_PROXY HTTPS_PROXY NO_PROXY; do
+      own=ENGINE_$name
+      [ -z "${!own:-}" ] || export "$name=${!own}"
+    done
+  fi
   exec containerd --config /run/containerd.toml
 }
 
-# Kobe loads code at its first use, and may be upgraded while a detached node runs, so such a node runs a copy.
+# The timeouts end a container whose Kobe has vanished before the link is up.
 run_kobe() {
-  local root=/kobe
-  if [ "$mode" = detached ] && [ -d /kobe/dist ]; then
-    root=/var/lib/kobe
-    cp -r /kobe "$root"
-  fi
-  exec node --disable-warning=ExperimentalWarning --max-semi-space-size=4 "$root/$program" "$@"
+  local size
+  read -r -t 60 size || fail 'Kobe sent no code'
+  mkdir /var/lib/kobe
+  timeout 300 head -c "$size" | tar --extract --ignore-zeros --no-same-owner -C /var/lib/kobe
+  exec node --disable-warning=ExperimentalWarning --max-semi-space-size=4 /var/lib/kobe/dist/container-node/main.js
 }
 
 trap 'exit 0' TERM INT
 mkdir /var/kobe-started 2>/dev/null || fail 'the container was restarted, which loses its cluster'
+# Newer engines start containers with a soft limit of 1,024 files, which pods would inherit.
+ulimit -Sn 1048576 2>/dev/null || ulimit -Sn hard
 protect_kernel
 prepare_cgroups
 prepare_network
@@ -79,17 +88,14 @@ mount --make-rshared /
 tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
 
 declare -A names
-if [ "$mode" = attached ]; then
-  cat <&0 >/dev/null & # It ends when the owner is gone, even if Node.js hangs.
-fi
 run_containerd &>/var/log/containerd.log &
 names[$!]=containerd
-run_kobe "$@" 2>/var/log/kobe.log &
+run_kobe <&0 2>/var/log/kobe.log &
 names[$!]=kobe
 status=0
 wait -n -p ended || status=$?
-name=${names[$ended]:-}
-[ -n "$name" ] || exit 0
+name=${names[$ended]}
+[ "$name$status" != kobe0 ] || exit 0
 # The logs are removed with the container.
 tail -n 20 /var/log/*.log >&2
 fail "$name exited with $status: $(tail -n 1 "/var/log/$name.log")"

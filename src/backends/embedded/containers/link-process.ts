@@ -1,0 +1,118 @@
+/**
+ * The process of a member in a container: `link-process.ts FOLDER attached|detached LAUNCH`. It runs the engine's client, sends the node
+ * its code and settings, and forwards a loopback port to the API server. The container ends when this process does.
+ */
+
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { globSync } from 'node:fs'
+import { type ClientHttp2Session, connect } from 'node:http2'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { Duplex, Readable, type Writable } from 'node:stream'
+import { errorMessage } from '../../../base/error-message.ts'
+import { commandOf, remoteAddress } from '../../../container-engine/engine.ts'
+import { hasMysqlProfile } from '../../../container-engine/examine-engine.ts'
+import { tarOf } from '../../../container-engine/program-output.ts'
+import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
+import { openMemberFolder } from '../records/member-folder.ts'
+import { NODE_CONTAINER } from '../records/member-record.ts'
+import type { NodeStart } from '../records/node-link.ts'
+import { joinStreams, LINK_OPTIONS, MAX_SILENCE_SECONDS, watchSilence, widenWindow } from '../records/node-link.ts'
+import { labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
+import { registryFiles } from './registry-files.ts'
+
+const ROOT = join(import.meta.dirname, '..', '..', '..', '..')
+const CHECK_EVERY_MS = 2_000
+/** A container that has not ended by then is removed by force. */
+const EXIT_GRACE_MS = 5_000
+
+type Client = ChildProcessByStdio<Writable, Readable, null>
+
+const [path = '', mode, launchId] = process.argv.slice(2)
+const folder = openMemberFolder(path)
+const isAttached = mode === 'attached'
+
+/** The runner shows the last line as the cause. */
+function fail(error: unknown): never {
+  process.stderr.write(`${errorMessage(error)}\n`)
+  process.exit(1)
+}
+
+async function ownRecord(): Promise<LaunchedRecord | undefined> {
+  const record = await folder.readRecord()
+  return record?.launch && record.launch.id === launchId ? { ...record, launch: record.launch } : undefined
+}
+
+function startClient(record: LaunchedRecord): Client {
+  const { engine } = nodeOf(record)
+  const client = spawn(...commandOf(engine, runArguments(record)), { stdio: ['pipe', 'pipe', 'inherit'] })
+  client.on('exit', (code) => process.exit(code ?? 1))
+  process.on('exit', () => client.kill('SIGKILL'))
+  const end = (): void => {
+    client.stdin.destroy()
+  }
+  // A write fails when the container has ended, and then the client prints the cause.
+  client.stdin
+    .on('error', end)
+    .once('close', () => setTimeout(() => removeContainers(engine, labelsOf(record)).catch(fail), EXIT_GRACE_MS))
+  process.on('SIGTERM', end)
+  if (isAttached) process.stdin.on('close', end).resume()
+  // A record that cannot be read just now is no reason to lose the cluster.
+  setInterval(
+    () =>
+      ownRecord().then(
+        (current) => current ?? end(),
+        () => undefined,
+      ),
+    CHECK_EVERY_MS,
+  )
+  return client
+}
+
+async function forward(session: ClientHttp2Session): Promise<number> {
+  const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
+    if (session.closed || session.destroyed) {
+      socket.destroy()
+      return
+    }
+    const stream = session.request({ ':method': 'CONNECT', ':authority': `localhost:${NODE_CONTAINER.apiPort}` })
+    joinStreams(socket, stream)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return (server.address() as AddressInfo).port
+}
+
+async function main(): Promise<void> {
+  const record = (await ownRecord()) ?? fail("the member's folder is gone")
+  const { stdin, stdout } = startClient(record)
+  // The tar of BusyBox cannot exclude files.
+  const names = globSync(['package.json', 'dist/**/*.*'], { cwd: ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
+  const code: Buffer[] = await Readable.from(tarOf(ROOT, names)).toArray()
+  stdin.write(`${code.reduce((sum, { length }) => sum + length, 0)}\n`)
+  for (const chunk of code) stdin.write(chunk)
+  const session = connect('http://node', {
+    ...LINK_OPTIONS,
+    createConnection: () => Duplex.from({ readable: stdout, writable: stdin }),
+  })
+  const end = (): Writable => stdin.destroy()
+  session.on('error', end).on('connect', widenWindow)
+  const node = nodeOf(record)
+  const start: NodeStart = {
+    record,
+    pki: await folder.readPki(),
+    files: registryFiles(node),
+    isAttached,
+    hasMysqlProfile: !remoteAddress(node.engine) && hasMysqlProfile(),
+  }
+  const port = await forward(session)
+  if (session.destroyed) return
+  const request = session.request({ ':method': 'POST' }).on('error', end)
+  request.end(JSON.stringify(start)).on('response', () => {
+    process.stdout.write(`${port}\n`)
+    if (isAttached) watchSilence(session, stdout, () => fail(`the engine has been silent for ${MAX_SILENCE_SECONDS} s`))
+  })
+}
+
+process.on('uncaughtException', fail)
+main().catch(fail)
