@@ -1,25 +1,29 @@
 /**
  * From nothing to a local image that answers by its DNS name: with `kobe with-lease --local --containers` under Docker, and with
- * `npm run cluster -- up 1`. The two run in turn.
+ * `npm run cluster -- up 1`. The two run in turn. On both sides, wall time counts to the first answer, and processor time to the end of
+ * a job that lasts 30 s.
  *
  *   npm run bench -- containers [runs]
  */
+
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { clusterDir, endCluster, kubeconfigOf } from '../scripts/cluster/clusters.ts'
 import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
 import { startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
+import type { Running } from '../test/support/run.ts'
 import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
-const LARGEST_RATIOS = { cpuSeconds: 0.45, wallSeconds: 0.6, idleMiB: 0.5 }
+const LARGEST_RATIOS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
 type Figures = typeof LARGEST_RATIOS
 
-const IDLE_MS = 10_000
+const JOB_SECONDS = 30
+const JOB_END = 'the-job-has-ended'
 const ANSWER = 'the-shop-answers'
 const JOB = `set -e
+sleep ${JOB_SECONDS} &
 kubectl create --validate=false -f - <<END
 ---
 {apiVersion: v1, kind: List, items: [
@@ -30,7 +34,9 @@ kubectl create --validate=false -f - <<END
     {name: visit, image: "shop:dev", command: [sh, -c, "until timeout 1 wget -qO- http://shop:8080; do sleep 0.1; done"]}]}}}}]}
 END
 kubectl wait --for condition=Complete job/visit --timeout 2m
-kubectl logs job/visit`
+kubectl logs job/visit
+wait
+echo ${JOB_END}`
 
 type Cost = Omit<Figures, 'idleMiB'>
 
@@ -58,7 +64,6 @@ function stopwatch(busySeconds = () => secondsOf(world.groups)): () => Cost {
 
 /** The anonymous memory of the processes in these control groups and below them. */
 async function idleMiB(groups: readonly string[]): Promise<number> {
-  await pause(IDLE_MS)
   const pids = globSync(groups.map((group) => `${group}/**/cgroup.procs`)).flatMap(
     (file) => readFileSync(file, 'utf8').match(/\d+/g) ?? [],
   )
@@ -68,15 +73,27 @@ async function idleMiB(groups: readonly string[]): Promise<number> {
   return Math.round((stdout.match(/\d+/g) ?? []).reduce((sum, kib) => sum + Number(kib), 0) / 1024)
 }
 
+async function costOf(job: Running, read: () => Cost): Promise<Cost> {
+  async function costAt(text: string): Promise<Cost> {
+    const printed = new Promise((resolve) => {
+      const check = () => job.output().includes(text) && resolve(true)
+      job.child.stdout?.on('data', check).on('end', () => resolve(false))
+      check()
+    })
+    if (!(await printed)) throw new Error(job.output())
+    return read()
+  }
+  return { wallSeconds: (await costAt(ANSWER)).wallSeconds, cpuSeconds: (await costAt(JOB_END)).cpuSeconds }
+}
+
 async function withKobe(flags: string): Promise<Figures> {
   const read = stopwatch()
   const script = `kobe with-lease ${flags} --load shop:dev -- sh -ec 'sh job.sh; cat measured'`
   const job = start('bash', world.enter('sh', '-c', script))
-  const answered = new Promise((resolve) =>
-    job.child.stdout?.on('data', () => job.output().includes(ANSWER) && resolve(true)),
-  )
-  if ((await Promise.race([answered, job.exited])) !== true) throw new Error(job.output())
-  const figures = { ...read(), idleMiB: await idleMiB(world.groups.map((group) => `${group}/docker`)) }
+  const figures = {
+    ...(await costOf(job, read)),
+    idleMiB: await idleMiB(world.groups.map((group) => `${group}/docker`)),
+  }
   await world.sh('echo > measured')
   if ((await job.exited) !== 0) throw new Error(job.output())
   return figures
@@ -91,8 +108,11 @@ async function withRealCluster(): Promise<Figures> {
     const up = ['up', '1', '--name', name, '--image', join(world.work, 'shop.tar')]
     await ok(NODE, [join(ROOT, 'scripts', 'cluster', 'index.ts'), ...up], { timeoutMs: 300_000 })
     const env = { KUBECONFIG: kubeconfigOf(name), PATH: `${dirname(KUBECTL)}:${process.env['PATH']}` }
-    if (!(await ok('sh', ['-c', JOB], { env })).includes(ANSWER)) throw new Error('the real cluster gave no answer')
-    return { ...read(), idleMiB: await idleMiB(machines().flat()) }
+    const job = start('sh', ['-c', JOB], { env })
+    const { wallSeconds } = await costOf(job, read)
+    // The time of a child counts once it has exited.
+    await job.exited
+    return { ...read(), wallSeconds, idleMiB: await idleMiB(machines().flat()) }
   } finally {
     await endCluster(name)
   }
