@@ -136,6 +136,26 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await lane('Leased: 1, of which 1 outdated')
   })
 
+  test('shows the history, a failed upgrade with its undo, a pin and a pause', async () => {
+    const params = { name: 'ci' }
+    await tab.go('pools/ci')
+    await stage.patchPool('ci', {
+      addons: [{ name: 'typo', manifest: '{apiVersion: v1, kind: Typo, metadata: {name: a}}' }],
+    })
+    await until('the upgrade has failed', async () => (await stage.api.call('getPool', { params })).failedUpgrade)
+    for (const text of ['Upgrade failed', 'spec.addons[typo] added', /kobe pool undo ci/]) await tab.see(text)
+    expect(await tab.audit()).toEqual([])
+    await stage.api.call('undoPool', { params, body: {} })
+    await stage.api.call('pausePool', { params })
+    for (const text of ['Pinned', /undone/, /kobe pool resume ci/]) await tab.see(text)
+    await stage.patchPool('ci', { addons: [] })
+    await stage.api.call('resumePool', { params })
+    await until(
+      'the pool is as before',
+      async () => (await stage.api.call('getPoolStatus', { params })).state === 'Complete',
+    )
+  })
+
   test('says what a pool gives, and leads from a leased member to its lease', async () => {
     await atBothWidths('pools', () => tab.see(/at most \d+ · embedded v1.36.0 · pods are simulated/))
     await tab.page.getByRole('link', { name: 'held by local-admin' }).click()
@@ -154,7 +174,9 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.page.keyboard.type('!ready outdated')
     await tab.page.reload()
     await heading(tab, 'Members')
-    await expect.poll(() => tab.page.locator('.rows > li').allInnerTexts()).toEqual([expect.stringContaining('Leased')])
+    await expect
+      .poll(() => tab.page.locator('.rows > li', { hasText: 'pool-ci-' }).allInnerTexts())
+      .toEqual([expect.stringContaining('Leased')])
   })
 
   test('plans a rollout before it starts it, and freezes it', async () => {
