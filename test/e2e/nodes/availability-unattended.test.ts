@@ -111,7 +111,9 @@ test('the deadline of a job runs on between windows, and the result names the jo
   const messages = (await world.client.list(NODE_OPERATIONS)).items.map(({ status }) => status?.message)
   // To Kobe, the jump of the clock is a silent watch. If a pod changes within a second of it, the result says that it listed anew.
   expect(messages).toContainEqual(
-    expect.stringMatching(/^1 node restarted\. (Not watched for gaps: [^.]+\. )?Ended while running: Job default\/training($|\. Not proven)/),
+    expect.stringMatching(
+      /^1 node restarted\. (Not watched for gaps: [^.]+\. )?Ended while running: Job default\/training($|\. Not proven)/,
+    ),
   )
   expect((await world.cluster()).status).not.toHaveProperty('jobWaits')
 })
