@@ -105,12 +105,16 @@ export async function startMaintainWorld(cli: string, { workers = 3, control = 0
   )
   const { client } = sim
   const web = workload('web')
-  await client.create(DEPLOYMENTS, { ...web, spec: { ...web.spec, replicas: workers } })
+  const readyOnEachWorker = (app: string) =>
+    until(`${app} is Ready on each worker`, async () => {
+      const { items } = await client.list(PODS, { labelSelector: `app=${app}` })
+      return new Set(items.filter(hasReadyCondition).map(({ spec }) => spec.nodeName)).size === workers
+    })
+  // The nodes become schedulable one by one, and an earlier Deployment would crowd onto the first.
   await client.create(DAEMON_SETS, workload('agent'))
-  await until(
-    'the pods are Ready',
-    async () => (await client.list(PODS)).items.filter(hasReadyCondition).length === 2 * workers,
-  )
+  await readyOnEachWorker('agent')
+  await client.create(DEPLOYMENTS, { ...web, spec: { ...web.spec, replicas: workers } })
+  await readyOnEachWorker('web')
   const node = (name: string) => client.get(NODES, { name })
   const annotate = (name: string, annotations: object) =>
     client.patch(NODES, { name }, { type: 'merge', body: { metadata: { annotations } } })
