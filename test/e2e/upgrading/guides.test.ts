@@ -97,9 +97,12 @@ describe.runIf(needs('kubectl', 'kubernetes'))('the chart', () => {
         /rules\.json: (\S+)/.exec(await helm('/dev/null', 'template', 'kobe', CHART, ...values)) ?? []
       return JSON.parse(atob(rules))[0]
     }
-    const { leases: _, ...previous } = ADMIN_RULE
-    expect(await rendered(previous)).toEqual(ADMIN_RULE)
-    expect(await rendered({ ...previous, pools: ['ci'] })).not.toHaveProperty('leases')
+    const { leases, upgrades: _, ...oldest } = ADMIN_RULE
+    for (const previous of [oldest, { ...oldest, leases }]) {
+      const narrowed = { ...previous, pools: ['ci'] }
+      expect(await rendered(previous)).toEqual(ADMIN_RULE)
+      expect(await rendered(narrowed)).toEqual(narrowed)
+    }
   })
 
   test.runIf(needs('controller-manager'))(
