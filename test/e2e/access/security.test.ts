@@ -171,6 +171,7 @@ const BODIES: Readonly<Record<string, object>> = {
   'POST /v1/clusters/{name}/rotate': {},
   'POST /v1/clusters/{name}/rotate/plan': {},
   'POST /v1/clusters/{name}/freeze': {},
+  'POST /v1/pools/{name}/undo': {},
   'POST /v1/leases': { profile: POOL },
   'PATCH /v1/leases/{id}': { extend_ttl: '1m' },
   'POST /v1/leases/{id}/keep': { ttl: '1m' },

@@ -3,6 +3,7 @@
  * Invariants hold at every state of the world, and once the trouble ends the pools are what their specs say.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { templateSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { seededRandom } from '../../support/fixtures/seeded-random.ts'
@@ -104,7 +105,14 @@ async function live(
   await untilSettled(world, 'a', 3)
   await untilSettled(world, 'b', 2)
   await world.until('no lease is left', () => world.caches.leases.list().length === 0)
-  await world.until('no Secret is left but those of the members', () => world.caches.secrets.list().length === 5)
+  await world.until('no Secret is left but those of the members and the revisions', () => {
+    const templates = world.caches.pools
+      .list()
+      .flatMap(({ metadata, status }) =>
+        status?.revisions?.map(({ template }) => templateSecretName(metadata.name, template)),
+      )
+    return world.caches.secrets.list().filter(({ metadata }) => !templates.includes(metadata.name)).length === 5
+  })
   expect(world.backend.world.size).toBe(5)
   expect(world.history.violations).toEqual([])
   for (const instances of world.history.bindings.values()) expect(instances).toHaveLength(1)
