@@ -223,6 +223,7 @@ const createsFit: Rule = (given) => {
       ? observed.leases.filter(({ status }) => status?.phase === 'Pending' && status.binding).length
       : 0
   const have = ready.length + clean
+  const atOnce = observed.pool.spec.maxConcurrentCreates ?? observed.capabilities.maxConcurrentCreates
   const room = members < ceiling && !creating.some(isBlocked) && observed.expectationsMet && !inBackoff
   const highest = observed.pool.status?.highestIndex ?? 0
   return [
@@ -235,11 +236,13 @@ const createsFit: Rule = (given) => {
     creates.length === 0 &&
       room &&
       !given.hasGolden &&
+      staying.length < atOnce &&
       have < warm + extra + queue &&
       `R6: ${have} of ${warm + extra + queue} members and no create`,
     creates.length > 0 &&
       creating.some((instance) => isBlocked(instance) && goes(given, instance) === undefined) &&
       'R6: a create on a full host',
+    creates.length > 0 && clean + creates.length > atOnce && 'R6: too many members are created at once',
     creates.some(({ index }) => index <= highest) && 'R6: the number of a member is used again',
     creates.some(({ index }) => index > (given.status.highestIndex ?? 0)) &&
       'R6: the highest number is not recorded before the create',
