@@ -3,11 +3,13 @@
  * deleted. Members on the current template are handed out first, unless its addons have yet to start; then the oldest. The whole queue is matched in order, so a
  * head that cannot use what is free does not block those behind it, and two leases never go for the same member.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceIndex } from '../../api/v1alpha1/labels.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
+import { memoize } from '../../base/memoize.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 import { awaitsAddons } from '../pool/addon-workloads.ts'
 import { bucketOf } from '../pool/member.ts'
@@ -125,7 +127,7 @@ export const isReservedFor = ({ status }: ClusterInstance, { metadata }: Cluster
   status?.phase === 'Leased' && status.binding?.lease.uid === metadata.uid
 
 /** All that `toCandidate` reads from the pool, for callers that cache its results. */
-export function candidateInputs(pool: ClusterPool): string {
+export const candidateInputs = memoize((pool: ClusterPool): string => {
   const { currentSpecHash, workingSpecHash, revisions = [] } = pool.status ?? {}
   const withdrawn = revisions.map(({ specHash }) => specHash).filter((hash) => whyWithdrawn(pool.status, hash))
   const { uid, generation } = pool.metadata
@@ -138,4 +140,4 @@ export function candidateInputs(pool: ClusterPool): string {
     whyTemplateUnknown(pool),
     withdrawn,
   ].join()
-}
+})
