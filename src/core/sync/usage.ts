@@ -1,13 +1,11 @@
 /** The guest's `metrics.k8s.io`: what the host has measured, for the guest's own pods and nodes and under their names. */
+import { loopbackApi, METRICS_GROUP, METRICS_VERSION, metricsReader } from '../../api/aggregated-api.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { KubeObject, ObjectMeta } from '../../api/resource.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { isTwin } from './plan.ts'
 import { METRICS_SERVICE } from './server-settings.ts'
-
-export const METRICS_GROUP = 'metrics.k8s.io'
-export const METRICS_VERSION = 'v1beta1'
 
 type Usage = Readonly<Record<string, string>>
 
@@ -39,22 +37,11 @@ export const nodeUsage = (guest: Node, measured: Measured | undefined): object |
 /** What makes the guest's API server pass that API to the syncer, and lets those who may view a namespace read it. */
 export function metricsObjects(port: number, caBundle: string) {
   const labels = { [SYNCED_LABEL]: 'true' }
-  const aggregated = ['view', 'edit', 'admin'].map((role) => [`rbac.authorization.k8s.io/aggregate-to-${role}`, 'true'])
   return {
-    service: {
-      metadata: { ...METRICS_SERVICE, labels },
-      spec: { type: 'ExternalName', externalName: 'localhost', sessionAffinity: 'None' },
-    },
-    apiService: {
-      metadata: { name: `${METRICS_VERSION}.${METRICS_GROUP}`, labels },
-      spec: {
-        ...{ group: METRICS_GROUP, version: METRICS_VERSION, groupPriorityMinimum: 100, versionPriority: 100 },
-        ...{ service: { ...METRICS_SERVICE, port }, caBundle },
-      },
-    },
-    role: {
-      metadata: { name: 'kobe:metrics-reader', labels: { ...labels, ...Object.fromEntries(aggregated) } },
-      rules: [{ apiGroups: [METRICS_GROUP], resources: ['pods', 'nodes'], verbs: ['get', 'list'] }],
-    },
+    ...loopbackApi(
+      { group: METRICS_GROUP, version: METRICS_VERSION, service: METRICS_SERVICE, port, caBundle },
+      labels,
+    ),
+    role: metricsReader(labels),
   }
 }

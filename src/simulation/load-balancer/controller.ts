@@ -1,4 +1,4 @@
-/** Gives a LoadBalancer Service the address that installers wait for: a name under `.invalid`, which never resolves. */
+/** Gives a LoadBalancer Service the address that installers wait for. */
 
 import type { Service } from '../../api/builtin/core.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
@@ -8,19 +8,30 @@ import {
   type ManagedController,
 } from '../../workload-controllers/engine/planned-controller.ts'
 
-export function createLoadBalancerController(deps: ManagerDeps): ManagedController {
+type AddressOf = (service: Service) => { readonly hostname: string } | { readonly ip: string }
+
+/** A name under `.invalid` never resolves. */
+const simulatedAddress: AddressOf = ({ metadata }) => ({
+  hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid`,
+})
+
+export function createLoadBalancerController(
+  deps: ManagerDeps,
+  addressOf: AddressOf = simulatedAddress,
+): ManagedController {
   return createPlannedController<Service, Service>(deps, {
     name: 'loadbalancer',
     component: 'service-controller',
     subjects: deps.caches.services,
     observe: (service) => service,
-    plan: planLoadBalancer,
+    plan: (service) => planLoadBalancer(service, addressOf),
   })
 }
 
 /** A Service that already has a class or an address belongs to another controller. */
-function planLoadBalancer({ metadata, spec, status }: Service): Plan {
+function planLoadBalancer(service: Service, addressOf: AddressOf): Plan {
+  const { spec, status } = service
   if (spec?.type !== 'LoadBalancer' || spec.loadBalancerClass || status?.loadBalancer?.ingress?.length) return NOTHING
-  const ingress = [{ hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid` }]
+  const ingress = [addressOf(service)]
   return { ...NOTHING, status: { ...status, loadBalancer: { ingress } } }
 }

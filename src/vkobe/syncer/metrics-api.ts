@@ -3,6 +3,7 @@
  *
  * IMPORTANT: discovery never asks the host. While an APIService fails discovery, no namespace of the guest can be deleted.
  */
+
 import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
@@ -12,53 +13,22 @@ import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { CLUSTER_ROLES } from '../../api/builtin/rbac.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hostNameOf } from '../../core/sync/names.ts'
 import { FRONT_PROXY_USER } from '../../core/sync/server-settings.ts'
 import type { MetricsApiSettings } from '../../core/sync/settings.ts'
-import {
-  METRICS_GROUP,
-  METRICS_VERSION,
-  type Measured,
-  metricsObjects,
-  nodeUsage,
-  podUsage,
-} from '../../core/sync/usage.ts'
+import { type Measured, metricsObjects, nodeUsage, podUsage } from '../../core/sync/usage.ts'
 import type { ListOptions } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { type Answer, answerMetrics, failure, METRICS_ROOT } from '../../kube/metrics-routes.ts'
 import type { Frame, Part } from './frame.ts'
 import { keepInGuest } from './keep.ts'
 import { createLoopbackServer, listenOnLoopback } from './loopback-server.ts'
-
-type Answer = readonly [code: number, body: object]
-
-interface Route {
-  readonly plural: keyof typeof KINDS
-  readonly namespace: string | undefined
-  readonly name: string | undefined
-}
-
-const apiVersion = `${METRICS_GROUP}/${METRICS_VERSION}`
-const ROOT = `/apis/${apiVersion}`
-const ROUTE = /^(?:\/namespaces\/([a-z0-9-]+))?\/(pods|nodes)(?:\/([a-z0-9.-]+))?$/
-const KINDS = { pods: 'PodMetrics', nodes: 'NodeMetrics' }
-const DISCOVERY = {
-  ...{ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: apiVersion },
-  resources: Object.entries(KINDS).map(([name, kind]) => {
-    return { name, singularName: '', namespaced: name === 'pods', kind, verbs: ['get', 'list'] }
-  }),
-}
-
-const failure = (code: number, reason: string, message: string): Answer => [
-  code,
-  { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message },
-]
 
 export function createMetricsApiPart(frame: Frame, { port, clientCaFile }: MetricsApiSettings): Part {
   const tls = { ca: readFileSync(clientCaFile), requestCert: true, rejectUnauthorized: true }
   const server = createLoopbackServer(frame.settings, tls)
   server.on('request', async (incoming, outgoing) => {
-    const [code, body] = await answer(frame, incoming).catch(explain)
+    const [code, body] = await answer(frame, incoming)
     outgoing.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   })
   frame.host.cache(PODS)
@@ -76,35 +46,13 @@ export function createMetricsApiPart(frame: Frame, { port, clientCaFile }: Metri
 }
 
 /** The guest's API server has authorised the user for this very path. */
-async function answer(frame: Frame, { socket, method, url = '' }: IncomingMessage): Promise<Answer> {
-  if ((socket as TLSSocket).getPeerCertificate().subject?.CN !== FRONT_PROXY_USER)
+async function answer(frame: Frame, request: IncomingMessage): Promise<Answer> {
+  if ((request.socket as TLSSocket).getPeerCertificate().subject?.CN !== FRONT_PROXY_USER)
     return failure(403, 'Forbidden', "only the cluster's API server may call this API")
-  const [path = '', ...query] = url.split('?')
-  const parameters = new URLSearchParams(query.join('?'))
-  if (method !== 'GET' || /^(1|true)$/.test(parameters.get('watch') ?? ''))
-    return failure(405, 'MethodNotAllowed', 'metrics can only be read and listed')
-  if (path === ROOT) return [200, DISCOVERY]
-  const route = routeOf(path)
-  if (route === undefined) return failure(404, 'NotFound', 'the server could not find the requested resource')
-  return await read(frame, route, parameters)
-}
-
-function routeOf(path: string): Route | undefined {
-  const [, namespace, plural, name] = (path.startsWith(ROOT) && ROUTE.exec(path.slice(ROOT.length))) || []
-  if (plural === 'nodes' && namespace === undefined) return { plural, namespace, name }
-  if (plural === 'pods' && (namespace !== undefined || name === undefined)) return { plural, namespace, name }
-  return undefined
-}
-
-async function read(frame: Frame, { plural, namespace, name }: Route, parameters: URLSearchParams): Promise<Answer> {
-  const labelSelector = parameters.get('labelSelector') ?? undefined
-  const fieldSelector = name === undefined ? (parameters.get('fieldSelector') ?? undefined) : `metadata.name=${name}`
-  const selection = omitUndefined<ListOptions>({ namespace, labelSelector, fieldSelector })
-  const items = (await (plural === 'pods' ? ofPods : ofNodes)(frame, selection)).filter((item) => item !== undefined)
-  const kind = KINDS[plural]
-  if (name === undefined) return [200, { kind: `${kind}List`, apiVersion, metadata: {}, items }]
-  if (items.length > 0) return [200, { kind, apiVersion, ...items[0] }]
-  return failure(404, 'NotFound', `${plural}.${METRICS_GROUP} "${name}" not found`)
+  return await answerMetrics(
+    { pods: (selection) => ofPods(frame, selection), nodes: (selection) => ofNodes(frame, selection) },
+    request,
+  )
 }
 
 /** The guest's API server applies the selectors, so they mean what they mean for pods. */
@@ -123,7 +71,7 @@ async function ofNodes(frame: Frame, selection: ListOptions) {
 }
 
 async function fromHost({ host }: Frame, path: string): Promise<Map<string | undefined, Measured>> {
-  const list = await host.client.raw('GET', `${ROOT}${path}`).catch((cause: unknown) => {
+  const list = await host.client.raw('GET', `${METRICS_ROOT}${path}`).catch((cause: unknown) => {
     const message = isKubeError(cause, 'NotFound')
       ? 'the host cluster has no metrics API. Ask its administrator to install metrics-server'
       : `the metrics API of the host cluster does not answer: ${errorMessage(cause)}`
@@ -131,8 +79,3 @@ async function fromHost({ host }: Frame, path: string): Promise<Map<string | und
   })
   return new Map((list as { items: Measured[] | null }).items?.map((one) => [one.metadata.name, one]))
 }
-
-const explain = (error: unknown): Answer =>
-  isKubeError(error, 'BadRequest')
-    ? failure(400, 'BadRequest', error.message)
-    : failure(503, 'ServiceUnavailable', errorMessage(error))
