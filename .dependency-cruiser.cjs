@@ -123,11 +123,11 @@ module.exports = {
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
     only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
-      '^src/net/',
+      '^src/(net/|api/kubernetes-versions)',
       TOP,
     ]),
     only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/container-node/', [
-      '^src/(api|kube|control-plane|simulation|workload-controllers|vkobe|backends/embedded/records)/',
+      '^src/(api|kube|pki|control-plane|simulation|workload-controllers|vkobe|backends/embedded/records)/',
       '^src/backends/embedded/git-version',
     ]),
     only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [

@@ -12,8 +12,12 @@ inputs:
     description: The file of an embedded ClusterPool for a Kobe that is started on the runner. Default is a pool with one node and no addons.
   containers:
     description: Experimental. With true, pods on a Kobe that is started on the runner really run, under its Docker or Podman. Default is false.
+  kubernetes:
+    description: Experimental. A version such as '1.33', in quotes. It implies containers, and runs Kubernetes' own control plane.
+  nodes:
+    description: With kubernetes, the number of nodes, of which the first is the control node. Default is 1.
   load:
-    description: With containers, the images to load from Docker or Podman into the cluster, separated by commas or white space.
+    description: With containers or kubernetes, the images to load from Docker or Podman into the cluster, separated by commas or white space.
   pool:
     description: The pool to lease from. Default is the only pool that you may use.
   token:

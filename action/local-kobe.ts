@@ -59,21 +59,26 @@ export async function loadLocalImages(
   if (images.length > 0) await run('load the images', args, signal, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
 }
 
+export const wantsContainers = (runner: Runner): boolean =>
+  isOn(runner, 'containers') || Boolean(runner.input('kubernetes'))
+
 export const imagesOf = (runner: Runner): string[] => runner.input('load')?.match(/[^\s,]+/g) ?? []
 
 /** Returns the flags of `kobe up` for the inputs. They are refused if the step uses the Kobe at `endpoint`. */
 export function poolFlagsOf(runner: Runner, endpoint: string | undefined): string[] {
-  const poolFile = runner.input('pool-file')
+  const values = ['pool-file', 'kubernetes', 'nodes'].flatMap((name) =>
+    runner.input(name) ? `--${name}=${runner.input(name)}` : [],
+  )
   const switches = ['strict', 'containers'].filter((name) => isOn(runner, name)).map((name) => `--${name}`)
-  const flags = [...switches, ...(poolFile ? [`--pool-file=${poolFile}`] : [])]
-  if (imagesOf(runner).length > 0 && !isOn(runner, 'containers'))
+  const flags = [...switches, ...values]
+  if (imagesOf(runner).length > 0 && !wantsContainers(runner))
     throw new KobeError('config', 'load needs containers', {
       fix: 'set containers to true, or run `kobe load` in a later step',
     })
   if (endpoint === undefined || flags.length === 0) return flags
   throw new KobeError(
     'config',
-    `containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`,
+    `kubernetes, nodes, containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`,
     {
       fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`",
     },

@@ -27,7 +27,7 @@ import {
   waitForLease,
 } from '../src/client/wait-for-lease.ts'
 import { type Environment, processEnv, readEnvironment } from '../src/config.ts'
-import { imagesOf, loadLocalImages, poolFlagsOf, startLocalKobe, stopLocalKobe } from './local-kobe.ts'
+import { imagesOf, loadLocalImages, poolFlagsOf, startLocalKobe, stopLocalKobe, wantsContainers } from './local-kobe.ts'
 import { explain, isOn, type Runner } from './runner.ts'
 
 /** What the later runs need. It is written as soon as the lease has an ID, so that a step that is killed leaves no lease behind. */
@@ -159,7 +159,7 @@ function admitLocal(runner: Runner, tokenVariable: string | undefined): void {
     throw new KobeError('config', 'no endpoint is given, and require-endpoint is set', {
       fix: 'set the endpoint, and check the name of the variable or secret that holds it',
     })
-  if (isOn(runner, 'containers')) return
+  if (wantsContainers(runner)) return
   const ignored = [
     (runner.input('token') ?? tokenVariable) && 'the token',
     runner.input('ca') && 'the CA',

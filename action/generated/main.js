@@ -1412,6 +1412,17 @@ function accessOf({ kubeconfig }) {
 		token: field("token") ?? ""
 	};
 }
+// src/api/node-api.ts
+const NODE_API_GROUP = "nodes.kobe.kunobi.ninja";
+const root = `/apis/${NODE_API_GROUP}/v1`;
+const NODE_API = {
+	root,
+	machines: `${root}/kobemachines`,
+	health: `${root}/workers-running`,
+	logs: `${root}/logs`,
+	report: `${root}/report`,
+	drills: `${root}/drills`
+};
 // src/base/builtin-group.ts
 const GROUPS = new Set("admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration".split(" ").map((name) => `${name}.k8s.io`));
 const isBuiltinGroup = (group) => !group.includes(".") || GROUPS.has(group);
@@ -1615,7 +1626,7 @@ async function collect(guest, options) {
 	const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2);
 	const resources = { events: await listEvents(bundle, half()) };
 	for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half());
-	const { custom, skipped, statuses } = await discover(bundle, Object.keys(resources));
+	const { custom, skipped, statuses, hasNodeApi } = await discover(bundle, Object.keys(resources));
 	const maxBytes = half();
 	for (const [name, path] of custom) {
 		const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes);
@@ -1623,6 +1634,7 @@ async function collect(guest, options) {
 	}
 	const pods = resources["pods"];
 	const logs = options.logLines === void 0 ? [] : await collectLogs(bundle, pods, options.logLines);
+	if (hasNodeApi && options.logLines !== void 0) logs.push(...await programLogs(bundle, options.logLines));
 	const withStatus = [...custom].filter(([name, path]) => name in resources && statuses.has(`${path}/status`)).map(([name]) => name);
 	return {
 		resources,
@@ -1658,7 +1670,8 @@ async function discover(bundle, collected) {
 	return {
 		custom,
 		skipped: [...skipped],
-		statuses
+		statuses,
+		hasNodeApi: groups.some(({ name }) => name === NODE_API_GROUP)
 	};
 }
 const listable = ({ resources = [] }) => resources.filter(({ name, verbs }) => /^[\w-]{1,63}$/.test(name) && verbs?.includes("list")).map(({ name }) => name);
@@ -1671,6 +1684,15 @@ async function collectLogs(bundle, pods, lines) {
 		if (log !== void 0 && bundle.reserve("logs", sizeOf(log))) logs.push(log);
 	}
 	return logs;
+}
+async function programLogs(bundle, lines) {
+	const { body } = await bundle.read("the logs of the nodes' programs", () => NODE_API.logs);
+	return (Array.isArray(body) ? body.slice(0, MAX_LOGS) : []).map((log) => ({
+		namespace: "Node",
+		pod: String(log?.node),
+		container: String(log?.program),
+		text: redactText(String(log?.text).slice(-65536)).split("\n").slice(-lines - 1).join("\n")
+	})).filter((log) => bundle.reserve("logs", sizeOf(log)));
 }
 async function readLog(bundle, source, lines) {
 	const { namespace, pod, container } = source;
@@ -2067,13 +2089,13 @@ const LIMITS = {
 	maxResponseBytes: 4 << 20
 };
 const MOST_LINES = 20;
-async function readReport(lease, query, signal) {
+async function readReport(lease, path, signal) {
 	const access = accessOf(lease);
 	if (!URL.canParse(access.server)) return void 0;
 	try {
 		const request = {
 			method: "GET",
-			path: `${SIMULATION_REPORT_PATH}${query}`,
+			path,
 			signal,
 			...LIMITS
 		};
@@ -2086,6 +2108,7 @@ async function readReport(lease, query, signal) {
 		throw error;
 	}
 }
+const readFinalReport = async (lease, signal) => await readReport(lease, `/simulation?final`, signal) ?? await readReport(lease, NODE_API.report, signal);
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
 function describe(findings, told) {
 	const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]));
@@ -2098,7 +2121,7 @@ function describe(findings, told) {
 	return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines;
 }
 async function isStrictCluster(lease, signal) {
-	const report = await readReport(lease, "", signal);
+	const report = await readReport(lease, SIMULATION_REPORT_PATH, signal);
 	return report instanceof KobeError ? void 0 : report?.strict === true;
 }
 const STRICT_FAILURES = {
@@ -2107,7 +2130,7 @@ const STRICT_FAILURES = {
 	noVerdict: "not every pod was checked, which fails a job on a strict cluster"
 };
 async function reportSimulation(lease, levels, { isStrict, signal, told = new Set() }) {
-	const report = await readReport(lease, "?final", signal);
+	const report = await readFinalReport(lease, signal);
 	if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`);
 	if (report === void 0 || report instanceof KobeError) return isStrict ? "noVerdict" : void 0;
 	if (printReport(report, levels, told)) return "podCannotStart";
@@ -2799,13 +2822,18 @@ async function loadLocalImages({ endpoint, token }, id, images, signal) {
 		KOBE_TOKEN: token
 	});
 }
+const wantsContainers = (runner) => isOn(runner, "containers") || Boolean(runner.input("kubernetes"));
 const imagesOf = (runner) => runner.input("load")?.match(/[^\s,]+/g) ?? [];
 function poolFlagsOf(runner, endpoint) {
-	const poolFile = runner.input("pool-file");
-	const flags = [...["strict", "containers"].filter((name) => isOn(runner, name)).map((name) => `--${name}`), ...poolFile ? [`--pool-file=${poolFile}`] : []];
-	if (imagesOf(runner).length > 0 && !isOn(runner, "containers")) throw new KobeError("config", "load needs containers", { fix: "set containers to true, or run `kobe load` in a later step" });
+	const values = [
+		"pool-file",
+		"kubernetes",
+		"nodes"
+	].flatMap((name) => runner.input(name) ? `--${name}=${runner.input(name)}` : []);
+	const flags = [...["strict", "containers"].filter((name) => isOn(runner, name)).map((name) => `--${name}`), ...values];
+	if (imagesOf(runner).length > 0 && !wantsContainers(runner)) throw new KobeError("config", "load needs containers", { fix: "set containers to true, or run `kobe load` in a later step" });
 	if (endpoint === void 0 || flags.length === 0) return flags;
-	throw new KobeError("config", `containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
+	throw new KobeError("config", `kubernetes, nodes, containers, strict and pool-file are for a Kobe that this step starts, not for ${endpoint}`, { fix: "leave them out; the server's pool decides, with fields such as `backend.embedded.strict: true`" });
 }
 async function stopLocalKobe(folder) {
 	if (existsSync(stateOf(folder))) await run("stop Kobe", [
@@ -2985,7 +3013,7 @@ function teamServer(runner, endpoint, env) {
 }
 function admitLocal(runner, tokenVariable) {
 	if (isOn(runner, "require-endpoint")) throw new KobeError("config", "no endpoint is given, and require-endpoint is set", { fix: "set the endpoint, and check the name of the variable or secret that holds it" });
-	if (isOn(runner, "containers")) return;
+	if (wantsContainers(runner)) return;
 	const ignored = [
 		(runner.input("token") ?? tokenVariable) && "the token",
 		runner.input("ca") && "the CA",

@@ -1,8 +1,13 @@
 #!/bin/bash
-# The first process of Kobe's node image. Its standard input has a line with a size, a tar archive of that size with Kobe's code, and then
-# the link to Kobe (src/container-node/link.ts). The container ends when one of its programs ends.
+# start.sh INDEX [PROGRAM...] is the first process of a node. Index 0 is the member's container, and the others are the workers in it.
+# It runs containerd, the kubelet, kube-proxy and each PROGRAM, and ends when one of them ends.
 # Kobe shows the last line of the standard error as the cause.
+#
+# The container's standard input has a line with a size, a tar archive of that size with Kobe's code, and then the link to Kobe
+# (src/container-node/link.ts).
 set -euo pipefail
+index=$1
+programs=(kubelet kube-proxy "${@:2}")
 
 fail() { echo "$*" >&2 && exit 1; }
 
@@ -15,7 +20,7 @@ protect_kernel() {
   mount -o remount,bind,ro /sys
   [ ! -e /proc/sysrq-trigger ] || mount --bind /dev/null /proc/sysrq-trigger
   for setting in vm/{overcommit_memory=1,panic_on_oom=0} kernel/{panic=10,panic_on_oops=1} \
-    kernel/keys/{root_maxkeys=1000000,root_maxbytes=25000000}; do
+    kernel/keys/{root_maxkeys=1000000,root_maxbytes=25000000} ${BOOT_ID:+kernel/random/boot_id=$BOOT_ID}; do
     file=/run/${setting##*/}
     echo "${setting#*=}" >"$file"
     mount --bind "$file" "/proc/sys/${setting%=*}"
@@ -34,13 +39,16 @@ prepare_cgroups() {
 prepare_network() {
   [ -e /sys/class/net/eth0 ] || fail "the container has no interface eth0; enable the engine's default bridge network"
   echo 1 >/proc/sys/net/ipv4/ip_forward
-  iptables -t nat -A POSTROUTING -s 10.244.0.0/24 ! -d 10.244.0.0/24 -j MASQUERADE ||
+  # The range has the pods of all nodes, and the workers themselves.
+  [ "$index" != 0 ] || iptables -t nat -A POSTROUTING -s 10.244.0.0/15 -o eth+ -j MASQUERADE ||
     fail "this machine's kernel lacks nftables with NAT; load the modules nf_tables, nft_compat and nft_chain_nat"
+  # Packets for a pod that has ended would otherwise travel back and forth.
+  [ "$index" = 0 ] || ip route add unreachable "10.244.$index.0/24"
   mkdir /run/cni
   cat >/run/cni/pods.conflist <<JSON
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [
   {"type": "ptp", "mtu": $(</sys/class/net/eth0/mtu),
-   "ipam": {"type": "host-local", "subnet": "10.244.0.0/24", "routes": [{"dst": "0.0.0.0/0"}]}},
+   "ipam": {"type": "host-local", "subnet": "10.244.$index.0/24", "routes": [{"dst": "0.0.0.0/0"}]}},
   {"type": "portmap", "capabilities": {"portMappings": true}}]}
 JSON
 }
@@ -68,6 +76,24 @@ TOML
   exec containerd --config /run/containerd.toml
 }
 
+# Nothing writes to the pipe, so reading it is a sleep that needs no process.
+await_file() { until [ -e "$1" ]; do read -r -t 0.02 <>/run/silence || true; done; }
+
+# Kobe writes a program's arguments when it is time to start it.
+run_program() {
+  local args
+  if [ "$1" = kubelet ]; then
+    await_file /run/containerd/containerd.sock
+    ctr --namespace=k8s.io images import /usr/share/pause.tar
+  fi
+  await_file "/run/kobe/$1.args"
+  cd /run/kobe
+  [ ! -e "$1.rules" ] || iptables-restore --noflush "$1.rules"
+  mapfile -t args <"$1.args"
+  # The proxy variables are only for containerd's pulls.
+  exec env -i PATH=/usr/sbin:/usr/bin "$1" "${args[@]}"
+}
+
 # The timeouts end a container whose Kobe has vanished before the link is up.
 run_kobe() {
   local size
@@ -78,24 +104,34 @@ run_kobe() {
 }
 
 trap 'exit 0' TERM INT
-mkdir /var/kobe-started 2>/dev/null || fail 'the container was restarted, which loses its cluster'
+[ "$index" != 0 ] || mkdir /var/kobe-started 2>/dev/null || fail 'the container was restarted, which loses its cluster'
 # Newer engines start containers with a soft limit of 1,024 files, which pods would inherit.
 ulimit -Sn 1048576 2>/dev/null || ulimit -Sn hard
 protect_kernel
 prepare_cgroups
 prepare_network
 mount --make-rshared /
-tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
+[ "$index" != 0 ] || tr -d - </proc/sys/kernel/random/uuid >/etc/machine-id
+mkfifo /run/silence
 
 declare -A names
-run_containerd &>/var/log/containerd.log &
+run_containerd &>>/var/log/containerd.log &
 names[$!]=containerd
-run_kobe <&0 2>/var/log/kobe.log &
-names[$!]=kobe
+for name in "${programs[@]}"; do
+  run_program "$name" &>>"/var/log/$name.log" &
+  names[$!]=$name
+done
+if [ "$index" = 0 ]; then
+  run_kobe <&0 2>/var/log/kobe.log &
+  names[$!]=kobe
+fi
 status=0
 wait -n -p ended || status=$?
 name=${names[$ended]}
 [ "$name$status" != kobe0 ] || exit 0
 # The logs are removed with the container.
 tail -n 20 /var/log/*.log >&2
-fail "$name exited with $status: $(tail -n 1 "/var/log/$name.log")"
+[ "$status" != 137 ] || fail "$name was killed, perhaps for lack of memory"
+# A Go program prints a stack trace or its help after the cause.
+log=/var/log/$name.log
+fail "$name exited with $status: $(grep -aE '^(panic|fatal error|Error): |^F[0-9]{4} ' "$log" | tail -n 1 || grep -a . "$log" | tail -n 1)"

@@ -25,6 +25,7 @@ import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
 import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
 import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
+import { ensureOlderKubernetes, olderKubernetesMirror } from './older-kubernetes.ts'
 import { ensureOpenssh, opensshProgram } from './openssh.ts'
 import { actPath, ensureAct, GITLAB_CI_LOCAL, WINDOWS_NODE } from './other-systems.ts'
 import { ensurePatroniImage, patroniImage } from './patroni.ts'
@@ -144,6 +145,11 @@ export const TOOLS = {
   },
   docker: engine('docker'),
   podman: engine('podman'),
+  'older-kubernetes': {
+    whyMissing: () =>
+      unless(existsSync(olderKubernetesMirror()), '`npm run test:release -- containers/kubernetes` fetches it'),
+    fetch: ensureOlderKubernetes,
+  },
   'previous-kubelet': {
     whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-and-upgrade` fetches it'),
     fetch: installPreviousKubelet,

@@ -65,7 +65,7 @@ export function ensureEngine(engine: EngineName): void {
 export async function startEngineMachine(engine: EngineName, folders: readonly string[] = []): Promise<EngineMachine> {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-engine-'))
   const work = join(dir, 'work')
-  install(work)
+  installKobe(work)
   const args = [MACHINE, 'run', dir, engine, filesOf(engine), dirname(nodeImageArchive()), ...folders]
   const child = spawn('bash', args, { detached: true, stdio: ['pipe', 'pipe', 'inherit'] })
   const exited = once(child, 'exit')
@@ -84,7 +84,7 @@ export async function startEngineMachine(engine: EngineName, folders: readonly s
   }
 }
 
-function install(work: string): void {
+export function installKobe(work: string): void {
   const [kobe, release] = [join(work, 'kobe'), join(work, 'release')]
   for (const name of ['package.json', 'bin', 'deploy', 'docs', 'examples'])
     cpSync(join(ROOT, name), join(kobe, name), { recursive: true })

@@ -2,9 +2,19 @@
 
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
-import { cpSync, existsSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { KUBELET_VERSION, NODE_PROGRAMS, releasePath } from '../../src/container-engine/kubernetes-programs.ts'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { DEFAULT_KUBERNETES } from '../../src/api/kubernetes-versions.ts'
+import { KUBERNETES_PROGRAMS, releasePath } from '../../src/container-engine/kubernetes-programs.ts'
 import { ensureRuntime } from '../archive/build-archive.ts'
 import { sharedCache } from '../assets/cache.ts'
 import { moveOnce } from '../assets/conda.ts'
@@ -22,7 +32,7 @@ const REPOSITORY = '/var/cache/packages'
 
 /** It has `base.tar` and `mirror`. */
 export const buildInputs = (): string =>
-  sharedCache(`node-inputs-${hash('sha256', [...PACKAGES, KUBELET_VERSION, process.version].join()).slice(0, 12)}`)
+  sharedCache(`node-inputs-${hash('sha256', [...PACKAGES, DEFAULT_KUBERNETES, process.version].join()).slice(0, 12)}`)
 
 /** Returns the conda prefix of Kubernetes. @throws Error if this machine cannot make the inputs */
 export function kubernetesPrefix(): string {
@@ -37,14 +47,20 @@ export function ensureBuildInputs(target = buildInputs()): string {
   const prefix = kubernetesPrefix()
   using work = mkdtempDisposableSync(`${target}-`)
   const inputs = join(work.path, 'inputs')
-  for (const program of NODE_PROGRAMS) {
-    const path = join(inputs, 'mirror', releasePath(program, 'amd64'))
-    cpSync(join(prefix, 'bin', program), path, { dereference: true })
-    writeFileSync(`${path}.sha256`, hash('sha256', readFileSync(path)))
-  }
+  addToMirror(join(inputs, 'mirror'), prefix, DEFAULT_KUBERNETES)
   packImage({ files: makeBase(work.path), archive: join(inputs, 'base.tar'), name: NODE_BASE, config: {} })
   moveOnce(inputs, target)
   return target
+}
+
+/** Links the programs of a conda prefix into the layout of Kubernetes' releases. */
+export function addToMirror(mirror: string, prefix: string, version: string): void {
+  for (const program of KUBERNETES_PROGRAMS) {
+    const path = join(mirror, releasePath(program, { version, architecture: 'amd64' }))
+    mkdirSync(dirname(path), { recursive: true })
+    symlinkSync(join(prefix, 'bin', program), path)
+    writeFileSync(`${path}.sha256`, hash('sha256', readFileSync(path)))
+  }
 }
 
 function makeBase(work: string): string {

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NODE_PROGRAMS, releasePath } from '../../src/container-engine/kubernetes-programs.ts'
+import { KUBERNETES_PROGRAMS } from '../../src/container-engine/kubernetes-programs.ts'
 import { copyRecipeTo, nodeImageName } from '../../src/container-engine/node-image.ts'
 import { runtimeComponent } from '../archive/build-archive.ts'
 import { sharedCache } from '../assets/cache.ts'
@@ -22,8 +22,8 @@ export function ensureNodeImage(): void {
 function build(inputs: string, archive: string): void {
   using context = mkdtempDisposableSync(`${archive}-`)
   copyRecipeTo(context.path)
-  for (const program of NODE_PROGRAMS)
-    cpSync(join(inputs, 'mirror', releasePath(program, 'amd64')), join(context.path, program))
+  for (const program of KUBERNETES_PROGRAMS)
+    cpSync(join(kubernetesPrefix(), 'bin', program), join(context.path, program), { dereference: true })
   buildImage({
     context: context.path,
     base: `docker-archive:${join(inputs, 'base.tar')}`,
@@ -40,6 +40,7 @@ export function buildNodeImage(archive: string): Component[] {
   return [
     ...debianComponents(archive, work.path),
     condaComponent(kubernetesPrefix(), 'kubernetes-node'),
+    condaComponent(kubernetesPrefix(), 'kubernetes-server'),
     runtimeComponent('linux-amd64'),
   ]
 }

@@ -36,6 +36,8 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   containers: [
     'src/{container-engine,container-node,backends/embedded/containers}/**',
     'src/client/load-images.ts',
+    'src/{core,cli/operator}/drill/**',
+    'src/api/{kubernetes-versions,node-api}.ts',
     'scripts/{engine,node-image}/**',
     'deploy/node-image/**',
   ],
@@ -46,7 +48,13 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     '{Dockerfile,package.json,scripts/{build,release}.ts}',
     '{bin,deploy/chart,scripts/{archive,bundle,image},src/operator}/**',
   ],
-  vm: ['src/providers/reboot/**', 'src/core/node-jobs/**', 'scripts/assets/virtual-machine.*', 'scripts/cluster/*.sh'],
+  vm: [
+    'src/providers/reboot/**',
+    'src/core/node-jobs/**',
+    'scripts/assets/virtual-machine.*',
+    'deploy/node-image/**',
+    'scripts/cluster/*.sh',
+  ],
   systems: [
     'action.yml',
     'action/**',

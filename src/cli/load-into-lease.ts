@@ -1,4 +1,5 @@
 /** Loads image archives into a leased cluster, for `kobe load` and `kobe with-lease --load`. */
+import { MACHINE_LABEL } from '../api/node-api.ts'
 import { plural } from '../base/plural.ts'
 import type { KobeApi } from '../client/api.ts'
 import { accessOf } from '../client/keep-alive.ts'
@@ -42,10 +43,10 @@ export async function openLoader(
   }
 }
 
-function requireUsable({ metadata: { name }, status }: GuestNode): void {
+function requireUsable({ metadata: { name, labels }, status }: GuestNode): void {
   const version = status?.nodeInfo?.kubeletVersion ?? ''
   // Older API servers cannot pass on the end of a command's input over a WebSocket.
-  if (/^v1\.[12]\d\./.test(version)) {
+  if (!labels?.[MACHINE_LABEL] && /^v1\.[12]\d\./.test(version)) {
     const fix = 'lease from a pool of version 1.30 or later'
     throw new UserError(`node ${name} runs ${version}, which is too old to load images`, {
       fix,

@@ -1,11 +1,12 @@
 /** The options that shape the pool of a Kobe on this machine. */
 
 import { resolve } from 'node:path'
+import { DEFAULT_KUBERNETES, exactKubernetes, KUBERNETES_FORMS, MAX_REAL_NODES } from '../api/kubernetes-versions.ts'
 import { DECLARATION_PATTERNS } from '../api/simulation-report.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from './define-command.ts'
-import type { CheckChoice } from './up/seed.ts'
-import type { PoolChoice } from './up/up-options.ts'
+import type { CheckChoice, PoolChoice } from './up/seed.ts'
+import type {} from './up/up-options.ts'
 import { usageError } from './user-error.ts'
 
 export const POOL_CHOICE_OPTIONS = [
@@ -18,6 +19,14 @@ export const POOL_CHOICE_OPTIONS = [
   {
     flags: '--containers',
     description: 'experimental: really run pods, under Docker or Podman; a lease is root on this machine',
+  },
+  {
+    flags: '--kubernetes <version>',
+    description: `implies --containers: run Kubernetes' own control plane, such as 1.33, 1.33.4, or default for ${DEFAULT_KUBERNETES}`,
+  },
+  {
+    flags: '--nodes <count>',
+    description: `with --kubernetes: up to ${MAX_REAL_NODES} nodes, of which the first is the control node`,
   },
 ] as const
 
@@ -52,9 +61,28 @@ function declarations(input: CommandInput, name: keyof typeof FORMS): string[] |
   return entries.length > 0 ? entries : undefined
 }
 
+function upstreamChoice(input: CommandInput): Pick<PoolChoice, 'kubernetes' | 'nodes'> {
+  const given = stringOption(input, 'kubernetes')
+  const count = stringOption(input, 'nodes')
+  if (given === undefined) {
+    if (count !== undefined)
+      throw usageError('--nodes needs --kubernetes', 'add `--kubernetes default`; for simulated nodes, use --pool-file')
+    return {}
+  }
+  const kubernetes = given === 'default' ? DEFAULT_KUBERNETES : exactKubernetes(given)
+  if (kubernetes === undefined) {
+    const quotes = /^1\.\d$/.test(given) ? `; YAML reads ${given}0 as ${given} unless it is quoted` : ''
+    throw usageError(`--kubernetes does not accept ${JSON.stringify(given)}`, `pass ${KUBERNETES_FORMS}${quotes}`)
+  }
+  if (count === undefined) return { kubernetes }
+  if (/^[1-9]\d*$/.test(count) && Number(count) <= MAX_REAL_NODES) return { kubernetes, nodes: Number(count) }
+  throw usageError(`--nodes does not accept ${JSON.stringify(count)}`, `pass a number from 1 to ${MAX_REAL_NODES}`)
+}
+
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
-  const containers = input.options['containers'] === true
+  const upstream = upstreamChoice(input)
+  const real = ['kubernetes', 'containers'].find((name) => input.options[name] !== undefined)
   const checks: CheckChoice = omitUndefined({
     assumePresent: declarations(input, 'assumePresent'),
     assumeReady: declarations(input, 'assumeReady'),
@@ -62,13 +90,14 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     failOnReferences: input.options['failOnReferences'] === true || undefined,
   })
   const simulated = ['strict', 'fromFile', ...Object.keys(checks)].find((name) => input.options[name] !== undefined)
-  if (containers && simulated !== undefined)
+  if (real && simulated !== undefined)
     throw usageError(
-      `--containers and ${flagOf(simulated)} cannot be used together`,
+      `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,
       `leave out ${flagOf(simulated)}, which is for simulated pods`,
     )
   return {
-    ...(containers && { containers }),
+    ...upstream,
+    ...(real && { containers: true }),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
     ...((input.options['strict'] === true || checks.failOnReferences) && { strict: true }),
     ...(Object.keys(checks).length > 0 && { checks }),
@@ -78,7 +107,7 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
 export function refusePoolChoice(choice: PoolChoice): void {
   const [name] = Object.keys(choice.checks ?? choice)
   if (name === undefined) return
-  const mode = name === 'containers' ? 'workloads: containers' : 'strict: true'
+  const mode = { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ?? 'strict: true'
   const setting = choice.checks ? name : mode
   const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
   throw usageError(`${flagOf(name)} needs --local`, fix)

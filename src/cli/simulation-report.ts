@@ -1,6 +1,7 @@
 /** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
 
 import { setTimeout as pause } from 'node:timers/promises'
+import { NODE_API } from '../api/node-api.ts'
 import {
   FINAL_WAIT_MS,
   type Finding,
@@ -29,13 +30,13 @@ const MOST_LINES = 20
 /** Returns the error if the cluster does not answer, and undefined if it has no report. */
 async function readReport(
   lease: Lease,
-  query: string,
+  path: string,
   signal?: AbortSignal,
 ): Promise<SimulationReport | KobeError | undefined> {
   const access = accessOf(lease)
   if (!URL.canParse(access.server)) return undefined
   try {
-    const request = { method: 'GET', path: `${SIMULATION_REPORT_PATH}${query}`, signal, ...LIMITS } as const
+    const request = { method: 'GET', path, signal, ...LIMITS } as const
     const { status, body } = await exchange(targetOf(access), request)
     if (status >= 500) return new KobeError('unreachable', `the cluster answered with status ${status}`)
     return status === 200 && isReport(body) ? body : undefined
@@ -45,6 +46,11 @@ async function readReport(
     throw error
   }
 }
+
+/** Kubernetes' own API server cannot serve the first path. */
+const readFinalReport = async (lease: Lease, signal?: AbortSignal): ReturnType<typeof readReport> =>
+  (await readReport(lease, `${SIMULATION_REPORT_PATH}?final`, signal)) ??
+  (await readReport(lease, NODE_API.report, signal))
 
 const isReport = (body: unknown): body is SimulationReport =>
   isRecord(body) && Array.isArray(body['waiting']) && Array.isArray(body['passed'])
@@ -68,7 +74,7 @@ function describe(findings: readonly Finding[], told: Told): string[] {
 
 /** Returns undefined if the cluster does not answer. */
 export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promise<boolean | undefined> {
-  const report = await readReport(lease, '', signal)
+  const report = await readReport(lease, SIMULATION_REPORT_PATH, signal)
   return report instanceof KobeError ? undefined : report?.strict === true
 }
 
@@ -86,7 +92,7 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
   let isStrict: boolean | undefined
   let timer: NodeJS.Timeout | undefined
   async function poll(): Promise<void> {
-    const report = await readReport(lease, '', stop.signal)
+    const report = await readReport(lease, SIMULATION_REPORT_PATH, stop.signal)
     if (stop.signal.aborted) return
     // The lease's keep-alive reports a cluster that does not answer.
     if (!(report instanceof KobeError)) {
@@ -124,7 +130,7 @@ export async function reportSimulation(
     told = new Set(),
   }: { readonly told?: Told; readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
 ): Promise<StrictFailure | undefined> {
-  const report = await readReport(lease, '?final', signal)
+  const report = await readFinalReport(lease, signal)
   if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
   if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
   if (printReport(report, levels, told)) return 'podCannotStart'

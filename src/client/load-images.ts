@@ -1,9 +1,10 @@
 /**
  * Imports an image archive on every node of a leased member. It needs only the lease's own token. A short-lived pod on each k3s
- * node runs the node's `ctr`, and Kobe's own node offers it through its proxy. The archive is streamed to all nodes at once.
+ * node runs the node's `ctr`, and Kobe's own nodes offer it through `NODE_API`. The archive is streamed to all nodes at once.
  */
 
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
+import { MACHINE_LABEL, NODE_API } from '../api/node-api.ts'
 import { fullName } from '../base/image-name.ts'
 import { isRecord } from '../base/is-record.ts'
 import type { KobeApi } from './api.ts'
@@ -14,7 +15,7 @@ import { poll } from './poll.ts'
 import { type ApiRequest, type ApiTarget, exchange } from './transport.ts'
 
 export interface GuestNode {
-  readonly metadata: { readonly name: string }
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
   readonly status?: {
     readonly conditions?: readonly { readonly type: string; readonly status: string }[]
     readonly images?: readonly { readonly names?: readonly string[] }[]
@@ -63,10 +64,12 @@ async function ask<T>(cluster: ApiTarget, request: ApiRequest): Promise<T> {
   throw new KobeError('refused', `the cluster refused ${request.method} ${request.path}`, { why, status })
 }
 
-/** The nodes of a k3s member are named after its pods, and Kobe's own node after its member. Other nodes never are. */
+/** The nodes of a k3s member are named after its pods, and Kobe's control node after its member. Its workers have a label. */
 export async function loadableNodesOf(cluster: ApiTarget, member: string, signal: AbortSignal): Promise<GuestNode[]> {
   const { items } = await ask<{ items: GuestNode[] }>(cluster, { method: 'GET', path: '/api/v1/nodes', signal })
-  return items.filter(({ metadata }) => metadata.name.replace(/-(server|agent)-\d+$/, '') === member)
+  return items.filter(
+    ({ metadata }) => metadata.labels?.[MACHINE_LABEL] || metadata.name.replace(/-(server|agent)-\d+$/, '') === member,
+  )
 }
 
 /** Returns the names of the images that are new or changed on any node. */
@@ -77,8 +80,9 @@ export async function loadImages(load: Load): Promise<string[]> {
   const pods = new Map<string, string>()
   try {
     for (const node of nodes) {
-      if (node.metadata.name === load.member) {
-        pods.set(load.member, `/api/v1/nodes/${load.member}:${IMAGE_PORT}/proxy`)
+      const own = pathOfOwnNode(node, load.member)
+      if (own !== undefined) {
+        pods.set(node.metadata.name, own)
         continue
       }
       // Without the signal, so that a pod which was created is also known.
@@ -98,6 +102,11 @@ export async function loadImages(load: Load): Promise<string[]> {
     const remove = (path: string) => ask(cluster, { method: 'DELETE', path, timeoutMs: 10_000 }).catch(ignoreError())
     await Promise.all([...pods.values()].filter(isPod).map(remove))
   }
+}
+
+function pathOfOwnNode({ metadata: { name, labels } }: GuestNode, member: string): string | undefined {
+  if (labels?.[MACHINE_LABEL]) return `${NODE_API.machines}/${name}`
+  return name === member ? `/api/v1/nodes/${member}:${IMAGE_PORT}/proxy` : undefined
 }
 
 /** containerd also lists an image under the digest of its configuration. An engine's ID is that digest, or that of the manifest. */

@@ -1,15 +1,17 @@
 /** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or else by building it there. */
+
 import { hash } from 'node:crypto'
-import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync, symlinkSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync } from 'node:fs'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { DEFAULT_KUBERNETES } from '../api/kubernetes-versions.ts'
 import { processEnv } from '../config.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { callEngine, type Engine, EngineError, feedEngine, proxyVariables, type Work } from './engine.ts'
 import { fetchChecked, readRemote } from './fetch-file.ts'
-import { KUBELET_VERSION, NODE_PROGRAMS, provideProgram } from './kubernetes-programs.ts'
+import { KUBERNETES_PROGRAMS, providePrograms } from './kubernetes-programs.ts'
 import { tarOf } from './program-output.ts'
 import type { SuitableEngine } from './suitable-engine.ts'
 
@@ -18,17 +20,18 @@ export const NODE_IMAGE_FILE = `kobe-node-${KOBE_VERSION}-linux-amd64.tar.gz`
 const ROOT = join(import.meta.dirname, '..', '..')
 const RECIPE_FOLDER = join(ROOT, 'deploy', 'node-image')
 const RECIPE = ['Dockerfile', 'start.sh']
+const FREE_SPACE = "check the free space on the engine's disk"
 const SUMS = 'SHA256SUMS'
 const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release that has ${NODE_IMAGE_FILE} and ${SUMS}, or to none to build the image`
 
 /** The tag has a digest of the build's inputs. It is part of the spec hash, so another build of the same inputs rolls no pool. */
 export function nodeImageName(base: string | undefined = processEnv()['KOBE_NODE_BASE']): string {
-  const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), KUBELET_VERSION, base]
+  const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), DEFAULT_KUBERNETES, base]
   return `localhost/kobe-node:${KOBE_VERSION}-${hash('sha256', inputs.join()).slice(0, 12)}`
 }
 
-export const hasNodeImage = async (engine: Engine): Promise<boolean> =>
-  (await callEngine(engine, ['images', '--quiet', nodeImageName()])) !== ''
+export const hasNodeImage = async (engine: Engine, name: string = nodeImageName()): Promise<boolean> =>
+  (await callEngine(engine, ['images', '--quiet', name])) !== ''
 
 /** Returns the name of the image. @throws EngineError */
 export async function provideNodeImage(suitable: SuitableEngine, work: Work): Promise<string> {
@@ -37,19 +40,53 @@ export async function provideNodeImage(suitable: SuitableEngine, work: Work): Pr
   const { KOBE_RELEASE, KOBE_NODE_BASE } = processEnv()
   const release = KOBE_RELEASE || installed('release-source') || 'none'
   const isReleased = release !== 'none' && architecture === 'amd64' && !KOBE_NODE_BASE
-  const folder = await mkdtemp(join(tmpdir(), 'kobe-node-'))
-  try {
-    await (isReleased ? load(engine, release, folder, work) : build(suitable, folder, work))
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  await inTemporaryFolder((folder) =>
+    isReleased ? load(engine, release, folder, work) : build(suitable, folder, work),
+  )
   if (await hasNodeImage(engine)) return nodeImageName()
   throw isReleased
     ? new EngineError(`${NODE_IMAGE_FILE} does not hold ${nodeImageName()}`, HOW_TO_GET)
-    : new EngineError(
-        `the build has not stored ${nodeImageName()} in ${engine.name}`,
-        'set BUILDX_BUILDER=default, and try again',
-      )
+    : notStored(engine, nodeImageName())
+}
+
+async function inTemporaryFolder(use: (folder: string) => Promise<void>): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'kobe-node-'))
+  await use(folder).finally(() => rm(folder, { recursive: true, force: true }))
+}
+
+const notStored = (engine: Engine, image: string): EngineError =>
+  new EngineError(`the build has not stored ${image} in ${engine.name}`, 'set BUILDX_BUILDER=default, and try again')
+
+export const imageWithVersion = (image: string, version: string): string =>
+  version === DEFAULT_KUBERNETES ? image : `${image}-${version}`
+
+/** Adds the programs of another version to the node image as one layer, for which the engine needs no network. @throws EngineError */
+export async function provideVersion(
+  { engine, image }: { readonly engine: Engine; readonly image: string },
+  version: string,
+  work: Work,
+): Promise<void> {
+  const name = imageWithVersion(image, version)
+  if (name === image || (await hasNodeImage(engine, name))) return
+  const { signal } = work
+  const architecture = await callEngine(engine, ['image', 'inspect', '--format={{.Architecture}}', image], {
+    signal,
+    fix: 'start Kobe again, which restores the node image',
+  })
+  await inTemporaryFolder(async (folder) => {
+    await providePrograms(folder, { version, architecture }, work)
+    await writeFile(join(folder, 'Dockerfile'), `FROM ${image}\nCOPY kube* /usr/bin/\n`)
+    work.progress(`building the image of Kubernetes ${version} in ${engine.name}`)
+    const context = tarOf(folder, ['Dockerfile', ...KUBERNETES_PROGRAMS])
+    const fix = `${FREE_SPACE}; with another builder than Docker's own, set BUILDX_BUILDER=default`
+    await feedEngine(
+      engine,
+      ['build', '--force-rm', `--platform=linux/${architecture}`, `--tag=${name}`, '-'],
+      context,
+      { signal, fix },
+    )
+  })
+  if (!(await hasNodeImage(engine, name))) throw notStored(engine, name)
 }
 
 /** Reads a file that the install script has left beside the package. */
@@ -66,7 +103,7 @@ async function load(engine: Engine, source: string, folder: string, work: Work):
   await fetchChecked({ ...file, title: 'the node image', sha256: line.slice(0, 64) }, archive, work)
   work.progress(`loading the node image into ${engine.name}`)
   const input = createReadStream(archive, { highWaterMark: 1 << 20 })
-  await feedEngine(engine, ['load'], input, { signal: work.signal, fix: "check the free space on the engine's disk" })
+  await feedEngine(engine, ['load'], input, { signal: work.signal, fix: FREE_SPACE })
 }
 
 /** npm does not keep the script's permissions. */
@@ -83,8 +120,7 @@ const STEP = /^(?:step |#\d+ \[)(\d+)\/(\d+)\W+(\w+)/i
 async function build({ engine, architecture, pulls }: SuitableEngine, folder: string, work: Work): Promise<void> {
   const { signal, progress } = work
   copyRecipeTo(folder)
-  for (const program of NODE_PROGRAMS)
-    symlinkSync(await provideProgram(program, architecture, work), join(folder, program))
+  await providePrograms(folder, { version: DEFAULT_KUBERNETES, architecture }, work)
   progress(`building the node image in ${engine.name}, which takes a minute or two`)
   const base = processEnv()['KOBE_NODE_BASE']
   const given = proxyVariables()
@@ -97,7 +133,7 @@ async function build({ engine, architecture, pulls }: SuitableEngine, folder: st
   await feedEngine(
     engine,
     ['build', '--force-rm', `--platform=linux/${architecture}`, `--tag=${nodeImageName()}`, ...args, '-'],
-    tarOf(folder, [...RECIPE, ...NODE_PROGRAMS]),
+    tarOf(folder, [...RECIPE, ...KUBERNETES_PROGRAMS]),
     {
       signal,
       fix: "the build needs its base image and Debian's packages; set http_proxy, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 24 that uses your mirror",

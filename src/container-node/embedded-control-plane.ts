@@ -1,48 +1,35 @@
-/** The API server of a node, and the objects that a new cluster has. */
+/** Kobe's own API server, controllers and scheduler, which run in this process. */
 
+import { randomUUID } from 'node:crypto'
+import { IMAGE_PORT } from '../api/exec-protocol.ts'
 import { NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../backends/embedded/records/member-record.ts'
-import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import {
-  type ControlPlaneOptions,
-  createPki,
-  issueServingCertificate,
-  renderKubeconfig,
-  startControlPlane,
-} from '../control-plane/index.ts'
-import type { Log } from '../kube/log.ts'
+import { type ControlPlaneOptions, renderKubeconfig, startControlPlane } from '../control-plane/index.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { createKubeClient } from '../kube/client/kube-client.ts'
+import { createNodeLifecycleController, createPodCollector } from '../simulation/node-lifecycle/controller.ts'
+import { createScheduler } from '../simulation/scheduler/controller.ts'
+import { resolveTimings } from '../simulation/timings.ts'
 import { reachService, serviceRanges } from '../vkobe/server/services.ts'
+import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
+import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import { WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import { runSigner } from '../workload-controllers/signer.ts'
+import type { Cluster, NodeControlPlane } from './cluster.ts'
+import { OWN_SERVICE } from './cluster.ts'
+import { endpointsAt } from './first-objects.ts'
 import { COMPONENT_RIGHTS, createIdentities } from './identities.ts'
 import type { JobReview } from './job-review.ts'
-import type { NodeAccess } from './programs.ts'
-import { CLUSTER_DOMAIN } from './programs.ts'
-import type { ServiceRange } from './service-range.ts'
-import { STORAGE_CLASS } from './volumes.ts'
+import { fail, log } from './log.ts'
+import { createVolumeControllers } from './volumes.ts'
 
-const API_NAMES = ['', '.default', '.default.svc', `.default.svc.${CLUSTER_DOMAIN}`].map((rest) => `kubernetes${rest}`)
-const DNS_PORTS = [
-  { name: 'dns', port: 53, protocol: 'UDP' as const },
-  { name: 'dns-tcp', port: 53, protocol: 'TCP' as const },
-]
+/** Those of Kubernetes, because a real kubelet reports less often than a simulated one. */
+const TIMINGS = { nodeGraceMs: 50_000, orphanGraceMs: 40_000 }
 
-/** Pods ask the node directly. Programs such as nginx are often configured with this name. */
-export const DNS_SERVICE = {
-  metadata: { namespace: 'kube-system', name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' } },
-  spec: { ports: DNS_PORTS },
-}
-
-export async function startApiServer(
-  { record, pki: stored }: NodeStart,
-  { address, services }: { readonly address: string; readonly services: ServiceRange },
-  review: JobReview,
-  log: Log,
-): Promise<NodeAccess> {
-  const { caCert, adminCert: cert, adminKey: key } = stored
+export async function startEmbedded(cluster: Cluster, review: JobReview): Promise<NodeControlPlane> {
+  const { record, pki, services, frontProxy, control } = cluster
+  const { caCert, adminCert: cert, adminKey: key } = pki
   const { apiPort: port } = NODE_CONTAINER
-  const [tls, front] = await Promise.all([
-    issueServingCertificate({ ...stored, hosts: [address, record.name, services.apiServer, ...API_NAMES] }),
-    createPki({ commonName: 'front-proxy', hosts: [] }),
-  ])
   const identities = createIdentities(record.name)
   const options: ControlPlaneOptions = omitUndefined({
     host: '0.0.0.0',
@@ -50,24 +37,25 @@ export async function startApiServer(
     version: record.version,
     storage: { type: 'memory' },
     storageLimitBytes: STORAGE_LIMIT_BYTES.container,
-    tls,
+    tls: { cert: pki.servingCert, key: pki.servingKey },
     clientCa: caCert,
     serviceRange: services.cidr,
     tokens: [...identities.values()],
     simulationReport: (isFinal: boolean) => review.report(isFinal),
     initialObjects: () => [
       COMPONENT_RIGHTS,
-      { resource: 'storageclasses.storage.k8s.io', object: STORAGE_CLASS },
       ...serviceRanges([services.cidr]),
-      ...endpointsAt(address, { namespace: 'default', name: 'kubernetes' }, [{ name: 'https', port, protocol: 'TCP' }]),
-      ...endpointsAt(address, DNS_SERVICE.metadata, DNS_PORTS),
+      ...endpointsAt(control.address, { namespace: 'default', name: 'kubernetes' }, [
+        { name: 'https', port, protocol: 'TCP' },
+      ]),
     ],
     admissionPlugins: { OwnerReferencesPermissionEnforcement: record.strictOwners === true },
     // The holder's pods reach the same addresses.
     webhooks: { allow: ['0.0.0.0/0'], unserved: 'fail', reachService },
     containers: {
       kubelet: { host: '127.0.0.1', port: 10250, ca: caCert, cert, key },
-      frontProxy: { user: 'kubernetes-admin', ca: front.caCert, cert: front.adminCert, key: front.adminKey },
+      frontProxy,
+      localApis: { [`${OWN_SERVICE.namespace}/${OWN_SERVICE.name}`]: { host: '127.0.0.1', port: IMAGE_PORT } },
       hasOwnNode: true,
       onWebSocketInput: (pod: string) => review.noteWebSocketInput(pod),
     },
@@ -75,31 +63,37 @@ export async function startApiServer(
   })
   await startControlPlane(options)
   const server = `https://127.0.0.1:${port}`
+  const kubeconfigOf = (component: string): string =>
+    renderKubeconfig({ name: record.name, server, caCert, token: identities.get(component)?.token ?? '' })
   return {
-    address,
-    pki: { ...stored, servingCert: tls.cert, servingKey: tls.key },
-    kubeconfigOf: (component) =>
-      renderKubeconfig({ name: record.name, server, caCert, token: identities.get(component)?.token ?? '' }),
+    kubeconfigOf: async (component) => kubeconfigOf(component),
+    controllers: (deps, signal) => createControllers({ ...deps, signal }, cluster, kubeconfigOf),
   }
 }
 
-function endpointsAt(ip: string, { namespace, name }: Record<'namespace' | 'name', string>, ports: readonly object[]) {
-  const labelled = (label: string, value: string) => ({ metadata: { namespace, name, labels: { [label]: value } } })
-  const endpoints = {
-    ...labelled('endpointslice.kubernetes.io/skip-mirror', 'true'),
-    subsets: [{ addresses: [{ ip }], ports }],
+function createControllers(
+  { signal, ...deps }: ManagerDeps & { signal: AbortSignal },
+  cluster: Cluster,
+  kubeconfigOf: (component: string) => string,
+): ManagedController[] {
+  const clientOf = (component: string): KubeClient =>
+    createKubeClient({ kubeconfig: kubeconfigOf(component), userAgent: 'kobe-controllers' })
+  runSigner({ client: clientOf('signer'), log, signal }, () => cluster.pki).catch(fail)
+  const shared = {
+    ...deps,
+    checks: { strict: true, assumePresent: [] },
+    timings: resolveTimings(TIMINGS),
+    uuid: randomUUID,
   }
-  const slice = {
-    ...labelled('kubernetes.io/service-name', name),
-    addressType: 'IPv4',
-    endpoints: [{ addresses: [ip], conditions: { ready: true } }],
-    ports,
+  const depsOf = (component: string): typeof shared => ({ ...shared, client: clientOf(component) })
+  const creators = {
+    ...WORKLOAD_CONTROLLERS,
+    scheduler: createScheduler,
+    nodes: createNodeLifecycleController,
+    podCollector: createPodCollector,
   }
   return [
-    { resource: 'endpoints', object: { apiVersion: 'v1', kind: 'Endpoints', ...endpoints } },
-    {
-      resource: 'endpointslices.discovery.k8s.io',
-      object: { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', ...slice },
-    },
+    ...Object.entries(creators).map(([component, create]) => create(depsOf(component))),
+    ...createVolumeControllers(depsOf('volumes'), cluster),
   ]
 }

@@ -1,16 +1,14 @@
 /**
- * Runs `ctr images` for `kobe load`, which arrives through the node's proxy. A pod cannot do that here, because containerd does not
+ * Runs `ctr images` for `kobe load`. A pod cannot do that here, because containerd does not
  * speak the version of the exec protocol that can end the input.
  */
-import { spawn } from 'node:child_process'
-import { X509Certificate } from 'node:crypto'
-import { type EventEmitter, once } from 'node:events'
-import { createServer } from 'node:https'
+
+import { execFile, spawn } from 'node:child_process'
+import type { EventEmitter } from 'node:events'
+import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
-import type { TLSSocket } from 'node:tls'
-import { CHANNEL, IMAGE_PORT } from '../api/exec-protocol.ts'
-import type { Pki } from '../control-plane/index.ts'
-import { CTR_IMAGES } from './programs.ts'
+import { promisify } from 'node:util'
+import { CHANNEL } from '../api/exec-protocol.ts'
 
 /** What we use of `ws`, which has no types of its own. */
 interface Socket extends EventEmitter {
@@ -20,28 +18,24 @@ interface Socket extends EventEmitter {
   close(): void
 }
 
-export async function serveImages({ caCert: ca, servingCert: cert, servingKey: key, adminCert }: Pki): Promise<void> {
-  const { fingerprint256 } = new X509Certificate(adminCert)
-  const server = createServer({ ca, cert, key, requestCert: true }, (_request, response) =>
-    response.writeHead(426).end(),
+const CTR_IMAGES = ['--namespace=k8s.io', 'images']
+
+export async function imagesOnNode(): Promise<string[]> {
+  return (await promisify(execFile)('ctr', [...CTR_IMAGES, 'list', '--quiet'])).stdout.split('\n')
+}
+
+/** `root` leads to the `/` of a running node. */
+export function serveCtr(request: IncomingMessage, head: Buffer, root: string): void {
+  const { WebSocketServer } = createRequire(import.meta.url)('ws')
+  const command = new URLSearchParams(request.url?.split('?')[1]).getAll('command')
+  const args = [`--address=${root}/run/containerd/containerd.sock`, ...CTR_IMAGES, ...command]
+  new WebSocketServer({ noServer: true }).handleUpgrade(request, request.socket, head, (client: Socket) =>
+    runCtr(client, args),
   )
-  server.on('upgrade', (request, socket: TLSSocket, head) => {
-    // The CA also signs the certificates of the cluster's users, and only the API server has checked the caller's rights.
-    if (socket.getPeerCertificate().fingerprint256 !== fingerprint256) {
-      socket.destroy()
-      return
-    }
-    const { WebSocketServer } = createRequire(import.meta.url)('ws')
-    const args = new URLSearchParams(request.url?.split('?')[1]).getAll('command')
-    new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, head, (client: Socket) =>
-      runCtr(client, args),
-    )
-  })
-  await once(server.listen(IMAGE_PORT, '127.0.0.1'), 'listening')
 }
 
 function runCtr(client: Socket, args: readonly string[]): void {
-  const ctr = spawn('ctr', [...CTR_IMAGES, ...args])
+  const ctr = spawn('ctr', args)
   const sendOn = (channel: number) => (data: Buffer) => client.send(Buffer.concat([Uint8Array.of(channel), data]))
   ctr.stdout.on('data', sendOn(CHANNEL.stdout))
   ctr.stderr.on('data', sendOn(CHANNEL.stderr))

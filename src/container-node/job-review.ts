@@ -9,6 +9,7 @@ import type { Service } from '../api/builtin/core.ts'
 import { NETWORK_POLICIES } from '../api/builtin/networking.ts'
 import type { Pod } from '../api/builtin/pod.ts'
 import { CSI_DRIVERS } from '../api/builtin/storage.ts'
+import { untestedNotice } from '../api/kubernetes-versions.ts'
 import type { KubeObject } from '../api/resource.ts'
 import {
   BROKEN_REFERENCE,
@@ -24,9 +25,12 @@ import { labelsMatch } from '../base/label-selector.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import { createInformer } from '../kube/cache/informer.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
-import { imagesOnNode, refusalOfRules } from './programs.ts'
+import { imagesOnNode } from './images.ts'
+import { refusalOfRules } from './programs.ts'
 
 const NO_EFFECT = 'NoEffect'
+const USE_UPSTREAM =
+  "to run Kubernetes' own control plane, pass --kubernetes VERSION (in a pool: backend.embedded.controlPlane: upstream)"
 
 const subjectOf = (kind: string, { metadata: { namespace, name } }: Pick<KubeObject, 'metadata'>): string =>
   `${kind} ${[namespace, name].filter(Boolean).join('/')}`
@@ -35,10 +39,14 @@ export class JobReview {
   readonly #start: NodeStart
   /** A test deletes its objects before it ends, so each is noted when it is seen. */
   readonly #noted = new Map<string, Finding>()
+  readonly #isUpstream: boolean
+  /** The job has used something that only Kubernetes' own control plane does. */
+  #missesUpstream = false
   #caches: ManagerDeps['caches'] | undefined
 
   constructor(start: NodeStart) {
     this.#start = start
+    this.#isUpstream = start.record.node?.upstream !== undefined
   }
 
   /** The manager's caches must be running. */
@@ -48,13 +56,24 @@ export class JobReview {
     const autoscalers = createInformer(client, AUTOSCALERS, { log })
     const drivers = createInformer(client, CSI_DRIVERS, { log })
     this.#watch(policies, () => ['nothing enforces NetworkPolicies here, so all traffic was allowed'])
-    this.#watch(autoscalers, () => ['no autoscaler runs here, so no workload was scaled'])
-    this.#watch(drivers, ({ spec }) => [spec?.attachRequired !== false && 'nothing creates VolumeAttachments here'])
+    this.#watch(autoscalers, () => [this.#unlessUpstream('no autoscaler runs here, so no workload was scaled')])
+    this.#watch(drivers, ({ spec }) => [
+      spec?.attachRequired !== false && this.#unlessUpstream('nothing creates VolumeAttachments here'),
+    ])
     this.#watch(caches.pods, (pod) => this.#unsupportedIn(pod))
     await Promise.all([policies, autoscalers, drivers].map((informer) => informer.start(signal)))
   }
 
+  noteCrash({ caches, recorder }: ManagerDeps, worker: string, cause: string): void {
+    const message = `${worker} has crashed: ${cause}; \`kobe node power start ${worker}\` boots it again`
+    const reason = 'WorkerCrashed'
+    this.#noted.set(message, { subject: `Node ${worker}`, reason, message })
+    const node = caches.nodes.get(undefined, worker)
+    if (node) recorder('kobe').record(node, { type: 'Warning', reason, message })
+  }
+
   noteWebSocketInput(pod: string): void {
+    this.#missesUpstream = true
     this.#note(
       `Pod ${pod}`,
       'exec over a WebSocket cannot end its input here, so a command that reads to the end hangs; use kubectl',
@@ -70,10 +89,23 @@ export class JobReview {
     return {
       ...NO_FINDINGS,
       strict: false,
-      notice: versionNotice(this.#start.record.version ?? EMBEDDED_VERSION, 0),
+      notice: this.#notice(),
       passed: [...this.#noted.values(), ...(await needlessPulls(pods))],
       references: this.#caches.services.list().flatMap((service) => deadEnds(service, pods)),
     }
+  }
+
+  #notice(): string | undefined {
+    const { version = EMBEDDED_VERSION } = this.#start.record
+    if (this.#isUpstream) return untestedNotice(version)
+    const pretended = versionNotice(version, 0)
+    if (pretended !== undefined) return `${pretended}; ${USE_UPSTREAM}`
+    return this.#missesUpstream ? USE_UPSTREAM : undefined
+  }
+
+  #unlessUpstream(message: string): string | false {
+    this.#missesUpstream = !this.#isUpstream
+    return this.#missesUpstream && message
   }
 
   #watch<T extends KubeObject>(
@@ -104,7 +136,7 @@ export class JobReview {
       spec.hostUsers === false && "this node's containerd has no user namespaces (hostUsers: false)",
       spec.securityContext?.supplementalGroupsPolicy === 'Strict' &&
         "this node's containerd has no supplementalGroupsPolicy: Strict",
-      isUnschedulable && mayPreempt() && 'this scheduler does not preempt pods of lower priority',
+      isUnschedulable && mayPreempt() && this.#unlessUpstream('this scheduler does not preempt pods of lower priority'),
       this.#start.hasMysqlProfile &&
         hasCrashedMysql &&
         "the machine's AppArmor profile may have stopped MySQL; run `sudo apparmor_parser -R /etc/apparmor.d/usr.sbin.mysqld`",
@@ -113,30 +145,17 @@ export class JobReview {
 }
 
 function deadEnds(service: Service, pods: readonly Pod[]): Finding[] {
-  const { metadata, spec, status } = service
+  const { metadata, spec } = service
   const subject = subjectOf('Service', service)
   const selector = Object.entries(spec?.selector ?? {})
     .map((pair) => pair.join('='))
     .join()
-  const findings: Finding[] = []
-  if (
-    selector &&
-    !pods.some(
-      (pod) => pod.metadata.namespace === metadata.namespace && labelsMatch(spec?.selector, pod.metadata.labels),
-    )
-  )
-    findings.push({
-      subject,
-      reason: BROKEN_REFERENCE,
-      message: `it has no endpoints, because no pod has the labels ${selector}`,
-    })
-  if (spec?.type === 'LoadBalancer' && !status?.loadBalancer?.ingress?.length)
-    findings.push({
-      subject,
-      reason: NO_EFFECT,
-      message: "a LoadBalancer gets no address here, so Helm 3's --wait never ends; use another type",
-    })
-  return findings
+  const isSelected = (pod: Pod): boolean =>
+    pod.metadata.namespace === metadata.namespace && labelsMatch(spec?.selector, pod.metadata.labels)
+  if (!selector || pods.some(isSelected)) return []
+  return [
+    { subject, reason: BROKEN_REFERENCE, message: `it has no endpoints, because no pod has the labels ${selector}` },
+  ]
 }
 
 /** A loaded image is ignored under `imagePullPolicy: Always`, which is the default for the tag `latest`. */

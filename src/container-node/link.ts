@@ -13,9 +13,10 @@ import {
   watchSilence,
   widenWindow,
 } from '../backends/embedded/records/node-link.ts'
+import { fail } from './log.ts'
 
 /** `start` resolves when the node is Ready. */
-export function serveLink(start: (settings: NodeStart) => Promise<void>, fail: (error: unknown) => never): void {
+export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
   const { stdin, stdout } = process
   const session = performServerHandshake(Duplex.from({ readable: stdin, writable: stdout }), LINK_OPTIONS)
   widenWindow(session)

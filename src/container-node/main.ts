@@ -1,119 +1,109 @@
 /**
- * Kobe's process in the container of a member with `workloads: containers`. It runs the API server, the
- * controllers and DNS beside a real kubelet and kube-proxy. Nothing is restarted: if a part fails, the container ends.
+ * Kobe's process in the container of a member with `workloads: containers`. It starts a control plane and the nodes' programs, and
+ * provides DNS, volumes, load balancers, metrics and images. Nothing is restarted: if a part of the control node fails, the container ends.
  */
 
-import { randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
 import { findCondition } from '../api/builtin/common.ts'
-import { SERVICES } from '../api/builtin/core.ts'
-import { NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
+import { NODES, type Node } from '../api/builtin/node.ts'
+import { NODE_API } from '../api/node-api.ts'
 import type { NodeStart } from '../backends/embedded/records/node-link.ts'
-import { errorMessage } from '../base/error-message.ts'
-import type { KubeClient } from '../kube/client/client.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
-import { type Log, silentLog } from '../kube/log.ts'
-import { createNodeLifecycleController, createPodCollector } from '../simulation/node-lifecycle/controller.ts'
-import { createScheduler } from '../simulation/scheduler/controller.ts'
-import { resolveTimings } from '../simulation/timings.ts'
+import { METRICS_ROOT } from '../kube/metrics-routes.ts'
+import { createLoadBalancerController } from '../simulation/load-balancer/controller.ts'
 import { createResponder } from '../vkobe/syncer/dns/responder.ts'
 import { serveDns } from '../vkobe/syncer/dns/server.ts'
 import type { HostDns } from '../vkobe/syncer/dns/upstream.ts'
 import { readHostDns } from '../vkobe/syncer/dns/upstream.ts'
 import { zoneOf } from '../vkobe/syncer/dns/zone.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
-import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
-import { createManager, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
-import { runSigner } from '../workload-controllers/signer.ts'
-import { DNS_SERVICE, startApiServer } from './api-server.ts'
-import { serveImages } from './image-server.ts'
+import { createManager } from '../workload-controllers/manager.ts'
+import { CLUSTER_DOMAIN, type Cluster, prepareCluster, untilStarted } from './cluster.ts'
+import { createFirstObjects } from './first-objects.ts'
 import { JobReview } from './job-review.ts'
 import { serveLink } from './link.ts'
-import { CLUSTER_DOMAIN, importPauseImage, startNodePrograms } from './programs.ts'
-import { serviceRangeWithout } from './service-range.ts'
-import { createVolumeControllers } from './volumes.ts'
-
-/** Those of Kubernetes, because a real kubelet reports less often than a simulated one. */
-const TIMINGS = { nodeGraceMs: 50_000, orphanGraceMs: 40_000 }
-
-const report = (fields: object, message: string): boolean =>
-  process.stderr.write(`${message}: ${'err' in fields ? errorMessage(fields.err) : JSON.stringify(fields)}\n`)
-const log: Log = { ...silentLog, warn: report, error: report, child: () => log }
-
-/** The start script passes the last line on as the cause. */
-function fail(error: unknown): never {
-  process.stderr.write(`${errorMessage(error).trim().replaceAll('\n', ' ')}\n`)
-  process.exit(1)
-}
+import { fail, log } from './log.ts'
+import { kubeletMetrics } from './metrics.ts'
+import { serveOwnApis } from './own-apis.ts'
+import { CONTROL_ROLE, startNodePrograms } from './programs.ts'
+import { loadBalancerAddress } from './service-range.ts'
+import { startUpstream } from './upstream-control-plane.ts'
+import { Drills } from './workers/drills.ts'
+import { serveDelayed } from './workers/endpoint-delay.ts'
+import { Worker } from './workers/worker.ts'
 
 async function startNode(settings: NodeStart): Promise<void> {
   for (const [path, text] of Object.entries(settings.files)) {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text, { mode: 0o600 })
   }
-  const { name } = settings.record
-  const address = networkInterfaces()['eth0']?.find(({ family }) => family === 'IPv4')?.address
-  if (address === undefined) throw new Error("the engine's default network gave the container no IPv4 address")
-  const services = serviceRangeWithout([address, ...readHostDns().resolvers.map((resolver) => resolver.address)])
+  const cluster = await prepareCluster(settings)
+  const { control, machines } = cluster
   const review = new JobReview(settings)
-  const [node] = await Promise.all([startApiServer(settings, { address, services }, review, log), importPauseImage()])
-  startNodePrograms(node, fail)
-  const clientOf = (component: string): KubeClient =>
-    createKubeClient({ kubeconfig: node.kubeconfigOf(component), userAgent: 'kobe-controllers' })
-  const { deps, signal, start } = createManager({ client: clientOf('manager'), log })
-  await deps.client.create(SERVICES, { ...DNS_SERVICE, spec: { ...DNS_SERVICE.spec, clusterIP: services.dns } })
-  const zone = zoneOf(CLUSTER_DOMAIN, deps.caches.services, deps.caches.slices)
-  await start(createControllers(deps, clientOf))
-  runSigner({ client: clientOf('signer'), log, signal }, () => node.pki).catch(fail)
-  const host: HostDns = {
-    // The engine changes the resolver when the node joins another network.
-    get resolvers() {
-      return readHostDns().resolvers
-    },
-    // There is no host cluster whose names would have to be hidden.
-    domain: 'invalid',
-    node: { name, address },
-  }
+  let onCrash: (worker: string, cause: string) => void = (worker, cause) => fail(`${worker} did not start: ${cause}`)
+  const workers = new Map(
+    cluster.workers.map((one) => [one.name, new Worker(one, (cause) => onCrash(one.name, cause))]),
+  )
+  const [plane] = await Promise.all([
+    cluster.isUpstream
+      ? startUpstream(cluster)
+      : (await import('./embedded-control-plane.ts')).startEmbedded(cluster, review),
+    ...[...workers.values()].map((worker) => worker.install(control.address)),
+  ])
+  const client = createKubeClient({
+    kubeconfig: await plane.kubeconfigOf('manager', control),
+    userAgent: 'kobe-controllers',
+  })
+  const { deps, signal, start } = createManager({ client, log })
+  const { nodes, services, slices, pods } = deps.caches
+  const drills = new Drills(pods)
+  if (workers.size > 0) await serveDelayed(control.address, () => drills.endpointDelayMs)
+  for (const machine of machines) await startNodePrograms(cluster, machine, plane)
+  await serveOwnApis({ cluster, review, workers, drills, metrics: kubeletMetrics(client) })
+  await createFirstObjects(client, cluster)
+  const responder = createResponder(zoneOf(CLUSTER_DOMAIN, services, slices), hostDnsOf(cluster), log)
+  // Under Kobe's own control plane, its controllers start these caches.
+  if (cluster.isUpstream) await Promise.all([nodes.start(signal), slices.start(signal)])
+  await start([...plane.controllers(deps, signal), createLoadBalancerController(deps, loadBalancerAddress)])
   await Promise.all([
-    serveDns(createResponder(zone, host, log), { address, port: 53 }, log, signal),
-    serveImages(node.pki),
+    serveDns(responder, { address: control.address, port: 53 }, log, signal),
     review.follow(deps, signal),
   ])
-  await untilNodeReady(deps, name)
+  await untilUsable(deps, cluster)
+  onCrash = (worker, cause) => review.noteCrash(deps, worker, cause)
 }
 
-function createControllers(deps: ManagerDeps, clientOf: (component: string) => KubeClient): ManagedController[] {
-  const shared = {
-    ...deps,
-    checks: { strict: true, assumePresent: [] },
-    timings: resolveTimings(TIMINGS),
-    uuid: randomUUID,
+const hostDnsOf = ({ machines }: Cluster): HostDns => ({
+  // The engine changes the resolver when the node joins another network.
+  get resolvers() {
+    return readHostDns().resolvers
+  },
+  // There is no host cluster whose names would have to be hidden.
+  domain: 'invalid',
+  nodes: machines,
+})
+
+/** Ready nodes are not enough: a pod is refused without its account, waits without the CA, and crowds onto the first node without a taint. */
+async function untilUsable({ client, caches }: ManagerDeps, { machines, isUpstream }: Cluster): Promise<void> {
+  for (const { name, index, podRange } of machines) {
+    await untilStarted(`the node ${name}`, () => requireSchedulable(caches.nodes.get(undefined, name)))
+    // A kubelet may not give its node a role.
+    const body = { metadata: { labels: index === 0 ? { [CONTROL_ROLE]: '' } : {} }, spec: { podCIDR: podRange } }
+    if (isUpstream) await client.patch(NODES, { name }, { type: 'merge', body })
   }
-  const depsOf = (component: string): typeof shared => ({ ...shared, client: clientOf(component) })
-  const creators = {
-    ...WORKLOAD_CONTROLLERS,
-    scheduler: createScheduler,
-    nodes: createNodeLifecycleController,
-    podCollector: createPodCollector,
-  }
-  return [
-    ...Object.entries(creators).map(([component, create]) => create(depsOf(component))),
-    ...createVolumeControllers(depsOf('volumes')),
-  ]
+  const defaults = ['serviceaccounts/default', 'configmaps/kube-root-ca.crt'].map(
+    (path) => `/api/v1/namespaces/default/${path}`,
+  )
+  for (const path of [...defaults, NODE_API.root, METRICS_ROOT]) await untilStarted(path, () => client.raw('GET', path))
 }
 
-/** Gives up before the launcher does, which could not say why. */
-async function untilNodeReady({ caches }: ManagerDeps, name: string): Promise<void> {
-  const ready = () => findCondition(caches.nodes.get(undefined, name)?.status?.conditions, 'Ready')
-  while (ready()?.status !== 'True') {
-    if (performance.now() > NODE_CONTAINER.startTimeoutMs * 0.8)
-      throw new Error(`the node is not Ready: ${ready()?.message ?? 'the kubelet has not registered it'}`)
-    await pause(20)
-  }
+function requireSchedulable(node: Node | undefined): void {
+  const ready = findCondition(node?.status?.conditions, 'Ready')
+  if (ready?.status !== 'True') throw new Error(ready?.message ?? 'the kubelet has not registered it')
+  const taint = node?.spec?.taints?.find(({ key }) => key === 'node.kubernetes.io/not-ready')
+  if (taint) throw new Error(`it still has the taint ${taint.key}`)
 }
 
 process.on('uncaughtException', fail)
-serveLink(startNode, fail)
+serveLink(startNode)

@@ -1,38 +1,80 @@
-/** The programs of the node image that Kobe starts: the kubelet, kube-proxy and `ctr`. */
+/** The settings and logs of a node's programs. The node's start script runs each program as soon as its arguments are written. */
 
-import { execFile, spawn } from 'node:child_process'
-import { existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
-import { setTimeout as pause } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import type { Pki } from '../control-plane/index.ts'
+import { createReadStream, globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { text as streamText } from 'node:stream/consumers'
+import { MACHINE_LABEL, type ProgramLog } from '../api/node-api.ts'
+import { CLUSTER_DOMAIN, type Cluster, type Machine, type NodeControlPlane } from './cluster.ts'
+import { DELAY_PORT } from './workers/endpoint-delay.ts'
 
-export interface NodeAccess {
-  readonly address: string
-  /** Its serving certificate has the node's address. */
-  readonly pki: Pki
-  /** `identities.ts` lists the components. */
-  kubeconfigOf(component: string): string
+export type Flags = Readonly<Record<string, string | number | boolean>>
+
+export const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane'
+/** The default is under `/usr`, which is read-only on a worker. */
+export const VOLUME_PLUGINS = '/var/lib/kubelet/volume-plugins'
+const LOG_BYTES = 32 * 1024
+
+/** Returns the path that the node's programs see. The file appears at once, because they may be watching it. */
+export function writeSetting({ settings }: Machine, name: string, text: string): string {
+  mkdirSync(settings, { recursive: true, mode: 0o700 })
+  writeFileSync(join(settings, 'new'), text, { mode: 0o600 })
+  renameSync(join(settings, 'new'), join(settings, name))
+  return `/run/kobe/${name}`
 }
 
-export const CLUSTER_DOMAIN = 'cluster.local'
-export const CTR_IMAGES = ['--namespace=k8s.io', 'images']
-
-/** If containerd does not start, the start script ends the container. */
-export async function importPauseImage(): Promise<void> {
-  while (!existsSync('/run/containerd/containerd.sock')) await pause(20)
-  await promisify(execFile)('ctr', [...CTR_IMAGES, 'import', '/usr/share/pause.tar'])
+export function startProgram(machine: Machine, program: string, flags: Flags): void {
+  writeSetting(
+    machine,
+    `${program}.args`,
+    Object.entries(flags)
+      .map(([name, value]) => `--${name}=${value}\n`)
+      .join(''),
+  )
 }
 
-export function startNodePrograms({ address, pki, kubeconfigOf }: NodeAccess, onExit: (cause: string) => void): void {
-  const settings = {
+export async function startNodePrograms(cluster: Cluster, machine: Machine, plane: NodeControlPlane): Promise<void> {
+  const accessOf = async (program: string): Promise<string> =>
+    writeSetting(machine, `${program}.kubeconfig`, await plane.kubeconfigOf(program, machine))
+  startProgram(machine, 'kubelet', {
+    kubeconfig: await accessOf('kubelet'),
+    config: writeSetting(machine, 'kubelet.json', JSON.stringify(kubeletSettings(cluster, machine))),
+    'node-ip': machine.address,
+    'node-labels': `${MACHINE_LABEL}=${machine.index === 0 ? 'control' : 'worker'}`,
+  })
+  if (cluster.isUpstream) writeSetting(machine, 'kube-proxy.rules', rejectUnknownServices(cluster))
+  startProgram(machine, 'kube-proxy', {
+    kubeconfig: await accessOf('kube-proxy'),
+    ...(cluster.workers.length > 0 && { master: `https://${cluster.control.address}:${DELAY_PORT}` }),
+    'cluster-cidr': machine.podRange,
+    // The size of the connection table belongs to the whole kernel.
+    'conntrack-max-per-core': 0,
+    'conntrack-min': 0,
+    'oom-score-adj': 0,
+  })
+}
+
+/**
+ * A call to a Service that kube-proxy does not know yet would leave the node, and stay in the connection table for two minutes. A later
+ * call from the same source port would follow that entry past kube-proxy's rules, and fail. A rejected packet leaves no entry.
+ */
+const rejectUnknownServices = ({ services }: Cluster): string =>
+  ['*filter', ...['OUTPUT', 'FORWARD'].map((chain) => `-A ${chain} -d ${services.cidr} -j REJECT`), 'COMMIT\n'].join(
+    '\n',
+  )
+
+function kubeletSettings({ control: { address }, pki, isUpstream, workers }: Cluster, machine: Machine): object {
+  const file = (name: string, text: string): string => writeSetting(machine, name, text)
+  return {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',
     kind: 'KubeletConfiguration',
     authentication: { x509: { clientCAFile: file('ca.crt', pki.caCert) } },
     tlsCertFile: file('kubelet.crt', pki.servingCert),
     tlsPrivateKeyFile: file('kubelet.key', pki.servingKey),
     cgroupDriver: 'cgroupfs',
-    // The API server's version has these on, and this kubelet would ignore their fields.
-    featureGates: { EnvFiles: true, HostnameOverride: true, ContainerRestartRules: true },
+    // The version of Kobe's API server has these on, and this kubelet would ignore their fields.
+    featureGates: isUpstream ? {} : { EnvFiles: true, HostnameOverride: true, ContainerRestartRules: true },
+    registerWithTaints: machine.index === 0 && workers.length > 0 ? [{ key: CONTROL_ROLE, effect: 'NoSchedule' }] : [],
+    volumePluginDir: VOLUME_PLUGINS,
     failCgroupV1: false,
     failSwapOn: false,
     oomScoreAdj: 0,
@@ -44,34 +86,6 @@ export function startNodePrograms({ address, pki, kubeconfigOf }: NodeAccess, on
     imageGCHighThresholdPercent: 100,
     evictionHard: { 'nodefs.available': '0%', 'imagefs.available': '0%' },
   }
-  const programs = {
-    kubelet: [`--config=${file('kubelet.json', JSON.stringify(settings))}`, `--node-ip=${address}`],
-    // The size of the connection table belongs to the whole kernel.
-    'kube-proxy': [
-      '--cluster-cidr=10.244.0.0/24',
-      '--conntrack-max-per-core=0',
-      '--conntrack-min=0',
-      '--oom-score-adj=0',
-    ],
-  }
-  for (const [program, args] of Object.entries(programs)) {
-    const access = `--kubeconfig=${file(`${program}.kubeconfig`, kubeconfigOf(program))}`
-    const path = `/var/log/${program}.log`
-    const output = openSync(path, 'a')
-    // The proxy variables are only for containerd's pulls.
-    const child = spawn(program, [access, ...args], {
-      env: { PATH: '/usr/sbin:/usr/bin' },
-      stdio: ['ignore', output, output],
-    })
-    child.on('exit', (code, signal) =>
-      onExit(`${program} exited with ${signal ?? code}: ${readFileSync(path, 'utf8').trim().split('\n').at(-1)}`),
-    )
-  }
-}
-
-function file(name: string, text: string): string {
-  writeFileSync(`/run/${name}`, text, { mode: 0o600 })
-  return `/run/${name}`
 }
 
 /** An engine in a pod has those of its own cluster, which would lead to other Services here. */
@@ -80,8 +94,18 @@ function searchDomains(): string[] {
   return domains.filter((domain) => !domain.endsWith(CLUSTER_DOMAIN))
 }
 
-export async function imagesOnNode(): Promise<string[]> {
-  return (await promisify(execFile)('ctr', [...CTR_IMAGES, 'list', '--quiet'])).stdout.split('\n')
+/** Returns the last whole lines of each program's log. */
+export async function logsOf({ name: node, root }: Machine): Promise<ProgramLog[]> {
+  const read = async (path: string): Promise<ProgramLog> => {
+    const start = Math.max(0, statSync(path).size - LOG_BYTES)
+    const tail = await streamText(createReadStream(path, { start }))
+    return {
+      node,
+      program: basename(path, '.log'),
+      text: start > 0 ? tail.replace(/.*/, '[earlier lines are left out]') : tail,
+    }
+  }
+  return await Promise.all(globSync(join(root, 'var/log/{containerd,etcd,kobe,kube*}.log')).map(read))
 }
 
 /** kube-proxy keeps running when the kernel refuses its rules. Returns the last such refusal in its log. */

@@ -5,11 +5,11 @@ import { planRealClaim, planRealVolume, STORAGE_CLASS } from './volumes.ts'
 function plan(storageClass: object, spec: object = {}) {
   const classes = [{ metadata: meta('fast'), provisioner: STORAGE_CLASS.provisioner, ...storageClass }]
   const claim = { metadata: meta('data'), spec: { storageClassName: 'fast', ...spec } }
-  return planRealClaim({ claim, classes, volumes: [], pods: [] })
+  return planRealClaim({ claim, classes, volumes: [], pods: [] }, 'first')
 }
 
 test("Kobe's provisioner creates a folder, with the reclaim policy of the class", () => {
-  const spec = { hostPath: { type: 'Directory' }, persistentVolumeReclaimPolicy: 'Retain' }
+  const spec = { local: { path: expect.stringContaining('/volumes/pvc-') }, persistentVolumeReclaimPolicy: 'Retain' }
   expect(plan({ reclaimPolicy: 'Retain' }).actions).toMatchObject([{ kind: 'Create', object: { spec } }])
   expect(plan({}, { volumeMode: 'Block' })).toMatchObject({ actions: [], notes: [{ reason: 'ProvisioningFailed' }] })
 })

@@ -1,9 +1,14 @@
-/** Binds claims as a strict simulation does. A new volume of Kobe's provisioner is a folder of the node; others are left to their own. */
-import { chmodSync, mkdirSync } from 'node:fs'
+/**
+ * A volume of Kobe's provisioner is a folder of one node. It is a `local` volume that belongs to root, so that `fsGroup` matters as it does
+ * on a cloud's disk. Without Kubernetes' own binder, claims are also bound here, as a strict simulation binds them.
+ */
+
+import { mkdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { type PersistentVolume, VOLUME_CLAIMS } from '../api/builtin/storage.ts'
 import { DEFAULT_CLASS_ANNOTATION } from '../simulation/initial-objects.ts'
-import { classOf } from '../simulation/volumes/matching.ts'
+import { classOf, SELECTED_NODE } from '../simulation/volumes/matching.ts'
 import { type ObservedClaim, type ObservedVolume, planClaim, planVolume } from '../simulation/volumes/plan-volumes.ts'
 import { BY_NAMESPACE } from '../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
@@ -13,6 +18,7 @@ import {
   type ManagedController,
   wakeAll,
 } from '../workload-controllers/engine/planned-controller.ts'
+import type { Cluster } from './cluster.ts'
 
 const PROVISIONER = 'kobe.kunobi.ninja/host-path'
 /** An external provisioner acts only on claims that name it here. */
@@ -24,13 +30,13 @@ export const STORAGE_CLASS = {
   metadata: { name: 'standard', annotations: { [DEFAULT_CLASS_ANNOTATION]: 'true' } },
   provisioner: PROVISIONER,
   reclaimPolicy: 'Delete',
-  volumeBindingMode: 'Immediate',
 }
 
 const folderOf = ({ metadata }: PersistentVolume): string => `/var/lib/volumes/${metadata.name}`
-const isOwn = (volume: PersistentVolume): boolean => volume.spec.hostPath?.path === folderOf(volume)
+const isOwn = (volume: PersistentVolume): boolean => volume.spec.local?.path === folderOf(volume)
 
-export function planRealClaim(observed: ObservedClaim): Plan {
+/** `defaultNode` gets the volumes that do not wait for a pod. */
+export function planRealClaim(observed: ObservedClaim, defaultNode: string): Plan {
   const { claim, classes } = observed
   const plan = planClaim({ ...observed, strict: true })
   const [action] = plan.actions
@@ -51,8 +57,23 @@ export function planRealClaim(observed: ObservedClaim): Plan {
   }
   const volume = action.object as PersistentVolume
   const { csi: _simulated, ...spec } = volume.spec
-  const hostPath = { path: folderOf(volume), type: 'Directory' }
-  const object = { ...volume, spec: { ...spec, hostPath, persistentVolumeReclaimPolicy: reclaimPolicy } }
+  const matchExpressions = [
+    {
+      key: 'kubernetes.io/hostname',
+      operator: 'In',
+      values: [claim.metadata.annotations?.[SELECTED_NODE] ?? defaultNode],
+    },
+  ]
+  const object = {
+    // Kubernetes' controller leaves the deletion of such a volume to its provisioner.
+    metadata: { ...volume.metadata, annotations: { 'pv.kubernetes.io/provisioned-by': PROVISIONER } },
+    spec: {
+      ...spec,
+      local: { path: folderOf(volume) },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
+      persistentVolumeReclaimPolicy: reclaimPolicy,
+    },
+  }
   return only({ ...action, object })
 }
 
@@ -62,11 +83,30 @@ export function planRealVolume(observed: ObservedVolume): Plan {
   return isForOthers ? { ...NOTHING, status: { ...observed.volume.status, phase: 'Released' } } : plan
 }
 
-export function createVolumeControllers(deps: ManagerDeps): ManagedController[] {
+/** Kubernetes' binder names the provisioner once it has found no free volume. */
+function planProvision(observed: ObservedClaim, defaultNode: string): Plan {
+  const { metadata, spec } = observed.claim
+  const hasVolume = spec.volumeName || observed.volumes.some((volume) => volume.spec.claimRef?.uid === metadata.uid)
+  if (hasVolume || metadata.deletionTimestamp || metadata.annotations?.[WANTED_PROVISIONER] !== PROVISIONER)
+    return NOTHING
+  return planRealClaim({ ...observed, volumes: [] }, defaultNode)
+}
+
+function planReclaim(observed: ObservedVolume): Plan {
+  const [action] = planRealVolume(observed).actions
+  return action?.kind === 'Delete' && observed.volume.status?.phase === 'Released' ? only(action) : NOTHING
+}
+
+export function createVolumeControllers(
+  deps: ManagerDeps,
+  { isUpstream, control, workers }: Cluster,
+): ManagedController[] {
   const { claims, volumes, storageClasses, pods } = deps.caches
   const component = 'persistentvolume-controller'
   volumes.on(({ type, object }) => {
-    if (isOwn(object)) keepFolder(type, object).catch((err: unknown) => deps.log.error({ err }, folderOf(object)))
+    const node = object.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+    const { root } = workers.find(({ name }) => name === node) ?? control
+    if (isOwn(object)) keepFolder(type, object, root).catch((err: unknown) => deps.log.error({ err }, folderOf(object)))
   })
   const binder = createPlannedController(
     deps,
@@ -80,7 +120,7 @@ export function createVolumeControllers(deps: ManagerDeps): ManagedController[] 
         classes: storageClasses.list(),
         pods: pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? ''),
       }),
-      plan: planRealClaim,
+      plan: (observed) => (isUpstream ? planProvision : planRealClaim)(observed, (workers[0] ?? control).name),
       dependents: [volumes],
       sources: [wakeAll(volumes, claims, () => true), wakeAll(storageClasses, claims, () => true)],
     },
@@ -94,16 +134,15 @@ export function createVolumeControllers(deps: ManagerDeps): ManagedController[] 
       volume,
       claim: claims.get(volume.spec.claimRef?.namespace, volume.spec.claimRef?.name ?? ''),
     }),
-    plan: planRealVolume,
+    plan: isUpstream ? planReclaim : planRealVolume,
     sources: [wakeAll(claims, volumes, ({ metadata }, { spec }) => spec.claimRef?.uid === metadata.uid)],
   })
   return [binder, reclaimer]
 }
 
-async function keepFolder(event: string, volume: PersistentVolume): Promise<void> {
-  const folder = folderOf(volume)
-  // The kubelet applies no fsGroup to a host path, so every user may write.
-  if (event !== 'DELETED' && mkdirSync(folder, { recursive: true }) !== undefined) chmodSync(folder, 0o777)
+async function keepFolder(event: string, volume: PersistentVolume, root: string): Promise<void> {
+  const folder = join(root, folderOf(volume))
+  if (event !== 'DELETED') mkdirSync(folder, { recursive: true, mode: 0o755 })
   if (event === 'DELETED' && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
     await rm(folder, { recursive: true, force: true })
 }

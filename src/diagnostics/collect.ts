@@ -2,6 +2,7 @@
  * Collects diagnostics from a cluster within time and size limits. Unreadable items are listed in `omitted`; collection
  * stops early only when the cluster is unreachable.
  */
+import { NODE_API, NODE_API_GROUP, type ProgramLog } from '../api/node-api.ts'
 import type { KubeObject } from '../api/resource.ts'
 import { isBuiltinGroup } from '../base/builtin-group.ts'
 import { plural } from '../base/plural.ts'
@@ -65,7 +66,7 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2)
   const resources: Record<string, object[]> = { events: await listEvents(bundle, half()) }
   for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half())
-  const { custom, skipped, statuses } = await discover(bundle, Object.keys(resources))
+  const { custom, skipped, statuses, hasNodeApi } = await discover(bundle, Object.keys(resources))
   // All custom kinds share one half.
   const maxBytes = half()
   for (const [name, path] of custom) {
@@ -74,6 +75,7 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   }
   const pods = resources['pods'] as KubeObject[]
   const logs = options.logLines === undefined ? [] : await collectLogs(bundle, pods, options.logLines)
+  if (hasNodeApi && options.logLines !== undefined) logs.push(...(await programLogs(bundle, options.logLines)))
   const withStatus = [...custom]
     .filter(([name, path]) => name in resources && statuses.has(`${path}/status`))
     .map(([name]) => name)
@@ -116,7 +118,7 @@ async function discover(bundle: Bundle, collected: readonly string[]) {
     if (group.endsWith('metrics.k8s.io')) skipped.add(`*.${group}`)
     else addAll(group, path, await read(path))
   }
-  return { custom, skipped: [...skipped], statuses }
+  return { custom, skipped: [...skipped], statuses, hasNodeApi: groups.some(({ name }) => name === NODE_API_GROUP) }
 }
 
 /** A resource's name is a DNS label, and a subresource has a slash. */
@@ -132,6 +134,23 @@ async function collectLogs(bundle: Bundle, pods: readonly KubeObject[], lines: n
     if (log !== undefined && bundle.reserve('logs', sizeOf(log))) logs.push(log)
   }
   return logs
+}
+
+/** The programs of a member with containers are not pods. Their logs are filed under `Node`, which no namespace can be called. */
+async function programLogs(bundle: Bundle, lines: number): Promise<PodLog[]> {
+  const { body } = await bundle.read("the logs of the nodes' programs", () => NODE_API.logs)
+  const logs: readonly (Partial<ProgramLog> | null)[] = Array.isArray(body) ? body.slice(0, MAX_LOGS) : []
+  return logs
+    .map((log) => ({
+      namespace: 'Node',
+      pod: String(log?.node),
+      container: String(log?.program),
+      text: redactText(String(log?.text).slice(-LOG_BYTES))
+        .split('\n')
+        .slice(-lines - 1)
+        .join('\n'),
+    }))
+    .filter((log) => bundle.reserve('logs', sizeOf(log)))
 }
 
 /** The request has no `limitBytes`: a kubelet would send the first bytes of the tail, and drop the end with the error. */

@@ -14,7 +14,7 @@ const EMBEDDED_VERSION_RULE = {
   rule: `self.backend.type != 'embedded' || self.cluster.version.matches('${VERSION_PATTERN}') || (oldSelf.hasValue() && oldSelf.value().cluster.version == self.cluster.version)`,
   optionalOldSelf: true,
   fieldPath: '.cluster.version',
-  message: `must be a Kubernetes version such as ${EMBEDDED_VERSION}. Embedded members only report it: they always serve the API of ${EMBEDDED_VERSION}`,
+  message: `must be a Kubernetes version such as ${EMBEDDED_VERSION}. Without controlPlane: upstream, embedded members only report it: they always serve the API of ${EMBEDDED_VERSION}`,
 }
 
 const capiSnapshot = (spec: string): string =>

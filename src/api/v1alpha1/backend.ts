@@ -1,4 +1,5 @@
 /** `spec.backend` of a pool. */
+
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -15,6 +16,7 @@ import {
   text,
   withRules,
 } from '../field.ts'
+import { MAX_REAL_NODES } from '../kubernetes-versions.ts'
 import { DECLARATION_PATTERNS } from '../simulation-report.ts'
 import { CapiSchema } from './backend-capi.ts'
 import { K3sSchema } from './backend-k3s.ts'
@@ -63,10 +65,21 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   workloads: optional(
     choice(
       ['none', 'simulated', 'containers'],
-      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
+      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
     ),
   ),
-  nodes: optional(count('Number of simulated nodes; 1 when left out.', { minimum: 1, maximum: 100 })),
+  controlPlane: optional(
+    choice(
+      ['embedded', 'upstream'],
+      "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`.",
+    ),
+  ),
+  nodes: optional(
+    count(
+      `Number of nodes; 1 when left out. With containers, more than one need \`controlPlane: upstream\`, the first is then a tainted control node, and the limit is ${MAX_REAL_NODES}.`,
+      { minimum: 1, maximum: 100 },
+    ),
+  ),
   ownerPermissions: optional(
     choice(
       ['ignore', 'enforce'],

@@ -6,12 +6,14 @@
 import { realpathSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
+import { NODE_API } from '../../api/node-api.ts'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { imageWithVersion } from '../../container-engine/node-image.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import {
@@ -21,8 +23,8 @@ import {
   type MemberState,
   type MemberTarget,
 } from '../backend.ts'
+import { VersionImages } from './containers/version-images.ts'
 import { createCopies, listSnapshots, removeSnapshot, snapshotPath } from './copies.ts'
-import { gitVersion } from './git-version.ts'
 import { ignoredSettings, NOT_ALLOWED, unsupportedSettings, unsupportedWithContainers } from './ignored-settings.ts'
 import { inspect } from './inspect.ts'
 import {
@@ -36,7 +38,8 @@ import {
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
-import type { Isolation, NodeRuntime, SimulationSettings, Storage } from './records/member-record.ts'
+import { settings, simulationOf, strictOwners, strictWebhooks, upstreamOf, versionOf } from './member-settings.ts'
+import type { NodeRuntime } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {
   /** Members are stored in `<stateDir>/members/<instance>/`, and the shared process in `<stateDir>/shared/`. */
@@ -92,6 +95,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     packageCopies: options.outlivesUpgrades ? resolve(options.stateDir, 'compile-cache', 'packages') : undefined,
   })
   const probe = createHealthProbe()
+  const images = new VersionImages(launcher.wake)
   const membersDir = membersDirOf(options)
   return {
     type: 'embedded',
@@ -104,16 +108,20 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     ],
     ignoredSettings,
     defaultGates: () => [],
-    ensure: (target) => ensure(launcher, target, options),
+    ensure: (target) => ensure(launcher, images, target, options),
     probe: async (target) =>
       isForbidden(target, options) ? { healthy: false, message: NOT_ALLOWED } : await check(launcher, probe, target),
     kubeconfig: (target) => kubeconfig(launcher, target),
-    destroy: ({ name, uid }) => launcher.destroy(name, uid),
+    destroy(target) {
+      images.forget(target)
+      return launcher.destroy(target.name, target.uid)
+    },
     inspect: (target) => inspect(membersDir, target),
     ...createCopies(launcher, membersDir),
     subscribe: launcher.subscribe,
     async close() {
       probe.close()
+      images.close()
       await launcher.close()
     },
     members: async () => [...(await launcher.list()), ...(await listSnapshots(membersDir))],
@@ -132,11 +140,6 @@ const membersDirOf = ({ stateDir }: EmbeddedBackendOptions): string => resolve(s
 /** A start without `--containers` hands out no more of them, but takes no cluster from its holder. */
 const isForbidden = ({ backend, leased }: MemberTarget, { containers }: EmbeddedBackendOptions): boolean =>
   runsContainers(backend) && containers === undefined && !leased
-
-function settings(spec: BackendSpec): { readonly isolation: Isolation; readonly storage: Storage } {
-  const isolation = runsContainers(spec) ? 'container' : (spec.embedded?.isolation ?? 'process')
-  return { isolation, storage: spec.embedded?.storage ?? 'sqlite' }
-}
 
 function simulatedNodesOf({ embedded }: BackendSpec, { simulateWorkloads }: EmbeddedBackendOptions): number {
   if (embedded?.workloads === 'none' || embedded?.workloads === 'containers') return 0
@@ -168,7 +171,7 @@ function fingerprint(
   options: EmbeddedBackendOptions,
   migrated: boolean,
 ): unknown {
-  const version = gitVersion(cluster.version) ?? cluster.version
+  const version = versionOf(spec, cluster) ?? cluster.version
   const nodes = simulatedNodesOf(spec, options)
   // The default is left out: pools that were stored without the setting keep their hash, and so their members.
   // A migrated pool was stored when the default was no nodes.
@@ -180,6 +183,7 @@ function fingerprint(
     version,
     buildVersion: options.buildVersion,
     nodeImage: runsContainers(spec) ? options.containers?.image : undefined,
+    upstream: upstreamOf(spec),
     simulatedNodes,
     simulation: simulationOf(spec),
     strictWebhooks: strictWebhooks(spec),
@@ -187,42 +191,31 @@ function fingerprint(
   })
 }
 
-const strictOwners = ({ embedded }: BackendSpec): true | undefined =>
-  embedded?.ownerPermissions === 'enforce' || undefined
-
-function simulationOf({ embedded }: BackendSpec): SimulationSettings | undefined {
-  if (embedded === undefined) return undefined
-  const given: SimulationSettings = omitUndefined({
-    strict: embedded.strict || undefined,
-    assumePresent: embedded.assumePresent?.length ? embedded.assumePresent : undefined,
-    assumeReady: embedded.assumeReady?.length ? embedded.assumeReady : undefined,
-    declaredOnly: embedded.declaredOnly || undefined,
-    failOnReferences: embedded.failOnReferences || undefined,
-    unservedWebhooks: embedded.strict && embedded.unservedWebhooks === 'skip' ? 'skip' : undefined,
-    nodeLabels: sortedTexts(embedded.nodeLabels),
-    nodeResources: sortedTexts(embedded.nodeResources),
-  })
-  return Object.keys(given).length > 0 ? given : undefined
-}
-
-function sortedTexts(map: Readonly<Record<string, unknown>> = {}): Record<string, string> | undefined {
-  const entries = Object.entries(map).map(([name, value]) => [name, String(value)])
-  return entries.length > 0 ? Object.fromEntries(entries.sort()) : undefined
-}
-
-const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>
-  embedded?.unservedWebhooks === 'fail' || undefined
-
-async function ensure(launcher: Launcher, target: MemberTarget, options: EmbeddedBackendOptions): Promise<MemberState> {
-  const version = gitVersion(target.cluster.version)
+async function ensure(
+  launcher: Launcher,
+  images: VersionImages,
+  target: MemberTarget,
+  options: EmbeddedBackendOptions,
+): Promise<MemberState> {
+  const version = versionOf(target.backend, target.cluster)
   if (version === undefined) {
     const message = `cluster.version ${JSON.stringify(target.cluster.version)} is not a Kubernetes version such as v1.36.0`
     return { state: 'Failed', message }
   }
   if (isForbidden(target, options)) return { state: 'Failed', reason: Reason.Unsupported, message: NOT_ALLOWED }
+  // A member that has run needs no image any more, and must not be lost for lack of one.
+  const needsImage = runsUpstream(target.backend) && target.provisioned === undefined
+  const obstacle = needsImage && options.containers && images.obstacle(target, options.containers, version)
+  if (obstacle) return obstacle
+  const state = await launcher.ensure(launchSpecOf(target, version, options))
+  return state.code === 'FilesMissing' ? await lostMember(target.provisioned?.kubeconfig) : memberState(state)
+}
+
+function launchSpecOf(target: MemberTarget, version: string, options: EmbeddedBackendOptions): LaunchSpec {
   const { name, uid, restoreFrom } = target
+  const upstream = upstreamOf(target.backend)
   const simulatedNodes = simulatedNodesOf(target.backend, options)
-  const spec: LaunchSpec = omitUndefined({
+  return omitUndefined({
     name,
     uid,
     version,
@@ -231,6 +224,7 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
       ? {
           node: options.containers && {
             ...options.containers,
+            ...(upstream && { upstream, image: imageWithVersion(options.containers.image, version) }),
             stateDir: realpathSync(options.stateDir),
             registryMirrors: target.cluster.registryMirrors ?? {},
           },
@@ -244,8 +238,6 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     awaitsAddons: target.awaitsAddons || undefined,
     copy: restoreFrom && { id: restoreFrom.uid, path: snapshotPath(membersDirOf(options), restoreFrom) },
   })
-  const state = await launcher.ensure(spec)
-  return state.code === 'FilesMissing' ? await lostMember(target.provisioned?.kubeconfig) : memberState(state)
 }
 
 function memberState({ state, code, lastCrash, message }: LaunchState): MemberState {
@@ -255,14 +247,16 @@ function memberState({ state, code, lastCrash, message }: LaunchState): MemberSt
 }
 
 /** Inspects the process first, which restarts a dead member even after an operator restart. */
-async function check(launcher: Launcher, probe: HealthProbe, { name, uid }: MemberTarget) {
+async function check(launcher: Launcher, probe: HealthProbe, { name, uid, backend, leased }: MemberTarget) {
   const state = await launcher.inspect(name, uid)
   if (state === undefined) return { healthy: false, message: `there is no member ${name}` } as const
   if (state.state !== 'Running') return { healthy: false, message: state.message } as const
   const credentials = await launcher.credentials(name, uid)
-  return credentials === undefined
-    ? ({ healthy: false, message: `there is no member ${name}` } as const)
-    : probe.check(credentials)
+  if (credentials === undefined) return { healthy: false, message: `there is no member ${name}` } as const
+  const result = await probe.check(credentials)
+  // The holder of a lease may stop workers, and keeps the cluster if one crashes.
+  const needsWorkers = result.healthy && !leased && upstreamOf(backend)?.workers
+  return needsWorkers ? await probe.check(credentials, NODE_API.health) : result
 }
 
 async function kubeconfig(launcher: Launcher, { name, uid }: MemberTarget): Promise<string> {

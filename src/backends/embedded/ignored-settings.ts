@@ -1,13 +1,15 @@
 /** Settings that the schema accepts and the embedded backend refuses or ignores. */
 
+import { KUBERNETES_FORMS, MAX_REAL_NODES, untestedNotice } from '../../api/kubernetes-versions.ts'
 import { quantityOf } from '../../api/quantity.ts'
-import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
 import { checkLabelValue, checkQualifiedName } from '../../control-plane/index.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
-import { EMBEDDED_VERSION, gitVersion, versionNotice } from './git-version.ts'
+import { EMBEDDED_VERSION, versionNotice } from './git-version.ts'
+import { versionOf } from './member-settings.ts'
 
 export function unsupportedSettings({
-  cluster: { version },
+  cluster,
   backend,
 }: Pick<MemberTarget, 'cluster'> & Partial<Pick<MemberTarget, 'backend'>>): UnsupportedSetting[] {
   const amounts = Object.entries(backend?.embedded?.nodeResources ?? {})
@@ -30,8 +32,9 @@ export function unsupportedSettings({
       ? [{ path: 'spec.backend.embedded.failOnReferences', what: 'checking references without strict mode' }]
       : []),
   ]
-  if (gitVersion(version) !== undefined) return settings
-  const what = `version ${JSON.stringify(version)}, which is not a Kubernetes version such as ${EMBEDDED_VERSION}`
+  if (versionOf(backend, cluster) !== undefined) return settings
+  const forms = runsUpstream(backend) ? KUBERNETES_FORMS : `a Kubernetes version such as ${EMBEDDED_VERSION}`
+  const what = `version ${JSON.stringify(cluster.version)}, which is not ${forms}`
   return [{ path: 'spec.cluster.version', what }, ...settings]
 }
 
@@ -48,13 +51,19 @@ const OF_SIMULATION = [
 export const NOT_ALLOWED = 'this Kobe was not started with `kobe up --containers`'
 
 export function unsupportedWithContainers(backend: MemberTarget['backend'], isAllowed: boolean): UnsupportedSetting[] {
-  if (!runsContainers(backend)) return []
-  const { isolation, nodes = 1, unservedWebhooks } = backend.embedded ?? {}
+  const { isolation, nodes = 1, unservedWebhooks, controlPlane } = backend.embedded ?? {}
+  const isUpstream = controlPlane === 'upstream'
+  if (!runsContainers(backend))
+    return isUpstream
+      ? [{ path: 'spec.backend.embedded.controlPlane', what: 'upstream without workloads: containers' }]
+      : []
   const simulated = 'a setting of the simulation together with containers'
   const refused = {
     workloads: !isAllowed && 'containers unless Kobe is started with --containers',
     isolation: isolation === 'shared' && 'containers in a shared process',
-    nodes: nodes > 1 && 'containers on more than one node',
+    nodes: isUpstream
+      ? nodes > MAX_REAL_NODES && `containers on more than ${MAX_REAL_NODES} nodes`
+      : nodes > 1 && 'containers on more than one node without controlPlane: upstream',
     ...Object.fromEntries(OF_SIMULATION.map((name) => [name, backend.embedded?.[name] && simulated])),
     unservedWebhooks: unservedWebhooks === 'skip' && simulated,
   }
@@ -79,6 +88,6 @@ export function ignoredSettings({
   if (resources !== undefined) paths.push('spec.resources')
   const ignored =
     paths.length === 0 ? [] : [`backend embedded ignores ${paths.join(', ')}; remove or choose another backend`]
-  const notice = versionNotice(version)
+  const notice = runsUpstream(backend) ? untestedNotice(version) : versionNotice(version)
   return notice === undefined ? ignored : [...ignored, notice]
 }

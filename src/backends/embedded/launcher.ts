@@ -81,6 +81,8 @@ export interface Launcher {
   list(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Calls `listener` with the name of a member that may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (name: string) => void): () => void
+  /** Checks a member again and calls the listeners, because something that it waits for has changed. */
+  wake(name: string): void
   /** Stops supervising the members and leaves them running. */
   close(): Promise<void>
 }
@@ -133,6 +135,7 @@ export function createLauncher(given: LauncherOptions): Launcher {
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
+    wake: changed,
     async close() {
       closed = true
       await queue.idle()

@@ -36,7 +36,8 @@ import { requireServerRuntime } from '../listener-options.ts'
 import { CHECK_OPTIONS, POOL_CHOICE_OPTIONS, poolChoice, refusePoolChoice } from '../pool-choice.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
-import type { LocalChoice, PoolChoice } from '../up/up-options.ts'
+import type { PoolChoice } from '../up/seed.ts'
+import type { LocalChoice } from '../up/up-options.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { WITH_LEASE_DETAILS } from '../with-lease-help.ts'
 
@@ -46,7 +47,7 @@ export const withLeaseCommand = defineCommand({
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
     ['kobe with-lease --local -- kubectl get nodes', 'without a running Kobe'],
     ['kobe with-lease --local --strict -- helm install shop ./shop --wait', 'test a chart'],
-    ['kobe with-lease --local --containers --load shop:dev -- make e2e', 'run an image that you have built'],
+    ['kobe with-lease --local --kubernetes 1.34 --load shop:dev -- make e2e', 'run an image that you have built'],
     [
       "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
       'several commands, with a 30 minute TTL',

@@ -4,19 +4,22 @@ import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { untestedNotice } from '../../api/kubernetes-versions.ts'
 import { isBuildCurrent } from '../../backends/embedded/processes/clone-build.ts'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import { describeRemote } from '../../container-engine/examine-engine.ts'
-import { provideNodeImage } from '../../container-engine/node-image.ts'
+import { provideNodeImage, provideVersion } from '../../container-engine/node-image.ts'
 import type { SuitableEngine } from '../../container-engine/suitable-engine.ts'
 import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
 import type { CommandContext } from '../define-command.ts'
+import type { PoolChoice } from './seed.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..', '..')
 
 /** @throws EngineError */
 export async function prepareContainers(
   { output, signal }: CommandContext,
+  { kubernetes }: PoolChoice,
   known?: SuitableEngine,
 ): Promise<NodeRuntime> {
   const suitable = known ?? (await findSuitableEngine())
@@ -27,6 +30,11 @@ export async function prepareContainers(
   // A node gets the bundled code, also from a clone that runs its sources.
   if (import.meta.url.endsWith('.ts') && !isBuildCurrent(ROOT))
     await promisify(execFile)(process.execPath, [join(ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
-  const image = await provideNodeImage(suitable, { signal, progress: output.progress }).finally(output.progressDone)
+  const notice = kubernetes && untestedNotice(kubernetes)
+  if (notice) output.note(`kobe: ${notice}`)
+  const work = { signal, progress: output.progress }
+  const image = await provideNodeImage(suitable, work).finally(output.progressDone)
+  // The backend would provide it too, but under the timeouts of a lease, and after the pool has been changed.
+  if (kubernetes) await provideVersion({ engine, image }, kubernetes, work).finally(output.progressDone)
   return { engine, image, pulls, owner: randomBytes(8).toString('hex') }
 }

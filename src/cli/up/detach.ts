@@ -34,7 +34,7 @@ export async function runDetached(
   context: CommandContext,
 ): Promise<number> {
   // Here the user sees the progress of a download, and it does not count against the time for the start.
-  if (options.containers) await (await import('./containers.ts')).prepareContainers(context)
+  if (options.containers) await (await import('./containers.ts')).prepareContainers(context, options)
   const dir = openStateDir(options.stateDir)
   context.output.progress('starting Kobe')
   try {

@@ -61,7 +61,7 @@ export function withLocalKobe<T>(
 async function startLocalKobe(context: CommandContext, choice: LocalChoice, onStop: OnStop): Promise<LocalKobe> {
   const { output } = context
   const containers =
-    choice.engine && (await (await import('./containers.ts')).prepareContainers(context, choice.engine))
+    choice.engine && (await (await import('./containers.ts')).prepareContainers(context, choice, choice.engine))
   const stateDir = await makeLocalFolder((error) =>
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
@@ -92,9 +92,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
     namespace,
     storage: 'memory',
     sizing: ON_DEMAND,
-    strict: choice.strict,
-    checks: choice.checks,
-    containers: choice.containers,
+    ...choice,
   } as const
   const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })
   const chosen =

@@ -1,5 +1,6 @@
 /** The pool of `--pool-file`, which takes the place of the default pool, and the BootstrapConfigs beside it. */
 
+import { DEFAULT_KUBERNETES } from '../../api/kubernetes-versions.ts'
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -14,17 +15,13 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
 import { fieldPathOf, readManifests, validateManifest } from './manifest-file.ts'
-import type { CheckChoice } from './seed.ts'
-import { firstPoolName } from './seed.ts'
+import { chosenFields, firstPoolName, type PoolChoice } from './seed.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-interface Placement {
+interface Placement extends PoolChoice {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
-  readonly strict: boolean | undefined
-  readonly checks?: CheckChoice | undefined
-  readonly containers?: boolean | undefined
   /** Replaces the file's size and scaling. */
   readonly sizing?: Fields
 }
@@ -65,6 +62,9 @@ export async function readPoolFile(path: string, placement: Placement): Promise<
     mistakeIn(stored) {
       const why = failureOf(stored)
       if (why === undefined) return undefined
+      // The mirror or the engine may be at fault, and the cause has its own advice.
+      if (/Kubernetes \S+ is not available|its container ended/.test(why))
+        return new UserError('the cluster did not start', { why })
       const { message } = source.mistake(fieldNamedIn(why, stored), 'does not work')
       return new UserError(message, { why, fix: 'correct the file, and run the command again' })
     },
@@ -91,7 +91,7 @@ function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): 
   return { ...object, apiVersion: API_VERSION, metadata: { ...(name && { name }), ...metadata, namespace } }
 }
 
-function specOf(source: ParsedFile, { storage, strict, checks = {}, containers, sizing }: Placement): Fields {
+function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }: Placement): Fields {
   const { scaling, ...spec } = mappingAt(source, ['spec'])
   const { type = 'embedded', ...backend } = mappingAt(source, ['spec', 'backend'])
   if (type !== 'embedded')
@@ -110,14 +110,17 @@ function specOf(source: ParsedFile, { storage, strict, checks = {}, containers, 
     storage,
     ...written,
     ...Object.fromEntries(flags),
-    ...(strict && { strict }),
-    ...(containers && { workloads: 'containers' }),
+    ...chosenFields(choice),
   }
   return {
     ...spec,
     ...(sizing ?? { scaling }),
     backend: { ...backend, type, embedded },
-    cluster: { version: EMBEDDED_VERSION, ...mappingAt(source, ['spec', 'cluster']) },
+    cluster: {
+      version: embedded.controlPlane === 'upstream' ? DEFAULT_KUBERNETES : EMBEDDED_VERSION,
+      ...mappingAt(source, ['spec', 'cluster']),
+      ...(choice.kubernetes && { version: choice.kubernetes }),
+    },
   }
 }
 

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS, UPGRADE_VERBS } from '../../api/v1alpha1/access-policy.ts'
+import type { Backend } from '../../api/v1alpha1/backend.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { withClusterPoolDefaults } from '../../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
@@ -104,13 +105,35 @@ export interface CheckChoice {
   readonly failOnReferences?: true
 }
 
-interface FirstPoolOptions {
+export interface PoolChoice {
+  /** The path of a ClusterPool's manifest. */
+  readonly poolFile?: string | undefined
+  readonly strict?: boolean | undefined
+  readonly containers?: true | undefined
+  /** An exact version. It implies `containers`. */
+  readonly kubernetes?: string | undefined
+  readonly nodes?: number | undefined
+  /** Only `with-lease` has flags for these. */
+  readonly checks?: CheckChoice | undefined
+}
+
+/** The fields of `spec.backend.embedded` that the flags set, apart from `checks`. */
+export const chosenFields = ({
+  strict,
+  containers,
+  kubernetes,
+  nodes,
+}: PoolChoice): Partial<NonNullable<Backend['embedded']>> => ({
+  ...(strict && { strict }),
+  ...(containers && { workloads: 'containers' }),
+  ...(kubernetes && { controlPlane: 'upstream' }),
+  ...(nodes && { nodes }),
+})
+
+interface FirstPoolOptions extends PoolChoice {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
-  readonly strict?: boolean | undefined
-  readonly checks?: CheckChoice | undefined
-  readonly containers?: boolean | undefined
   /** Default: a fixed size of two. */
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
@@ -119,17 +142,9 @@ export async function ensureFirstPool(client: KubeClient, options: FirstPoolOpti
   await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
 }
 
-export function firstPool({
-  namespace,
-  storage,
-  version,
-  sizing,
-  strict,
-  checks,
-  containers,
-}: FirstPoolOptions): Draft<ClusterPool> {
+export function firstPool({ namespace, storage, version, sizing, ...choice }: FirstPoolOptions): Draft<ClusterPool> {
   return withClusterPoolDefaults({
-    metadata: { name: firstPoolName({ containers }), namespace },
+    metadata: { name: firstPoolName(choice), namespace },
     spec: {
       ...(sizing ?? { size: 2 }),
       backend: {
@@ -137,12 +152,11 @@ export function firstPool({
         embedded: {
           isolation: 'process',
           storage,
-          ...checks,
-          ...(strict && { strict }),
-          ...(containers && { workloads: 'containers' }),
+          ...choice.checks,
+          ...chosenFields(choice),
         },
       },
-      cluster: { version },
+      cluster: { version: choice.kubernetes ?? version },
     },
   })
 }

@@ -15,10 +15,10 @@ import { refreshTls } from '../../operator/tls/tls-refresh.ts'
 import type { Storage } from './host.ts'
 import type { PoolFile } from './pool-file.ts'
 import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from './screen.ts'
-import { ensureFirstPool, ensureLocalAdmin, FIRST_POOL, firstPoolName } from './seed.ts'
+import { chosenFields, ensureFirstPool, ensureLocalAdmin, firstPoolName, type PoolChoice } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
-import { comparableOptions, EMBEDDED_VERSION, type PoolChoice, servingFlags, type UpContext } from './up-options.ts'
+import { comparableOptions, EMBEDDED_VERSION, servingFlags, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
 export interface RunningServices {
@@ -67,10 +67,8 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
 }
 
 /** Returns whether there is at least one pool to wait for. */
-async function seedPool(
-  { options: { namespace, strict, containers, firstPool } }: UpContext,
-  served: RunningServices,
-): Promise<boolean> {
+async function seedPool({ options }: UpContext, served: RunningServices): Promise<boolean> {
+  const { namespace, strict, containers, kubernetes, firstPool } = options
   const { client, storage, poolFile } = served
   const { pools } = served.operator.caches
   if (poolFile !== undefined) {
@@ -78,12 +76,20 @@ async function seedPool(
     return true
   }
   if (!strict && !(firstPool && (containers || isNewHost(served)))) return false
-  await ensureFirstPool(client, { namespace, storage, strict, containers, version: EMBEDDED_VERSION })
+  await ensureFirstPool(client, { ...options, storage, version: EMBEDDED_VERSION })
+  if (!strict && !containers) return true
+  // The user may have edited the pool, so only what the flags name changes.
+  const spec = {
+    backend: { embedded: chosenFields({ ...options, containers: undefined }) },
+    ...(kubernetes && { cluster: { version: kubernetes } }),
+  }
+  const pool = await client.patch(
+    CLUSTER_POOLS,
+    { name: firstPoolName(options), namespace },
+    { type: 'merge', body: { spec } },
+  )
   // The start waits only for the pools that the cache has.
-  if (containers) pools.record(await client.get(CLUSTER_POOLS, { name: firstPoolName({ containers }), namespace }))
-  // The user may have edited the pool, so nothing else of it changes.
-  const body = { spec: { backend: { embedded: { strict } } } }
-  if (strict) pools.record(await client.patch(CLUSTER_POOLS, { name: FIRST_POOL, namespace }, { type: 'merge', body }))
+  pools.record(pool)
   return true
 }
 
@@ -146,7 +152,7 @@ function rememberChoices({ dir, options }: UpContext, { host, storage, operator 
 }
 
 /** After this timeout, the summary is printed even if the pools are not warm. */
-const WARM_TIMEOUT_MS = 60_000
+const WARM_TIMEOUT_MS = { simulated: 60_000, containers: 150_000 }
 
 /** A member that the controllers leave stopped must not use up the whole wait. */
 const RESUME_TIMEOUT_MS = 20_000
@@ -157,7 +163,7 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
   const { operator, backends, client } = served
   let pools: readonly PoolSummary[] = []
   const { caches } = operator
-  const timeout = AbortSignal.timeout(WARM_TIMEOUT_MS)
+  const timeout = AbortSignal.timeout(WARM_TIMEOUT_MS[options.containers ? 'containers' : 'simulated'])
   const signal = AbortSignal.any([context.signal, diskFull, timeout])
   const isResuming = async () => (await Promise.all(caches.instances.list().map(backends.isResuming))).includes(true)
   const deadline = systemClock.monotonic() + RESUME_TIMEOUT_MS

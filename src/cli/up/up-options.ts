@@ -13,16 +13,7 @@ import type { TlsSource } from '../../operator/tls/tls-refresh.ts'
 import { type CommandContext, flagOf } from '../define-command.ts'
 import type { RunLock } from './run-lock.ts'
 import type { Demo } from './screen.ts'
-import type { CheckChoice } from './seed.ts'
-
-export interface PoolChoice {
-  /** The path of a ClusterPool's manifest. */
-  readonly poolFile?: string | undefined
-  readonly strict?: boolean | undefined
-  readonly containers?: true | undefined
-  /** Only `with-lease` has flags for these. */
-  readonly checks?: CheckChoice | undefined
-}
+import type { PoolChoice } from './seed.ts'
 
 export interface LocalChoice extends PoolChoice {
   /** The engine for `containers`. */

@@ -48,7 +48,7 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
     given.output.note(text)
   }
   const context = { ...given, output: { ...given.output, note } }
-  const containers = options.containers && (await prepareContainers(context))
+  const containers = options.containers && (await prepareContainers(context, options))
   const dir = openStateDir(options.stateDir)
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
@@ -106,7 +106,7 @@ async function startParts(
   const tls = await openFileTls(options, dir.tls, tlsContext)
 
   const storage = storageOf(options, settings, dir)
-  const placement = { namespace, storage, strict: options.strict, containers: options.containers }
+  const placement = { ...options, storage }
   const poolFile = options.poolFile === undefined ? undefined : await readPoolFile(options.poolFile, placement)
   output.progress('starting the host API')
   const host = await startHostFor(given, settings, storage)

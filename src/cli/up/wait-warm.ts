@@ -4,7 +4,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
+import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
 import { describePause, describePin } from '../../core/pool/revisions/history.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { PoolFile } from './pool-file.ts'
@@ -76,7 +76,8 @@ export function summarize(pool: ClusterPool): PoolSummary {
 
 function detailsOf({ spec, status }: ClusterPool): string {
   const backend = spec.backend?.type ?? 'k3s'
-  const isolation = runsContainers(spec.backend) ? 'containers' : spec.backend?.embedded?.isolation
+  const containers = runsUpstream(spec.backend) ? 'containers, upstream' : 'containers'
+  const isolation = runsContainers(spec.backend) ? containers : spec.backend?.embedded?.isolation
   return `${backend}${isolation === undefined ? '' : ` (${isolation})`}, Kubernetes ${spec.cluster.version}, phase ${status?.phase ?? 'Unknown'}`
 }
 

@@ -92,7 +92,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       'hostUsers: false',
       'does not preempt',
       'no pod has the labels app=typo',
-      'a LoadBalancer gets no address',
+      'pass --kubernetes VERSION',
       'is on the node, but imagePullPolicy is Always',
       'jobs default/visit: its log ends with: still trying',
     ]

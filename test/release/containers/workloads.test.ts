@@ -85,6 +85,12 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
       'is 0',
     ],
     ['an unchanged image is not sent again', 'kobe load dev --image shop:dev 2>&1', 'No image changed'],
+    ['kubectl top has the pods', 'kubectl top pod client', 'Mi'],
+    [
+      'a LoadBalancer has an address',
+      'kubectl expose deploy shop --name outer --type LoadBalancer --port 8080 || true; kubectl exec client -c main -- timeout 5 wget -qO- http://$(kubectl get service outer -o jsonpath={..ip}):8080',
+      'first',
+    ],
     ['a NodePort answers', 'curl -sm5 $(kubectl get pod client -o jsonpath={.status.hostIP}):30080', 'first'],
     ['a static volume is a host path', inClient('echo kept > /static/file; cat /node/static/file'), 'kept'],
     ['the Service proxy answers', 'kubectl get --raw /api/v1/namespaces/default/services/shop:80/proxy/', 'first'],
@@ -125,7 +131,7 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
     for (const [name, script] of Object.entries({ writer: 'echo saved > /data/file', reader: 'cat /data/file' })) {
       const spec = {
         restartPolicy: 'Never',
-        securityContext: { runAsUser: 1000 },
+        securityContext: { runAsUser: 1000, fsGroup: 1000 },
         containers: [
           { name, image: 'shop:dev', command: ['sh', '-c', script], volumeMounts: [{ name, mountPath: '/data' }] },
         ],

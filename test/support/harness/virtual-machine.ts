@@ -16,7 +16,8 @@ export const OUTER_LOOPBACK = '10.0.2.2'
 
 export type VirtualMachine = Awaited<ReturnType<typeof startVirtualMachine>>
 
-export async function startVirtualMachine(cleanup: AsyncDisposableStack) {
+/** `hardware` are further options of QEMU. */
+export async function startVirtualMachine(cleanup: AsyncDisposableStack, hardware: readonly string[] = []) {
   if (Object.keys(networkInterfaces()).join() !== 'lo') throw new Error("the test must declare needs('own-network')")
   const [port] = await freePorts()
   const file = (name: string) => join(virtualMachineDir(), name)
@@ -26,6 +27,7 @@ export async function startVirtualMachine(cleanup: AsyncDisposableStack) {
     ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off'],
     ...['-drive', `file=${file('disk')},format=raw,if=virtio,snapshot=on`],
     ...['-nic', `user,model=virtio,hostfwd=tcp:127.0.0.1:${port}-10.0.2.15:2000`],
+    ...hardware,
   ])
   cleanup.defer(async () => {
     qemu.child.kill('SIGKILL')

@@ -733,9 +733,15 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                        controlPlane:
+                          type: string
+                          enum:
+                            - embedded
+                            - upstream
+                          description: "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                         nodes:
-                          description: Number of simulated nodes; 1 when left out.
+                          description: "Number of nodes; 1 when left out. With containers, more than one need `controlPlane: upstream`, the first is then a tainted control node, and the limit is 5."
                           format: int32
                           minimum: 1
                           maximum: 100
@@ -2410,9 +2416,15 @@ spec:
                                 - none
                                 - simulated
                                 - containers
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, on one node in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                            controlPlane:
+                              type: string
+                              enum:
+                                - embedded
+                                - upstream
+                              description: "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                             nodes:
-                              description: Number of simulated nodes; 1 when left out.
+                              description: "Number of nodes; 1 when left out. With containers, more than one need `controlPlane: upstream`, the first is then a tainted control node, and the limit is 5."
                               format: int32
                               minimum: 1
                               maximum: 100

@@ -1,8 +1,10 @@
 /** The container of a member with `workloads: containers`: how it is created, and how it is found and removed by its labels. */
+
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { callEngine, type Engine, EngineError, proxyVariables } from '../../../container-engine/engine.ts'
+import { CONTROL_PROGRAMS } from '../../../container-engine/kubernetes-programs.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import { CorruptRecordError, type MemberRecord, memberFile, type NodeSettings } from '../records/member-record.ts'
@@ -26,7 +28,7 @@ export function nodeOf({ name, node }: MemberRecord): NodeSettings {
 
 /** The container has no bind mount and no published port, so the engine may be on any machine. */
 export function runArguments(record: LaunchedRecord): string[] {
-  const { image, pulls } = nodeOf(record)
+  const { image, pulls, upstream } = nodeOf(record)
   return [
     ...['run', '--rm', '--interactive', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
     ...labelsOf(record).map((label) => `--label=${label}`),
@@ -47,6 +49,9 @@ export function runArguments(record: LaunchedRecord): string[] {
     ...proxyVariables().map((name) => `--env=${name}`),
     ...Object.entries(pulls?.proxies ?? {}).map(([name, value]) => `--env=ENGINE_${name}=${value}`),
     image,
+    // The start script takes the node's index, and the programs that it runs besides those of every node.
+    '0',
+    ...(upstream ? ['etcd', ...CONTROL_PROGRAMS] : []),
   ]
 }
 

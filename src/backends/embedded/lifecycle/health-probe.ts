@@ -9,7 +9,8 @@ import type { Credentials } from '../launcher.ts'
 export const probeTimeoutMs = 5000
 
 export interface HealthProbe {
-  check(target: Credentials): Promise<ProbeResult>
+  /** `path` is `/readyz` by default. */
+  check(target: Credentials, path?: string): Promise<ProbeResult>
   close(): void
 }
 
@@ -17,15 +18,15 @@ export interface HealthProbe {
 export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
   const agent = new Agent({ keepAlive: true, maxCachedSessions: 0 })
   return {
-    async check({ url, pki }) {
+    async check({ url, pki }, path = '/readyz') {
       const signal = AbortSignal.timeout(timeoutMs)
       const options = { agent, ca: pki.caCert, cert: pki.adminCert, key: pki.adminKey, signal }
       try {
-        const status = await statusOf(new URL('/readyz', url), options)
-        return status === 200 ? { healthy: true } : { healthy: false, message: `/readyz answers ${status}` }
+        const status = await statusOf(new URL(path, url), options)
+        return status === 200 ? { healthy: true } : { healthy: false, message: `${path} answers ${status}` }
       } catch (error) {
-        if (signal.aborted) return { healthy: false, message: `/readyz did not answer within ${timeoutMs / 1000} s` }
-        return { healthy: false, message: `/readyz: ${errorMessage(error)}` }
+        if (signal.aborted) return { healthy: false, message: `${path} did not answer within ${timeoutMs / 1000} s` }
+        return { healthy: false, message: `${path}: ${errorMessage(error)}` }
       }
     },
     close: () => agent.destroy(),

@@ -59,6 +59,8 @@ export interface NodeSettings extends NodeRuntime {
   readonly stateDir: string
   /** Those of the pool, which come before the engine's. */
   readonly registryMirrors?: PullSettings['mirrors']
+  /** Set if the control plane is Kubernetes' own. */
+  readonly upstream?: { readonly workers: number } | undefined
 }
 
 /** What the launcher and the program in such a container agree on. */

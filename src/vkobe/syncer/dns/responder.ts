@@ -48,10 +48,12 @@ export function createResponder(zone: Zone, host: HostDns, log: Log): Responder 
     }
   }
 
-  const askOutside = async (question: Question, aliases: readonly Answer[]): Promise<Reply> =>
-    question.name === host.node?.name
-      ? { code: CODES.NOERROR, answers: [...aliases, ...addressOf(host.node, question)] }
+  async function askOutside(question: Question, aliases: readonly Answer[]): Promise<Reply> {
+    const node = host.nodes?.find(({ name }) => name === question.name)
+    return node
+      ? { code: CODES.NOERROR, answers: [...aliases, ...addressOf(node, question)] }
       : await forward(question, aliases)
+  }
 
   async function reply({ flags = 0, questions = [] }: DecodedPacket): Promise<Reply> {
     const [question] = questions
@@ -69,7 +71,7 @@ export function createResponder(zone: Zone, host: HostDns, log: Log): Responder 
   }
 }
 
-const addressOf = ({ name, address }: NonNullable<HostDns['node']>, { type }: Question): Answer[] =>
+const addressOf = ({ name, address }: NonNullable<HostDns['nodes']>[number], { type }: Question): Answer[] =>
   type === 'A' ? [{ type, name, ttl: 30, data: address }] : []
 
 const pointsInto = (record: Answer, domain: string): boolean =>

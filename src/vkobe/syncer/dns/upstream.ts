@@ -16,8 +16,8 @@ export interface HostDns {
   readonly resolvers: readonly Resolver[]
   /** The host's cluster domain. */
   readonly domain: string
-  /** A node whose name the resolvers do not know. */
-  readonly node?: Readonly<Record<'name' | 'address', string>>
+  /** The nodes whose names the resolvers do not know. */
+  readonly nodes?: readonly Readonly<Record<'name' | 'address', string>>[]
 }
 
 /** Shorter than the five seconds after which glibc and musl give up. */

@@ -1,0 +1,60 @@
+/** The aggregated API that Kobe serves inside a member with containers. The member's API server authorizes each call. */
+
+export const NODE_API_GROUP = 'nodes.kobe.kunobi.ninja'
+const root = `/apis/${NODE_API_GROUP}/v1`
+
+export const NODE_API = {
+  root,
+  /** `NODE/exec` runs `ctr images`. A POST to `NODE/VERB` switches a worker, and returns its `Power`. */
+  machines: `${root}/kobemachines`,
+  /** Fails unless every worker runs. */
+  health: `${root}/workers-running`,
+  /** Returns the `ProgramLog` of each program. */
+  logs: `${root}/logs`,
+  /** Returns the final `SimulationReport`. */
+  report: `${root}/report`,
+  /** A POST of a `DrillRequest` to `ID` starts a drill. Each GET keeps it going, and a DELETE returns its `DrillRecord`. */
+  drills: `${root}/drills`,
+} as const
+
+/** Marks the nodes that this API knows. Its value is `control` or `worker`. */
+export const MACHINE_LABEL = `${NODE_API_GROUP}/machine`
+
+export const POWER_VERBS = ['stop', 'start', 'restart'] as const
+export type PowerVerb = (typeof POWER_VERBS)[number]
+
+export interface Power {
+  /** Undefined while the worker is off. */
+  readonly bootId: string | undefined
+}
+
+export type ProgramLog = Readonly<Record<'node' | 'program' | 'text', string>>
+
+export interface DrillRequest {
+  /** Each URL with the cluster IP of its Service. */
+  readonly targets: readonly Readonly<Record<'url' | 'address', string>>[]
+  readonly headers: Readonly<Record<string, string>>
+  readonly endpointDelayMs: number
+}
+
+/** Failed requests that followed each other closely. Times are milliseconds since the drill began. */
+export interface Outage {
+  readonly fromMs: number
+  toMs: number
+  failed: number
+  readonly errors: string[]
+}
+
+export interface Calls {
+  readonly url: string
+  requests: number
+  /** The longest time in which no request was sent. */
+  longestPauseMs: number
+  readonly outages: Outage[]
+}
+
+export interface DrillRecord {
+  readonly calls: readonly Calls[]
+  /** `pod` is `namespace/name`. Without it, the node's power was cut. */
+  readonly events: { readonly atMs: number; readonly node: string; readonly pod?: string }[]
+}

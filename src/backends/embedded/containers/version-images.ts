@@ -1,0 +1,67 @@
+/** Fetches and builds each version of Kubernetes once, however many members wait for it. A member that comes after a failure tries anew. */
+
+import { DEFAULT_KUBERNETES } from '../../../api/kubernetes-versions.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { EngineError } from '../../../container-engine/engine.ts'
+import { provideVersion } from '../../../container-engine/node-image.ts'
+import type { MemberState, MemberTarget } from '../../backend.ts'
+import type { NodeRuntime } from '../records/member-record.ts'
+
+type Member = Pick<MemberTarget, 'name' | 'uid'>
+
+interface Attempt {
+  /** Undefined once the image exists. */
+  state: MemberState | undefined
+  /** The names of the members that wait for it. */
+  readonly members: Set<string>
+}
+
+export class VersionImages {
+  readonly #running = new Map<string, Attempt>()
+  readonly #byMember = new Map<string, Attempt>()
+  readonly #closing = new AbortController()
+  readonly #onChange: (member: string) => void
+
+  constructor(onChange: (member: string) => void) {
+    this.#onChange = onChange
+  }
+
+  /** Returns the member's state for as long as its image is missing. */
+  obstacle({ name, uid }: Member, runtime: NodeRuntime, version: string): MemberState | undefined {
+    if (version === DEFAULT_KUBERNETES) return undefined
+    const attempt = this.#byMember.get(uid) ?? this.#running.get(version) ?? this.#start(runtime, version)
+    this.#byMember.set(uid, attempt)
+    attempt.members.add(name)
+    return attempt.state
+  }
+
+  forget({ uid }: Member): void {
+    this.#byMember.delete(uid)
+  }
+
+  close(): void {
+    this.#closing.abort()
+  }
+
+  #start(runtime: NodeRuntime, version: string): Attempt {
+    const attempt: Attempt = {
+      state: { state: 'Provisioning', message: `looking for the image of Kubernetes ${version}` },
+      members: new Set(),
+    }
+    const report = (state: MemberState | undefined): void => {
+      attempt.state = state
+      if (state?.state !== 'Provisioning') this.#running.delete(version)
+      for (const name of attempt.members) this.#onChange(name)
+    }
+    const progress = (message: string): void => report({ state: 'Provisioning', message })
+    this.#running.set(version, attempt)
+    provideVersion(runtime, version, { signal: this.#closing.signal, progress }).then(
+      () => report(undefined),
+      (error: unknown) => {
+        const fix = error instanceof EngineError ? `; ${error.fix}` : ''
+        report({ state: 'Failed', message: `Kubernetes ${version} is not available: ${errorMessage(error)}${fix}` })
+      },
+    )
+    return attempt
+  }
+}

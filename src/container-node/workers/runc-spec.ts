@@ -1,0 +1,68 @@
+/** What runc needs to run a worker: namespaces of its own, all of the container's privileges, and the container's `/usr`. */
+
+import { readFileSync } from 'node:fs'
+import type { Machine } from '../cluster.ts'
+
+/** In the order of their bits. */
+const CAPABILITIES =
+  `CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE
+  NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN SYS_BOOT SYS_NICE
+  SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM
+  BLOCK_SUSPEND AUDIT_READ PERFMON BPF CHECKPOINT_RESTORE`.split(/\s+/)
+
+/** runc fails if it is asked for one that the engine has withheld. */
+function ownCapabilities(): string[] {
+  const bits = BigInt(`0x${/CapBnd:\s*(\w+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]}`)
+  return CAPABILITIES.filter((_, bit) => (bits >> BigInt(bit)) & 1n).map((name) => `CAP_${name}`)
+}
+
+const fresh = (type: string, destination: string, ...options: string[]): object => ({
+  type,
+  source: type,
+  destination,
+  options,
+})
+const shared = (source: string, destination: string, mode: 'ro' | 'rw'): object => ({
+  type: 'bind',
+  source,
+  destination,
+  options: ['bind', mode],
+})
+
+export function runcSpec({ name, index, root, settings }: Machine, bootId: string): object {
+  const all = ownCapabilities()
+  // The container's variables have the proxies for pulls.
+  const inherited = readFileSync('/proc/self/environ', 'utf8').split('\0').filter(Boolean)
+  return {
+    ociVersion: '1.0.2',
+    hostname: name,
+    root: { path: root },
+    process: {
+      args: ['/usr/bin/start.sh', `${index}`],
+      cwd: '/',
+      env: [...inherited, `BOOT_ID=${bootId}`],
+      capabilities: { bounding: all, effective: all, permitted: all },
+    },
+    mounts: [
+      fresh('proc', '/proc'),
+      fresh('sysfs', '/sys'),
+      fresh('cgroup', '/sys/fs/cgroup'),
+      fresh('tmpfs', '/run', 'mode=755'),
+      fresh('tmpfs', '/dev', 'mode=755'),
+      fresh('tmpfs', '/dev/shm'),
+      fresh('devpts', '/dev/pts', 'newinstance', 'ptmxmode=666'),
+      // The kubelet learns of OOM kills there.
+      shared('/dev/kmsg', '/dev/kmsg', 'rw'),
+      shared('/usr', '/usr', 'ro'),
+      shared(settings, '/run/kobe', 'ro'),
+    ],
+    linux: {
+      cgroupsPath: `/machines/${name}`,
+      resources: { devices: [{ allow: true, access: 'rwm' }] },
+      namespaces: [
+        ...['pid', 'ipc', 'uts', 'mount', 'cgroup'].map((type) => ({ type })),
+        { type: 'network', path: `/run/netns/${name}` },
+      ],
+    },
+  }
+}
