@@ -1,6 +1,7 @@
 import { defineCommand } from '../define-command.ts'
 import { cancelCommand } from './node/cancel.ts'
 import { checkNodesCommand } from './node/check.ts'
+import { drillCommand, powerCommand } from './node/drill.ts'
 import { explainOperationCommand } from './node/explain.ts'
 import { freezeCommand, unfreezeCommand } from './node/freeze.ts'
 import { maintainCommand } from './node/maintain.ts'
@@ -30,6 +31,16 @@ export const nodeCommand = defineCommand({
       name: 'maintain',
       summary: 'Drain each node of any cluster and run your command for it, without a running Kobe',
       load: async () => maintainCommand,
+    },
+    {
+      name: 'drill',
+      summary: 'Test whether an application survives a rolling restart of nodes',
+      load: async () => drillCommand,
+    },
+    {
+      name: 'power',
+      summary: 'Stop, start or restart a worker of a cluster of --nodes',
+      load: async () => powerCommand,
     },
     { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
     { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },

@@ -52,7 +52,7 @@ function refuseContradictions(input: CommandInput): void {
   if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
 }
 
-const durationOrZero = (input: CommandInput, name: string): string | undefined =>
+export const durationOrZero = (input: CommandInput, name: string): string | undefined =>
   /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
 
 function onlyIfOf(input: CommandInput): string[] | undefined {

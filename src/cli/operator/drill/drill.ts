@@ -1,0 +1,139 @@
+/** `kobe node drill`: `kobe node maintain` restarts the workers, while the control node calls the URLs. */
+
+import { randomUUID } from 'node:crypto'
+import { join } from 'node:path'
+import { SERVICES, type Service } from '../../../api/builtin/core.ts'
+import { PODS } from '../../../api/builtin/pod.ts'
+import type { DrillRecord, DrillRequest } from '../../../api/node-api.ts'
+import { MACHINE_LABEL, NODE_API } from '../../../api/node-api.ts'
+import { plural } from '../../../base/plural.ts'
+import { judgeDrill } from '../../../core/drill/judge-drill.ts'
+import type { DrillTarget } from '../../../core/drill/targets.ts'
+import { drillTarget } from '../../../core/drill/targets.ts'
+import { currentBootId } from '../../../core/maintain/node-changes.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { systemClock } from '../../../kube/clock.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { listInPages } from '../../../kube/list-in-pages.ts'
+import { listNodes } from '../../../operator/maintain/node-marks.ts'
+import type { CommandContext, CommandInput } from '../../define-command.ts'
+import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
+import { maintain } from '../maintain/maintain.ts'
+import { refusal } from '../maintain/session.ts'
+import type { UserCluster } from '../user-cluster.ts'
+import type { DrillOptions } from './drill-options.ts'
+import { drillOptions } from './drill-options.ts'
+import { printDrill, verdictOf } from './drill-result.ts'
+import { refusedAs, withOwnCluster } from './own-cluster.ts'
+
+const KOBE = join(import.meta.dirname, '..', '..', '..', '..', 'bin', 'kobe.js')
+const HEARTBEAT_MS = 1_000
+const REFUSED = 'the drill is refused, and nothing was changed'
+
+export function drill(context: CommandContext, input: CommandInput): Promise<ExitCode> {
+  const options = drillOptions(input)
+  return withOwnCluster(context, input, async (cluster) => {
+    const { client } = cluster
+    const before = await bootIdsOfWorkers(client)
+    if (before.size < 2)
+      throw refusal(
+        REFUSED,
+        `the cluster has ${plural(before.size, 'worker')}, so evicted pods would have no place`,
+        'start it with --nodes 3',
+      )
+    const services = await listInPages(client, SERVICES, (service) => service)
+    const targets = targetsOf(options, services)
+    const endCalls = await startCalls(context, client, {
+      ...options,
+      targets: targets.map(({ url, address }) => ({ url, address })),
+    })
+    const pods = await listInPages(client, PODS, (pod) => pod)
+    const failure = await restartWorkers(context, input, cluster)
+    const record = await endCalls().catch((error: unknown) => Promise.reject(failure ?? error))
+    const after = await bootIdsOfWorkers(client)
+    const workers = [...before].map(([name, bootId]) => ({ name, restarted: (after.get(name) ?? bootId) !== bootId }))
+    const result = judgeDrill({ ...options, targets, record, services, pods, workers })
+    if (failure === undefined || record.events.length > 0) await printDrill(context, result, failure === undefined)
+    if (failure !== undefined) throw failure
+    return verdictOf(result)
+  })
+}
+
+async function bootIdsOfWorkers(client: KubeClient): Promise<Map<string, string>> {
+  const workers = (await listNodes(client)).filter(({ metadata }) => metadata.labels?.[MACHINE_LABEL] === 'worker')
+  return new Map(workers.map((node) => [node.metadata.name, currentBootId(node)]))
+}
+
+function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service[]): DrillTarget[] {
+  return urls.map((url) => {
+    const target = drillTarget(url, services, namespace)
+    if (typeof target !== 'string') return target
+    throw refusal(
+      REFUSED,
+      target,
+      "write http://SERVICE.NAMESPACE:PORT/; for an Ingress, name its controller's Service, and add --header 'Host: NAME'",
+    )
+  })
+}
+
+/** Returns the function that ends the calls. They also end when the heartbeats do. */
+async function startCalls(
+  { output, signal }: CommandContext,
+  client: KubeClient,
+  request: DrillRequest,
+): Promise<() => Promise<DrillRecord>> {
+  const path = `${NODE_API.drills}/${randomUUID()}`
+  output.progress('checking that each URL answers')
+  await client
+    .raw('POST', path, request, { signal })
+    .catch(refusedAs(REFUSED, 'check `kubectl get pods,endpointslices`, and try again'))
+    .finally(output.progressDone)
+  // If too many heartbeats fail, the last request reports it.
+  const heartbeat = setInterval(() => client.raw('GET', path).catch(() => undefined), HEARTBEAT_MS).unref()
+  return async () => {
+    // The last changes of endpoints have yet to reach kube-proxy.
+    await systemClock.after(request.endpointDelayMs + HEARTBEAT_MS, signal)
+    clearInterval(heartbeat)
+    return (await client.raw('DELETE', path).catch((error: unknown) => {
+      if (!isKubeError(error, 'NotFound')) throw error
+      throw new UserError('the drill has no result', {
+        why: 'the cluster did not hear from this command for a while, and stopped calling the URLs',
+        fix: 'run the drill again',
+        exitCode: EXIT.operationFailed,
+      })
+    })) as DrillRecord
+  }
+}
+
+/** Returns the error if the rollout does not finish. */
+async function restartWorkers(
+  context: CommandContext,
+  { options }: CommandInput,
+  cluster: UserCluster,
+): Promise<unknown> {
+  const kubeconfig = options['kubeconfig'] ? [`--kubeconfig=${options['kubeconfig']}`] : []
+  const rest = [
+    process.execPath,
+    KOBE,
+    'node',
+    'power',
+    'restart',
+    '{node}',
+    `--context=${cluster.context}`,
+    ...kubeconfig,
+  ]
+  try {
+    // No load balancer outside of the cluster sends requests to these nodes.
+    await maintain(context, {
+      args: [],
+      rest,
+      options: { ...options, context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' },
+    })
+    return undefined
+  } catch (error) {
+    if (!(error instanceof UserError && error.fix?.includes('--abort'))) return error
+    // A drill is not resumed, because its calls would have a gap.
+    const fix = 'remove the cause, clean up with `kobe node maintain --abort --yes`, and run the drill again'
+    return new UserError(error.message, { ...error, fix, cause: error })
+  }
+}
