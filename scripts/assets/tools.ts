@@ -15,6 +15,7 @@ import { clusterApiDir, ensureClusterApi } from './cluster-api.ts'
 import { ensureContainers } from './containers.ts'
 import { controlPlaneImages, ensureControlPlaneImages } from './control-plane-images.ts'
 import { ensureEnvtestSuites, envtestSuitesDir } from './controller-runtime.ts'
+import { hasDebianPackages, unpackPackages } from './debian.ts'
 import { ctPath, ensureTool, helm3Path, traefikPath } from './install-tools.ts'
 import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
 import { ensureK3sImage } from './k3s-image.ts'
@@ -34,7 +35,7 @@ import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.
 import { ensurePrometheus, ensurePromtool, prometheusPath, promtoolPath } from './prometheus.ts'
 import { ensureShells, findShells } from './shells.ts'
 import { ensureVelero, veleroArchives } from './velero.ts'
-import { ensureVirtualMachine, virtualMachineDir } from './virtual-machine.ts'
+import { ensureVirtualMachine, machineDockerDir, virtualMachineDir } from './virtual-machine.ts'
 
 interface Tool {
   /** Returns undefined if the tool is there. */
@@ -209,6 +210,10 @@ export const TOOLS = {
     },
   },
   /** The test commands run such a file in a network namespace that has only loopback. */
+  'vm-docker': {
+    whyMissing: () => unless(existsSync(machineDockerDir()), '`npm run test:release -- vm` fetches it'),
+    fetch: () => hasDebianPackages() && unpackPackages(machineDockerDir(), ['docker.io']),
+  },
   'own-network': { whyMissing: whyNoNetworkNamespace },
   'virtual-machine': {
     whyMissing: () =>

@@ -22,3 +22,6 @@ export function ensureVirtualMachine(): unknown {
   execFileSync('bash', [SCRIPT], { cwd: work.path, env, stdio: ['ignore', 2, 2] })
   return moveOnce(join(work.path, 'machine'), virtualMachineDir())
 }
+
+/** Holds the files of Debian's package of Docker, which a test copies into the machine. */
+export const machineDockerDir = (): string => sharedCache('vm-docker')
