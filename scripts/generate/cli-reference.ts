@@ -1,36 +1,17 @@
 /** Generates a page for each group of commands, and the parts of docs/reference/cli.md that come from the command table. */
-import { usageOf } from '../../src/cli/build-command.ts'
+
 import { COMMANDS } from '../../src/cli/command-table.ts'
 import type { CommandDefinition, CommandEntry, OptionDefinition } from '../../src/cli/define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../../src/cli/global-options.ts'
+import { COMMAND_GROUPS, type CommandGroup, groupOfCommand } from '../../src/cli/help/command-groups.ts'
+import { usageOf } from '../../src/cli/help/render-help.ts'
 import { EXIT_MEANINGS } from '../../src/cli/user-error.ts'
 import { type Generator, withParts } from './generated-files.ts'
 
 const FILE = 'docs/reference/cli.md'
 const FOLDER = 'docs/reference/commands'
 
-interface Group {
-  readonly title: string
-  readonly file: string
-  readonly names: readonly string[]
-}
-
-/** It also takes every command that no other group names. */
-const LEASES: Group = { title: 'Lease commands', file: 'lease.md', names: [] }
-const GROUPS: readonly Group[] = [
-  {
-    title: 'Server commands',
-    file: 'server.md',
-    names: ['up', 'down', 'backup', 'open', 'doctor', 'operator', 'sync', 'demo'],
-  },
-  LEASES,
-  { title: 'Pool commands', file: 'pool.md', names: ['status', 'pool', 'pools', 'explain', 'plan', 'quarantine'] },
-  { title: 'Cluster commands', file: 'cluster.md', names: ['cluster'] },
-  { title: 'Node commands', file: 'node.md', names: ['node'] },
-  { title: 'Client commands', file: 'client.md', names: ['login', 'logout', 'config', 'completion', 'version'] },
-]
-
-const groupOf = (path: string): Group => GROUPS.find(({ names }) => names.includes(path.split(' ')[1] ?? '')) ?? LEASES
+const groupOf = (path: string): CommandGroup => groupOfCommand(path.split(' ')[1] ?? '')
 const linkTo = (path: string): string => `${groupOf(path).file}#${path.replaceAll(' ', '-')}`
 
 export const cliReference: Generator = {
@@ -43,13 +24,13 @@ export const cliReference: Generator = {
       'exit codes': exitCodeTable(),
     }
     const commands = await loadCommands(COMMANDS, 'kobe')
-    const pages = GROUPS.map((group) => [`${FOLDER}/${group.file}`, page(group, commands)] as const)
+    const pages = COMMAND_GROUPS.map((group) => [`${FOLDER}/${group.file}`, page(group, commands)] as const)
     return new Map([withParts(FILE, parts), ...pages])
   },
 }
 
 function commandIndex(): string {
-  const rows = GROUPS.map((group) => {
+  const rows = COMMAND_GROUPS.map((group) => {
     const shown = COMMANDS.filter(({ name, hidden }) => hidden !== true && groupOf(`kobe ${name}`) === group)
     const links = shown.map(({ name }) => `[\`${name}\`](commands/${linkTo(`kobe ${name}`)})`)
     return `| [${group.title}](commands/${group.file}) | ${links.join(', ')} |`
@@ -90,7 +71,7 @@ async function loadCommands(entries: readonly CommandEntry[], parent: string): P
   return (await Promise.all(trees)).flat()
 }
 
-function page(group: Group, commands: readonly Command[]): string {
+function page(group: CommandGroup, commands: readonly Command[]): string {
   const homeOf = (option: OptionDefinition): string | undefined =>
     commands.find(({ definition }) => definition.options?.some((other) => optionRow(other) === optionRow(option)))?.path
   const paragraphs = [

@@ -1,7 +1,9 @@
 /** Builds a commander parser from a command definition. */
+
 import { Argument, type Command, Option } from 'commander'
 import type { ArgumentDefinition, CommandDefinition, CommandInput, OptionDefinition } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
+import { commandHelp } from './help/render-help.ts'
 
 /** Called with the parsed, valid input. */
 export type Invoke = (command: Command, definition: CommandDefinition, input: CommandInput) => Promise<void>
@@ -11,12 +13,9 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   const { args = [], options = [], offline = false, subcommands = [] } = definition
   for (const argument of args) command.addArgument(toArgument(argument))
   if (args.some(({ rest }) => rest === true)) wrapProgram(command, args)
-  for (const option of options) command.addOption(toOption(option))
-  for (const option of [...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]) {
-    command.addOption(toOption(option).helpGroup('Global options:'))
-  }
-  const more = [definition.details, examplesText(definition, programName(command))].filter((text) => text !== undefined)
-  if (more.length > 0) command.addHelpText('after', `\n${more.join('\n\n')}`)
+  for (const option of [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS])
+    command.addOption(toOption(option))
+  command.helpInformation = () => commandHelp(pathOf(command), command.description(), definition)
   for (const entry of subcommands) {
     command.helpCommand(false)
     const sub = command.command(entry.name).description(entry.summary)
@@ -35,7 +34,7 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
  * comes before the argument, the argument is empty.
  */
 function wrapProgram(command: Command, args: readonly ArgumentDefinition[]): void {
-  command.usage(`[options] ${args.map(usageOf).join(' ')}`).passThroughOptions()
+  command.passThroughOptions()
   if (args.length === 1) return
   const parseUpToOperand = command.parseOptions.bind(command)
   command.parseOptions = (words) => {
@@ -58,12 +57,6 @@ function inputOf(command: Command, { args = [] }: CommandDefinition, received: r
   }
 }
 
-/** `<pool>`, `[lease]`, `-- <command...>`. */
-export function usageOf({ name, required, rest }: ArgumentDefinition): string {
-  if (rest === true) return `-- <${name}...>`
-  return required ? `<${name}>` : `[${name}]`
-}
-
 function toArgument({ name, required, rest, description, choices }: ArgumentDefinition): Argument {
   const dots = rest === true ? '...' : ''
   const argument = new Argument(required ? `<${name}${dots}>` : `[${name}${dots}]`, description)
@@ -80,14 +73,4 @@ export function toOption({ flags, description, choices, repeatable, ...more }: O
   return option
 }
 
-function examplesText({ examples = [] }: CommandDefinition, program: string): string | undefined {
-  if (examples.length === 0) return undefined
-  const lines = examples.map(([line, does]) => `  # ${does}\n  ${line.replace(/^kobe\b/, program)}`)
-  return `Examples:\n${lines.join('\n\n')}`
-}
-
-function programName(command: Command): string {
-  let top = command
-  while (top.parent !== null) top = top.parent
-  return top.name()
-}
+const pathOf = (command: Command): string[] => [...(command.parent ? pathOf(command.parent) : []), command.name()]

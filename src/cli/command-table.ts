@@ -1,10 +1,10 @@
-/** Every command, in the order of `kobe --help`. */
+/** Every command. Each also needs a place in `help/command-groups.ts`. */
 import type { CommandEntry } from './define-command.ts'
 
 export const COMMANDS: readonly CommandEntry[] = [
   {
     name: 'demo',
-    summary: 'Watch Kobe roll a leased pool and the nodes of a simulated cluster',
+    summary: 'Watch Kobe roll a leased pool and simulated nodes',
     load: async () => (await import('./commands/demo.ts')).demoCommand,
   },
   {
@@ -129,7 +129,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'node',
-    summary: 'Roll out changes to the nodes of a managed cluster',
+    summary: 'Check, patch, restart or replace the nodes of a cluster',
     load: async () => (await import('./commands/node.ts')).nodeCommand,
   },
   {
@@ -154,6 +154,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'sync',
+    hidden: true,
     summary: "Run the syncer of a vkobe member, inside the member's pod",
     load: async () => (await import('./commands/sync.ts')).syncCommand,
   },

@@ -18,7 +18,7 @@ export interface CommandEntry {
 }
 
 export interface CommandDefinition {
-  /** Long description for `kobe <name> --help`. */
+  /** Paragraphs for the reference. The help shows the first ones, as far as they fit into seven lines. */
   readonly details?: string
   readonly examples?: readonly Example[]
   readonly args?: readonly ArgumentDefinition[]
@@ -55,6 +55,8 @@ export interface OptionDefinition {
   readonly flags: string
   readonly description: string
   readonly default?: string
+  /** Only the reference lists it. */
+  readonly hidden?: boolean
   /** May be given more than once; the values are an array. */
   readonly repeatable?: boolean
   readonly choices?: readonly string[]

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { json, startCliBench } from '../../test/support/harness/cli-bench.ts'
+import { readFromRoot } from '../../test/support/harness/manual.ts'
 import { COMMANDS } from './command-table.ts'
 import type { CommandDefinition, CommandEntry } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
@@ -51,16 +53,17 @@ describe.each(listed.map((one) => [one.path.join(' '), one] as const))(
       const help = unwrapped(stdout)
       expect(code).toBe(0)
       expect(help).toContain(unwrapped(entry.summary))
-      if (definition.details !== undefined) expect(stdout).toContain(definition.details)
+      expect(help).toContain(unwrapped(definition.details?.split('\n\n')[0] ?? ''))
       for (const { name, description } of definition.args ?? []) {
         expect(help).toContain(name)
         expect(help).toContain(unwrapped(description))
       }
-      for (const { flags, description } of options) {
+      for (const { flags, description } of definition.options?.filter(({ hidden }) => !hidden) ?? []) {
         expect(help).toContain(flags)
         expect(help).toContain(unwrapped(description))
       }
-      for (const [line, does] of definition.examples ?? []) expect(stdout).toContain(`  # ${does}\n  ${line}`)
+      for (const [line, does] of definition.examples ?? [])
+        for (const text of [line, does]) expect(help.replaceAll(/ [#\\](?= )/g, '')).toContain(text)
     })
 
     test('its summary is one line without a full stop, and it has an example', () => {
@@ -79,8 +82,15 @@ describe.each(listed.map((one) => [one.path.join(' '), one] as const))(
       }
     })
 
-    test('details fit a terminal of 130 columns', () => {
-      for (const line of definition.details?.split('\n') ?? []) expect(line.length).toBeLessThanOrEqual(130)
+    test('its help fits 80 columns, has an early example and little prose, and the reference has the rest', async () => {
+      const { stdout } = await helpOf(...path, '--help')
+      const lines = stdout.split('\n')
+      expect(lines.filter((line) => line.length > 80)).toEqual([])
+      expect(lines.slice(0, 20)).toContainEqual(expect.stringMatching(/^ {2}kobe /))
+      const prose = stdout.split('\n\n').filter((block) => !/^(Usage|Global options):|^.*:\n {2}/.test(block))
+      expect(prose.join('\n').split('\n').length).toBeLessThanOrEqual(10)
+      const reference = readFromRoot(/^More: (.*)/m.exec(stdout)![1]!).replaceAll('&lt;', '<')
+      expect(reference).toContain(definition.details ?? entry.summary)
     })
   },
 )
@@ -92,6 +102,9 @@ test('`kobe help lease` is `kobe lease --help`, and bare `kobe` is `kobe --help`
 })
 
 test.each([
+  [['rollout', 'prod'], '`kobe node rollout`'],
+  [['leases'], '`kobe list`'],
+  [['lease', 'release', 'dev'], '`kobe release`'],
   [['lese'], 'Did you mean lease?'],
   [['lease', '--tt', '1'], 'Did you mean --ttl?'],
   [['lease', 'a', 'b'], 'too many arguments'],
@@ -111,4 +124,15 @@ test.each([
   expect(stdout).toBe('')
   expect(stderr).toContain(text)
   expect(stderr).toMatch(/\n {2}fix: /)
+})
+
+test('`kobe lease list` suggests `kobe list` only after it has asked for a pool of that name', async () => {
+  await using bench = await startCliBench({
+    'POST /v1/leases': json(404, { error: 'Profile not found', reason: 'pool_not_found' }),
+  })
+  expect(await bench.kobe('lease', 'list')).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('did you mean `kobe list`?'),
+  })
+  expect(bench.sent('POST /v1/leases')).toHaveLength(1)
 })

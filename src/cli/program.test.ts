@@ -80,7 +80,8 @@ describe('help', () => {
   test('lists every command with one line', async () => {
     const { code, stdout } = await kobe('--help')
     expect(code).toBe(0)
-    for (const { name } of COMMANDS) expect(stdout).toMatch(new RegExp(`^  ${name} .*[A-Z]`, 'm'))
+    for (const { name } of COMMANDS.filter(({ hidden }) => !hidden))
+      expect(stdout).toMatch(new RegExp(`^  ${name} .*[A-Z]`, 'm'))
   })
 
   test.each(COMMANDS.map(({ name }) => name))('`kobe %s --help` ends with code 0', async (name) => {

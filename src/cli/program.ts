@@ -3,6 +3,7 @@
 import { Command, CommanderError } from 'commander'
 import { once } from '../base/once.ts'
 import type { KobeApi } from '../client/api.ts'
+import { KobeError } from '../client/errors.ts'
 import { type Environment, readEnvironment } from '../config.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { fillCommand, type Invoke, toOption } from './build-command.ts'
@@ -10,7 +11,9 @@ import type { CliIo } from './cli-io.ts'
 import { COMMANDS } from './command-table.ts'
 import { type CommandContext, type CommandEntry, parseTypedDuration } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
-import { handleError } from './handle-error.ts'
+import { asUserError, handleError } from './handle-error.ts'
+import { suggestionFor } from './help/habits.ts'
+import { programHelp } from './help/render-help.ts'
 import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './output.ts'
 import { EXIT, UserError } from './user-error.ts'
 
@@ -32,8 +35,15 @@ export async function runCli(io: CliIo): Promise<number> {
     // Help and version end the parse with an error too.
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help')) return EXIT.ok
     const known = error instanceof CommanderError ? parseError(error, io) : error
-    return handleError(known, { format, stderr: io.stderr, signal: io.signal })
+    return handleError(withSuggestion(known, io), { format, stderr: io.stderr, signal: io.signal })
   }
+}
+
+function withSuggestion(error: unknown, { argv, program = 'kobe' }: CliIo): unknown {
+  const known = asUserError(error)
+  const isUnknownPool = error instanceof KobeError && ['pool_not_found', 'pool_forbidden'].includes(error.reason ?? '')
+  const fix = (isUnknownPool || known?.exitCode === EXIT.usage) && suggestionFor(argv, program)
+  return known && fix ? new UserError(known.message, { fix, exitCode: known.exitCode }) : error
 }
 
 /** `kobe help lease` is `kobe lease --help`, and bare `kobe` is `kobe --help`. */
@@ -46,7 +56,6 @@ function helpLast(argv: readonly string[]): string[] {
 function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
   const program = new Command(io.program ?? 'kobe')
   program
-    .description('Warm, leasable Kubernetes clusters, kept fresh.')
     .version(KOBE_VERSION)
     .helpCommand(false)
     .enablePositionalOptions()
@@ -56,7 +65,7 @@ function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry
       writeErr: (text) => io.stdout.write(text),
       outputError: () => undefined,
     })
-    .addHelpText('after', `\nRun \`${program.name()} <command> --help\` for a command's options and examples.`)
+  program.helpInformation = () => programHelp(program.name(), entries)
   for (const option of [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]) program.addOption(toOption(option))
   for (const { name, summary, hidden = false } of entries) {
     program.command(name, { hidden }).description(summary).copyInheritedSettings(program)

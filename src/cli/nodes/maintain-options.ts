@@ -20,6 +20,7 @@ function adapted(option: OptionDefinition): OptionDefinition {
   const why = REFUSED_OPTIONS[option.flags.split(' ')[0] ?? '']
   return {
     ...option,
+    hidden: why !== undefined,
     description: why ? `refused: ${why}` : option.description.replace('the maxUnavailable of the group', '1'),
   }
 }

@@ -1,0 +1,126 @@
+/** The text of `--help`: examples come early, and whatever does not fit into a few lines of prose is left to the reference. */
+
+import type {
+  ArgumentDefinition,
+  CommandDefinition,
+  CommandEntry,
+  Example,
+  OptionDefinition,
+} from '../define-command.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../global-options.ts'
+import { plainText, wrapped } from '../live/line.ts'
+import { COMMAND_GROUPS, groupOfCommand } from './command-groups.ts'
+import { groupOptions } from './option-groups.ts'
+
+const COLUMNS = 80
+/** The summary and the pointer to the reference come on top of these. */
+const MAX_DETAIL_LINES = 7
+/** A longer term gets a line of its own. */
+const MAX_TERM = 28
+
+type Row = readonly [term: string, meaning: string]
+
+const fill = (label: string, text: string): string[] => wrapped(label, text, COLUMNS).map(plainText)
+const page = (blocks: readonly (readonly string[])[]): string =>
+  `${blocks
+    .filter(({ length }) => length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')}\n`
+
+/** `<pool>`, `[lease]`, `-- <command...>`. */
+export function usageOf({ name, required, rest }: ArgumentDefinition): string {
+  if (rest === true) return `-- <${name}...>`
+  return required ? `<${name}>` : `[${name}]`
+}
+
+function section(title: string, rows: readonly Row[], minWidth = 0): string[] {
+  const width = Math.max(minWidth, ...rows.map(([term]) => term.length).filter((length) => length <= MAX_TERM))
+  const lines = rows.flatMap(([term, meaning]) =>
+    term.length > width
+      ? [`  ${term}`, ...fill(' '.repeat(width + 4), meaning)]
+      : fill(`  ${term.padEnd(width)}  `, meaning),
+  )
+  return rows.length === 0 ? [] : [`${title}:`, ...lines]
+}
+
+const withChoices = ({ description, choices }: OptionDefinition | ArgumentDefinition): string =>
+  choices ? `${description}; one of ${choices.join(', ')}` : description
+
+const optionRow = (option: OptionDefinition): Row => [
+  option.flags,
+  withChoices(option) + (option.default ? ` (default: ${option.default})` : ''),
+]
+
+const commandRows = (entries: readonly CommandEntry[]): Row[] =>
+  entries.filter(({ hidden }) => !hidden).map(({ name, summary }) => [name, summary])
+
+/** Continues a long command with a backslash, and keeps an option with its value and a quoted word whole. */
+function commandLines(command: string): string[] {
+  if (command.length + 2 <= COLUMNS) return [`  ${command}`]
+  const lines = [' ']
+  for (const part of command.match(/(?:--\S+ (?!-))?(?:'[^']*'|"[^"]*"|\S)+/g) ?? []) {
+    const last = lines.pop()
+    lines.push(...(`${last} ${part} \\`.length <= COLUMNS ? [`${last} ${part}`] : [`${last} \\`, `    ${part}`]))
+  }
+  return lines
+}
+
+const examplesOf = (examples: readonly Example[], program: string): string[] => [
+  'Examples:',
+  ...examples.flatMap(([command, does]) => [
+    ...fill('    ', does).map((line) => `  # ${line.trim()}`),
+    ...commandLines(command.replace(/^kobe\b/, program)),
+  ]),
+]
+
+function leadingParagraphs(details = ''): string[][] {
+  const paragraphs = details.split('\n\n').map((text) => fill('', text))
+  return paragraphs.filter((_, at) => paragraphs.slice(0, at + 1).flat().length <= MAX_DETAIL_LINES)
+}
+
+/** `path` has the program's name, and then those of the command and its subcommand. */
+export function commandHelp(path: readonly string[], summary: string, definition: CommandDefinition): string {
+  const [program = '', command = ''] = path
+  const { args = [], options = [], examples = [], subcommands, offline } = definition
+  const usage = [...path, ...(subcommands ? ['<command>'] : []), '[options]', ...args.map(usageOf)]
+  const shared = [...OUTPUT_OPTIONS, ...(offline ? [] : TARGET_OPTIONS)].map(({ flags }) => /--\S+/.exec(flags)?.[0])
+  return page([
+    fill('', `${summary}.`),
+    fill('Usage: ', usage.join(' ')),
+    examplesOf(examples, program),
+    ...leadingParagraphs(definition.details),
+    section('Commands', commandRows(subcommands ?? [])),
+    section(
+      'Arguments',
+      args.map((one) => [one.name, withChoices(one)]),
+    ),
+    ...groupOptions(options.filter(({ hidden }) => !hidden)).map(([title, own]) => section(title, own.map(optionRow))),
+    [...fill('Global options: ', shared.join(', ')), `More: docs/reference/commands/${groupOfCommand(command).file}`],
+  ])
+}
+
+const FIRST_STEPS: readonly Example[] = [
+  ['kobe demo', 'see what Kobe does, in about a minute'],
+  ['kobe with-lease --local -- kubectl get nodes', 'run a command on a temporary cluster'],
+  ['kobe node check', 'ask what a restart of its nodes would do to your cluster'],
+]
+
+export function programHelp(program: string, entries: readonly CommandEntry[]): string {
+  const tasks = [...new Set(COMMAND_GROUPS.map(({ task }) => task))]
+  const entriesFor = (task: string): CommandEntry[] =>
+    COMMAND_GROUPS.filter((group) => group.task === task).flatMap(({ names }) =>
+      names.flatMap((name) => entries.filter((one) => one.name === name)),
+    )
+  const width = Math.max(...entries.map(({ name }) => name.length))
+  return page([
+    ['Warm, leasable Kubernetes clusters, kept fresh.'],
+    [`Usage: ${program} <command> [options]`],
+    examplesOf(FIRST_STEPS, program),
+    ...tasks.map((task) => section(task, commandRows(entriesFor(task)), width)),
+    section('Global options', [
+      ...[...OUTPUT_OPTIONS, ...TARGET_OPTIONS].map(optionRow),
+      ['-V, --version', "print the client's version"],
+    ]),
+    [`Run \`${program} <command> --help\` for a command's options and examples.`],
+  ])
+}
