@@ -1,6 +1,6 @@
 /**
- * From nothing to a local image that answers by its DNS name: with `kobe with-lease --local --containers` under Docker, and with
- * `npm run cluster -- up 1`. The two run in turn. On both sides, wall time counts to the first answer, and processor time to the end of
+ * From nothing to a local image that answers by its DNS name: with each kind of member under Docker, and with
+ * `npm run cluster -- up 1`. They run in turn. On both sides, wall time counts to the first answer, and processor time to the end of
  * a job that lasts 30 s.
  *
  *   npm run bench -- containers [runs]
@@ -18,6 +18,8 @@ import { requireTools } from './support/tools.ts'
 
 const LARGEST_RATIOS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
 type Figures = typeof LARGEST_RATIOS
+/** The first two are of the real cluster's figures, and the third is of one node's. */
+const UPSTREAM_BOUNDS = { cpuFromNothing: 1.25, wallFromWarmLease: 0.45, cpuOfThreeNodes: 1.7 }
 
 const JOB_SECONDS = 30
 const JOB_END = 'the-job-has-ended'
@@ -129,6 +131,18 @@ async function firstLoad(): Promise<Cost> {
   return figures
 }
 
+/** `ownSeconds` is Kobe's share of the wall time: the lease and the load of the image. */
+async function fromWarmPool(flags: string): Promise<Figures & { ownSeconds: number }> {
+  await world.sh(`${UP} ${flags} --pool-file pool.yaml`)
+  const figures = await withKobe('containers')
+  const times = await world.sh(
+    'kobe pool wait containers >&2; date +%s%3N; kobe with-lease containers --load shop:dev -- date +%s%3N',
+  )
+  const [from = 0, to = 0] = times.split('\n').map(Number)
+  await world.sh('kobe down --purge')
+  return { ...figures, ownSeconds: (to - from) / 1000 }
+}
+
 const each = (figureOf: (name: keyof Figures) => number): Figures => ({
   cpuSeconds: figureOf('cpuSeconds'),
   wallSeconds: figureOf('wallSeconds'),
@@ -142,18 +156,42 @@ world.write('job.sh', JOB)
 world.write('pool.yaml', 'kind: ClusterPool\nspec: {size: 1, maxClusters: 1}')
 await world.sh('docker save --output shop.tar shop:dev; mkfifo measured')
 const firstLoadOfNodeImage = await firstLoad()
-const runs: Record<'kobe' | 'real', Figures>[] = []
-for (let turn = 0; turn <= Number(process.argv[2] ?? 3); turn += 1) {
-  runs.push({ kobe: await withKobe('--local --containers'), real: await withRealCluster() })
+const runs: Record<'kobe' | 'real' | 'upstream' | 'threeNodes', Figures>[] = []
+// These fill the caches of both sides.
+await world.sh('kobe with-lease --local --kubernetes default --load shop:dev -- true')
+await withRealCluster()
+for (let turn = 0; turn < Number(process.argv[2] ?? 3); turn += 1) {
+  runs.push({
+    kobe: await withKobe('--local --containers'),
+    real: await withRealCluster(),
+    upstream: await withKobe('--local --kubernetes default'),
+    threeNodes: await withKobe('--local --kubernetes default --nodes 3'),
+  })
   console.error(JSON.stringify(runs.at(-1)))
 }
-await world.sh(`${UP} --containers --pool-file pool.yaml`)
-const warmLease = await withKobe('containers')
-// The first turn fills the caches of both sides.
-const median = (side: 'kobe' | 'real'): Figures =>
-  each((name) => summarize(runs.slice(1).map((one) => one[side][name])).p50)
-const [kobe, realCluster] = [median('kobe'), median('real')]
-const ratios = each((name) => Number((kobe[name] / realCluster[name]).toFixed(3)))
-const figures = { kobe, realCluster, ratios, largestRatios: LARGEST_RATIOS, firstLoadOfNodeImage, warmLease }
-console.log(JSON.stringify({ bench: 'containers', ...figures }, null, 2))
-process.exitCode = Object.values(each((name) => LARGEST_RATIOS[name] - ratios[name])).every((room) => room >= 0) ? 0 : 1
+const warmLease = await fromWarmPool('--containers')
+const warmUpstream = await fromWarmPool('--kubernetes default')
+const median = (side: keyof (typeof runs)[number]): Figures =>
+  each((name) => summarize(runs.map((one) => one[side][name])).p50)
+const ratio = (own: number, reference: number): number => Number((own / reference).toFixed(3))
+const cold = {
+  kobe: median('kobe'),
+  realCluster: median('real'),
+  upstream: median('upstream'),
+  threeNodes: median('threeNodes'),
+}
+const ratios: Record<string, number> = {
+  ...each((name) => ratio(cold.kobe[name], cold.realCluster[name])),
+  cpuFromNothing: ratio(cold.upstream.cpuSeconds, cold.realCluster.cpuSeconds),
+  wallFromWarmLease: ratio(warmUpstream.wallSeconds, cold.realCluster.wallSeconds),
+  cpuOfThreeNodes: ratio(cold.threeNodes.cpuSeconds, cold.upstream.cpuSeconds),
+}
+const largestRatios = { ...LARGEST_RATIOS, ...UPSTREAM_BOUNDS }
+console.log(
+  JSON.stringify(
+    { bench: 'containers', ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, largestRatios },
+    null,
+    2,
+  ),
+)
+process.exitCode = Object.entries(largestRatios).every(([name, bound]) => (ratios[name] ?? Number.NaN) <= bound) ? 0 : 1
