@@ -22,9 +22,9 @@ beforeEach(async () => {
 afterEach(() => bench[Symbol.asyncDispose]())
 
 describe('node plan, status, explain, cancel', () => {
-  test('plan lists nodes in their order with reasons, what blocks, what is left out, and the estimate', async () => {
-    const { stdout } = await bench.kobe('node', 'plan', 'demo')
-    expect(stdout).toMatch(/^Estimate +1m 30s \(the usual times of the provider\)$/m)
+  test('plan lists nodes in their order with reasons, what blocks, and what is left out', async () => {
+    const { stdout } = await bench.kobe('node', 'plan', 'demo', '-o', 'wide')
+    expect(stdout).not.toMatch(/^Estimate/m)
     expect(stdout).toMatch(
       /^1 +worker-1 +workers +offering small, wanted large +ZeroBudget default\/web-1 default\/web +1m 30s$/m,
     )
@@ -45,8 +45,8 @@ describe('node plan, status, explain, cancel', () => {
 
   test('status shows what goes on in a cluster node by node, or all operations', async () => {
     const one = (await bench.kobe('node', 'status', 'demo')).stdout
-    expect(one).toContain('demo  Updating  Rollout rollout-1  Running')
-    expect(one).toMatch(/worker-1 +workers +Draining/)
+    expect(one).toContain('demo: Rollout rollout-1 is running')
+    expect(one).toMatch(/worker-1 +draining/)
     expect((await bench.kobe('node', 'status')).stdout).toMatch(/^rollout-1 +demo +Rollout +Running +0\/2/m)
     expect((await bench.kobe('node', 'status', 'demo', '--follow')).code).toBe(0)
     expect(JSON.parse((await bench.kobe('node', 'status', OPERATION_NAME, '-o', 'json')).stdout)).toMatchObject({

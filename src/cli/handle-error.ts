@@ -5,6 +5,7 @@ import { ConfigError } from '../config.ts'
 import { EngineError } from '../container-engine/engine.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
+import { renderNote } from './output.ts'
 import { jsonLine, printable } from './printable.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
@@ -54,7 +55,7 @@ function report(error: UserError, format: OutputFormat, stderr: Sink): number {
     stderr.write(jsonLine({ error: message, why, fix, exitCode }))
     return exitCode
   }
-  stderr.write(`${errorLines(error).map(printable).join('\n')}\n`)
+  stderr.write(renderNote(errorLines(error), stderr, format))
   return error.exitCode
 }
 

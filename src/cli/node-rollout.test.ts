@@ -39,20 +39,19 @@ describe('node rollout', () => {
 
   test('says the plan in short, then what happens line by line, and ends with code 0', async () => {
     const { code, stdout, stderr } = await bench.kobe('node', 'rollout', 'demo')
-    expect(stderr).toContain('the same command with `--dry-run`')
+    expect(stderr).toBe('')
     expect(code).toBe(0)
-    expect(withoutTimes(stdout)).toBe(`demo: 2 nodes in 1 batch, about 1m 30s
+    expect(withoutTimes(stdout).replace(/done in .*/g, 'done')).toBe(`demo: 2 nodes in 1 batch, duration unknown
   workers: worker-1, worker-2, up to 2 at a time
   left out: worker-3: it is annotated do-not-disrupt
-  blocked: worker-1: ZeroBudget default/web-1 default/web
-demo: Rollout rollout-1 is Running, 0/2 done, 1 in flight
-worker-1: Draining
-PreflightFailed  paused: control-2 is not Ready
-demo: 1/2 done, 1 in flight
-worker-1: done
-worker-2: Draining, about 19s
-worker-2: done
-demo: Rollout rollout-1 is Succeeded, 2/2 done
+  blocked: worker-1: default/web-1 is held by PodDisruptionBudget default/web
+demo: Rollout rollout-1 is running
+[1/2] worker-1  draining
+[1/2] worker-1  done
+[2/2] worker-2  draining
+warning: paused: control-2 is not Ready
+[2/2] worker-2  done
+demo: Rollout rollout-1 has succeeded, 2/2 done
 `)
   })
 
@@ -144,7 +143,7 @@ demo: Rollout rollout-1 is Succeeded, 2/2 done
   test.each([
     ['failed', FAILED, 9, 'worker-1: drain: default/web-1'],
     ['was cancelled', { ...FAILED, phase: 'Cancelled', lastError: undefined }, 10, 'resumes it'],
-    ['was superseded', { ...FAILED, phase: 'Superseded', lastError: undefined }, 10, 'is Superseded'],
+    ['was superseded', { ...FAILED, phase: 'Superseded', lastError: undefined }, 10, 'was superseded'],
   ])('one that %s has a code of its own', async (_title, operation, code, text) => {
     bench.answers[`GET ${EVENTS_PATH}`] = stream(['operation', operation], ['end', {}])
     const result = await bench.kobe('node', 'rollout', 'demo')
@@ -152,7 +151,7 @@ demo: Rollout rollout-1 is Succeeded, 2/2 done
     expect(result.stderr).toContain(text)
   })
 
-  test('on a terminal it is drawn in place, and the last drawing stays; with CI, NO_COLOR or TERM=dumb it is not', async () => {
+  test('on a terminal it is drawn in place, and the finished nodes stay; with CI, NO_COLOR or TERM=dumb it is not', async () => {
     const show = async (env: Record<string, string>) => {
       let text = ''
       const stdout = { isTTY: true, columns: 100, rows: 30, write: (chunk: string) => (text += chunk) }
@@ -162,7 +161,7 @@ demo: Rollout rollout-1 is Succeeded, 2/2 done
     }
     const drawn = await show({})
     expect(drawn).toMatch(CURSOR_UP)
-    expect(drawn).toContain('took 2m 3s')
+    expect(drawn).toContain('has succeeded, 2/2 done')
     for (const env of [{ CI: 'true' }, { NO_COLOR: '1' }, { TERM: 'dumb' }]) {
       expect(await show(env)).not.toMatch(CURSOR_UP)
     }

@@ -1,5 +1,8 @@
 /** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. All text is made printable here. */
-import { type Line, painted, plainText, type Tone, textColumns, wrapped } from './live/line.ts'
+
+import { folded, type Line, painted, piece, plainText, type Tone, textColumns, wrapped } from './live/line.ts'
+import type { ScreenSize } from './live/screen.ts'
+import { createScreen } from './live/screen.ts'
 import { jsonLine, printable, printableData } from './printable.ts'
 import {
   createJsonProgress,
@@ -15,11 +18,18 @@ export type OutputFormat = (typeof OUTPUT_FORMATS)[number]
 
 export type { Sink }
 
+/** Text gets at least this much room beside a label or the other columns of a table. */
+const MIN_COLUMNS = 30
+
 export interface Output {
   /** A line of text (stdout). */
   line(text?: string | Line): void
   /** Text after a label, wrapped at 80 columns unless the format is `wide` (stdout). */
   wrap(label: string, text: string, tone?: Tone): void
+  /** Text after a label, wrapped on a terminal and one line in a log (stdout). */
+  say(label: string, text: string, tone?: Tone): void
+  /** Lines at the bottom of a terminal, which replace the previous ones. All other output appears above them (stdout). */
+  live(render: (size: ScreenSize) => readonly Line[]): void
   /** The content of a file, whose line breaks and tabs stay (stdout). */
   file(text: string): void
   /** An aligned table (stdout). */
@@ -50,15 +60,31 @@ interface OutputStyle {
   readonly plain?: boolean
 }
 
-export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Output {
+/** Only a terminal has a width. */
+const columnsOf = ({ isTTY, columns }: Sink, format: OutputFormat | undefined): number =>
+  isTTY && columns && format !== 'wide' ? Math.max(MIN_COLUMNS, columns) : Number.POSITIVE_INFINITY
+
+/** An indented line without a label may be a command to copy, so it stays whole. */
+export function renderNote(lines: readonly string[], sink: Sink, format: OutputFormat | undefined): string {
+  const fit = (line: string): string[] => {
+    const label = /^ *\w+: /.exec(line)?.[0] ?? ''
+    return line.startsWith(' ') && !label ? [line] : folded(line, columnsOf(sink, format), label.length)
+  }
+  return `${lines.map(printable).flatMap(fit).join('\n')}\n`
+}
+
+export function createOutput(out: Sink, err: Sink, style: OutputStyle): Output {
+  const screen = createScreen(out)
+  const stdout: Sink = { write: (text) => screen.above(() => out.write(text)) }
+  const stderr: Sink = { write: (text) => screen.above(() => err.write(text)) }
   const { color, format, quiet } = style
-  const inColor = color && stdout.isTTY === true
-  const progress = createProgress(stderr, style)
+  const inColor = color && out.isTTY === true
+  const progress = createProgress(err, style)
   const note = (text: string | readonly string[]) => {
     progress.done()
     const lines = [text].flat()
     const message = lines.join('\n')
-    stderr.write(format === 'json' ? jsonLine({ event: 'note', message }) : `${lines.map(printable).join('\n')}\n`)
+    stderr.write(format === 'json' ? jsonLine({ event: 'note', message }) : renderNote(lines, err, format))
   }
   const data = async (value: unknown, as: OutputFormat) => {
     const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
@@ -70,14 +96,20 @@ export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Ou
   return {
     line,
     wrap: (label, text, tone) => wrapped(label, text, textColumns(format ?? 'text'), tone).forEach(line),
+    say(label, text, tone) {
+      const indent = label.length <= columnsOf(out, format) - MIN_COLUMNS ? label.length : 2
+      for (const part of folded(printable(label + text), columnsOf(out, format), indent)) line([piece(part, tone)])
+    },
+    live: (render) => screen.draw(render(screen)),
     file: (text) => {
       stdout.write(`${text.trimEnd().replace(/[^\n\t]+/g, printable)}\n`)
     },
     table: (header, rows) => {
-      stdout.write(renderTable(header, rows, inColor ? paintCell : undefined))
+      stdout.write(renderTable(header, rows, inColor ? paintCell : undefined, columnsOf(out, format)))
     },
     section: (header, rows) => {
-      if (rows.length > 0) stdout.write(`\n${renderTable(header, rows, inColor ? paintCell : undefined)}`)
+      if (rows.length > 0)
+        stdout.write(`\n${renderTable(header, rows, inColor ? paintCell : undefined, columnsOf(out, format))}`)
     },
     data,
     result: async (value, printText) => {
@@ -105,19 +137,28 @@ export function renderTable(
   header: readonly string[],
   rows: readonly (readonly string[])[],
   paint: (cell: string, row: number) => string = (cell) => cell,
+  columns = Number.POSITIVE_INFINITY,
 ): string {
   const lines = [header, ...rows].map((line) => line.map(printable))
   const widths = header.map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)))
-  const render = (line: readonly string[], row: number) => {
+  const render = (line: readonly string[], row: number, painter: typeof paint) => {
     const last = line.findLastIndex((cell) => cell !== '')
     return line
       .slice(0, last + 1)
       .map(
-        (cell, column) => paint(cell, row) + ' '.repeat(column === last ? 0 : (widths[column] ?? 0) + 3 - cell.length),
+        (cell, column) =>
+          painter(cell, row) + ' '.repeat(column === last ? 0 : (widths[column] ?? 0) + 3 - cell.length),
       )
       .join('')
   }
-  return `${lines.map(render).join('\n')}\n`
+  const lastStart = widths.slice(0, -1).reduce((sum, width) => sum + width + 3, 0)
+  const fit = (line: readonly string[], row: number): string[] => {
+    const plain = render(line, row, (cell) => cell)
+    return plain.length <= columns
+      ? [render(line, row, paint)]
+      : folded(plain, columns, lastStart <= columns - MIN_COLUMNS ? lastStart : 4)
+  }
+  return `${lines.flatMap(fit).join('\n')}\n`
 }
 
 const GREEN = 32

@@ -3,7 +3,6 @@
 import { shortDuration } from '../base/short-duration.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Answer } from '../client/api.ts'
-import { repeats } from './causes.ts'
 import type { ArgumentDefinition } from './define-command.ts'
 import { clockTime } from './live/elapsed.ts'
 import type { Output } from './output.ts'
@@ -21,14 +20,14 @@ export function printNotes(output: Output, notes: readonly PlannerNote[], detail
 const withObjects = (text: string, names: readonly string[]): string =>
   names.length === 0 ? text : `${text} (${someOf(names)})`
 
-/** Prints each message once, followed by its objects. It leaves out those that repeat one of `told`. */
+/** Prints each message once, followed by its objects. `told` are the reasons that are explained above, so only notes about another object may repeat them. */
 export function printCauses(
   output: Output,
   notes: readonly PlannerNote[],
   told: readonly (string | undefined)[],
 ): void {
   const byMessage = new Map<string, PlannerNote[]>()
-  for (const note of notes.filter(({ message }) => !repeats(message, told))) {
+  for (const note of notes.filter(({ reason, about }) => about !== undefined || !told.includes(reason))) {
     const text = `${note.reason}: ${note.message}`
     byMessage.set(text, [...(byMessage.get(text) ?? []), note])
   }

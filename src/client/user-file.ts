@@ -170,8 +170,13 @@ async function parsedYaml(file: UserFile, parsed: Document.Parsed | undefined): 
 }
 
 /** Some of the parser's messages end with a colon and the offending text. */
-const yamlError = (file: UserFile, { pos, message }: YAMLError): KobeError =>
-  syntaxError(file, lineAt(file.text, pos[0]), message.split(': ', 1).join())
+function yamlError(file: UserFile, { pos, message }: YAMLError): KobeError {
+  // Text that was copied from a web page often has one, and it looks like any other space.
+  const invisible = file.text.search(/(?<=^ *|[:-])\u00a0/m)
+  if (invisible >= 0)
+    return syntaxError(file, lineAt(file.text, invisible), 'a no-break space stands where YAML needs a space')
+  return syntaxError(file, lineAt(file.text, pos[0]), message.split(': ', 1).join())
+}
 
 function resolveAliases(file: UserFile, document: Document): unknown {
   try {

@@ -151,7 +151,7 @@ describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE
     const report = await stage.kobe.cliOk('node', 'report', 'demo')
     say(report)
     expect(report).toMatch(/Requested by: `local-admin`.*Change: `workers: image \S+, wanted v2`/s)
-    expect(report).toMatch(/\| Failed \|.*Draining \ds.*\n.*\| Done \|.*Terminating/)
+    expect(report).toMatch(/\| Failed \|.*drain \ds.*\n.*\| Done \|.*change/)
     expect(report).toMatch(/\| all \| Frozen \| .*PodDisruptionBudget default\/db/)
   })
 

@@ -22,7 +22,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases.ts'
-import { GapsSchema, HoldSchema, ResultSchema } from './operation-result.ts'
+import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from './operation-result.ts'
 import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
 
@@ -243,6 +243,8 @@ const OperationNodeSchema = object('A node that is in progress, failed or skippe
   since: timestamp('When it entered that step.'),
   message: optional(text('What it waits for, or why it failed.', { maxLength: 512 })),
   summary: optional(text('The progress of its drain, without the pods and causes.', { maxLength: 512 })),
+  podsLeft: optional(count('The pods that its drain has yet to move.')),
+  cause: optional(NodeCauseSchema),
 })
 
 const CountsSchema = object('Node counts by progress.', {

@@ -20,6 +20,9 @@ export const HoldSchema = object('Set while the operation takes no further node 
 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome alone. If `message` differs, there is more to know.', { maxLength: 4096 }),
+  cause: optional(
+    text('Unless it succeeded: its message without the headline and the listed gaps.', { maxLength: 4096 }),
+  ),
   headline: optional(
     text('What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.', {
       maxLength: 4096,
@@ -79,3 +82,15 @@ export type GapRecord = Static<typeof GapsSchema>
 export type RecordedGap = Static<typeof GapSchema>
 export type OperationHold = Static<typeof HoldSchema>
 export type OperationResult = Static<typeof ResultSchema>
+
+export const MAX_CAUSE_OBJECTS = 3
+
+export const NodeCauseSchema = object('What holds up its drain most, or why it failed.', {
+  reason: name('Stable code.'),
+  objects: optional(
+    list('The first pods or claims concerned.', text('`namespace/name`', { maxLength: 317 }), {
+      maxItems: MAX_CAUSE_OBJECTS,
+    }),
+  ),
+  message: optional(text('This cause alone, with its remedy.', { maxLength: 512 })),
+})

@@ -55,7 +55,7 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
     ['CONDITION', 'STATUS', 'REASON', 'SINCE', 'MESSAGE'],
     conditions.map((one) => conditionRow(one.message === message ? { ...one, message: 'as above' } : one)),
   )
-  printCauses(output, shownNotes(notes, format === 'wide'), [message])
+  printCauses(output, shownNotes(notes, format === 'wide'), [reason])
 }
 
 type Field = readonly [name: string, value: string | undefined]

@@ -8,6 +8,7 @@ import { isActive } from '../find-lease.ts'
 import { errorLines } from '../handle-error.ts'
 import { orphansAmong, recordedFiles } from '../lease-files.ts'
 import { printLeases } from '../lease-table.ts'
+import { printOperations } from '../nodes/operation-table.ts'
 import { printPools } from '../pools/pool-table.ts'
 import { printFields } from '../show-lease.ts'
 import { EXIT, userErrorOf } from '../user-error.ts'
@@ -38,6 +39,8 @@ interface StatusReport {
   readonly status: Answer<'getStatus'>
   readonly pools: readonly PoolView[]
   readonly leases: readonly LeaseSummary[]
+  /** The node operations that have not ended. */
+  readonly operations?: Answer<'listOperations'>['operations']
   /** Why pools and leases could not be read. */
   readonly refused?: KobeError
   /** Kubeconfigs of ended leases. */
@@ -48,12 +51,18 @@ async function loadStatus(context: CommandContext, api: KobeApi, all: boolean): 
   const { call } = context
   const files = recordedFiles(context, api)
   const reads = Promise.all([call('listPools', {}), call('listLeases', {})])
-  const [status, lists] = await Promise.all([call('getStatus', {}), reads.catch(refusedOnly)])
+  // A caller without a grant for clusters, and a server without them, refuse the list of operations.
+  const [status, lists, work] = await Promise.all([
+    call('getStatus', {}),
+    reads.catch(refusedOnly),
+    call('listOperations', {}).catch(refusedOnly),
+  ])
   if (lists instanceof KobeError) return { status, pools: [], leases: [], refused: lists, orphans: [] }
   const [pools, leases] = lists
   return {
     status,
     pools,
+    operations: work instanceof KobeError ? [] : work.operations.filter(({ ended }) => !ended),
     leases: all ? leases : leases.filter(isActive),
     orphans: [...new Set((await orphansAmong(api, files, leases)).map(({ path }) => path))],
   }
@@ -82,7 +91,7 @@ function asData({ target }: KobeApi, { status, pools, leases, refused, orphans }
 function print(
   context: CommandContext,
   { target }: KobeApi,
-  { status, pools, leases, refused, orphans }: StatusReport,
+  { status, pools, leases, operations = [], refused, orphans }: StatusReport,
 ): void {
   const { output, format } = context
   printAttention(output, status.attention)
@@ -100,6 +109,14 @@ function print(
   output.line()
   if (leases.length === 0) output.line('You have no leases.')
   else printLeases(output, format, leases)
+  if (operations.length > 0) {
+    output.line()
+    printOperations(context, operations)
+  }
+  hintAtOrphans(context, orphans)
+}
+
+function hintAtOrphans({ output }: CommandContext, orphans: readonly string[]): void {
   if (orphans.length === 0) return
   output.hint([
     '',

@@ -74,3 +74,18 @@ export function wrapped(label: string, text: string, columns: number, tone: Tone
     ),
   )
 }
+
+/** A terminal would break a long line inside a word. This breaks it at spaces, and keeps the spacing of its columns. */
+export function folded(line: string, columns: number, indent: number): string[] {
+  if (line.length <= columns) return [line]
+  const lines = ['']
+  const words = (line.match(/ *(?:`[^`]*`|\S)+/g) ?? []).flatMap((word) =>
+    word.length > columns - indent ? (word.match(/ *\S+/g) ?? []) : word,
+  )
+  for (const word of words) {
+    const last = lines.pop() ?? ''
+    const start = ' '.repeat(Math.max(0, Math.min(indent, columns - word.trim().length)))
+    lines.push(...(last === '' || (last + word).length <= columns ? [last + word] : [last, start + word.trim()]))
+  }
+  return lines
+}

@@ -1,5 +1,9 @@
 /** What the live view needs to know of an operation. */
+
+import { elapsed } from '../../base/short-duration.ts'
+import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
+import { isBlocked } from '../../client/node-steps.ts'
 
 type Operation = Answer<'getOperation'>
 
@@ -9,12 +13,19 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
 } & Partial<
     Pick<
       Operation,
-      'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError' | 'hold' | 'result' | 'gaps'
+      | 'state'
+      | 'reason'
+      | 'message'
+      | 'startedAt'
+      | 'endedAt'
+      | 'progress'
+      | 'eta'
+      | 'lastError'
+      | 'hold'
+      | 'result'
+      | 'gaps'
     >
   >
-
-/** A note, and when it was received (epoch milliseconds). */
-export type TimedNote = Omit<Answer<'planRollout'>['notes'][number], 'at'> & { readonly at?: number }
 
 /** Nodes that failed or were skipped stay in the list, though nothing is done to them any more. */
 export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'
@@ -24,15 +35,68 @@ export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'node
   return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
 }
 
-/** `3/8 done, 2 in flight, 1 failed`; empty while nothing is known of any node. */
+/** `3/8 done, 2 in progress, 1 failed`; empty while nothing is known of any node. */
 export function progressText({ progress }: Pick<OperationView, 'progress'>): string {
   if (progress === undefined || progress.total === 0) return ''
   const { total, done, inFlight, failed, skipped } = progress
   const more = [
-    [inFlight, 'in flight'],
+    [inFlight, 'in progress'],
     [failed, 'failed'],
     [skipped, 'left out'],
   ] as const
   const counts = more.flatMap(([count, what]) => (count > 0 ? [`${count} ${what}`] : []))
   return [`${done}/${total} done`, ...counts].join(', ')
+}
+
+/** Returns text such as `about 2m left`, or undefined if there is no estimate, it has passed, or something blocks. */
+export function leftText(operation: OperationView, now: number): string | undefined {
+  const left = Date.parse(operation.eta ?? '') - now
+  return left >= 1_000 && !operation.ended && !isBlocked(operation) ? `about ${elapsed(left)} left` : undefined
+}
+
+/** Such as `is running` or `has succeeded`. */
+export function phaseText({ phase }: Pick<OperationView, 'phase'>): string {
+  const verbs: Partial<Record<typeof phase, string>> = {
+    Succeeded: 'has',
+    Failed: 'has',
+    Cancelled: 'was',
+    Superseded: 'was',
+  }
+  return `${verbs[phase] ?? 'is'} ${phase.toLowerCase()}`
+}
+
+/** The reasons of the causes that an operation's own status gives, so that no note has to. */
+export function reasonsShown(operation: OperationView): string[] {
+  const { reason, ended, nodes, result } = operation
+  return [
+    ended || holdKind(operation) ? reason : undefined,
+    ...nodes.map(({ step, cause }) => (step === 'Skipped' ? 'DrainSkipped' : cause?.reason)),
+    ...(result?.leftOut ?? []).map((node) => node.reason),
+    ended ? 'Interruption' : undefined,
+  ].filter((one) => one !== undefined)
+}
+
+type HoldKind = NonNullable<OperationView['hold']>['kind']
+
+/** Servers up to 0.4 give the kind of a hold only in their sentence. */
+const PREFIXES: readonly (readonly [string, HoldKind])[] = [
+  ['paused', 'Paused'],
+  ['frozen', 'Frozen'],
+  ['waiting:', 'Waiting'],
+  ['waiting for long jobs', 'WaitingForJobs'],
+]
+
+export const holdKind = ({ hold, message }: Partial<OperationView> = {}): HoldKind | undefined =>
+  hold?.kind ?? PREFIXES.find(([prefix]) => message?.startsWith(prefix))?.[1]
+
+/** Whether the message of an ended operation says more than its count of nodes. */
+export const hasRemarks = ({ result, message = '' }: OperationView): boolean =>
+  result === undefined ? message.includes('. ') : message !== result.summary
+
+/** Says what is down, or that nothing is. Undefined if that is unknown, or if the result's headline has it. */
+export function outageText({ gaps, result }: OperationView): string | undefined {
+  const down = (gaps?.items ?? []).filter(({ ongoing }) => ongoing).map(({ name }) => name)
+  if (down.length > 0) return result?.headline ? undefined : `Down: ${someOf(down)}`
+  if (gaps === undefined || gaps.unwatched !== undefined) return undefined
+  return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'
 }

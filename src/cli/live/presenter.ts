@@ -2,15 +2,12 @@
 
 import type { KobeError } from '../../client/errors.ts'
 import type { OperationNote, OperationView } from '../../client/follow-operation.ts'
-import { repeats } from '../causes.ts'
 import type { CommandContext } from '../define-command.ts'
-import { createChangeLog } from './describe-change.ts'
+import { Checklist, type Entry } from './checklist.ts'
 import { clockTime } from './elapsed.ts'
-import { plainText } from './line.ts'
-import { createNodePace, type ExpectedMs } from './node-pace.ts'
-import type { TimedNote } from './operation-view.ts'
-import { noteLine, renderOperation } from './render-operation.ts'
-import { createScreen } from './screen.ts'
+import type { TurnWords } from './node-turn.ts'
+import { isInFlight, reasonsShown } from './operation-view.ts'
+import { renderOperation } from './render-operation.ts'
 
 interface Presenter {
   operation(operation: OperationView): void
@@ -21,15 +18,15 @@ interface Presenter {
   done(ended: OperationView | undefined): Promise<void>
 }
 
-export interface Shown {
+interface Shown extends Omit<TurnWords, 'isWide'> {
   /** The last line of the screen, while it is drawn. */
   readonly footer: string
-  /** The plan's estimates, if there is a plan. */
-  readonly expectedMs?: ExpectedMs | undefined
+  /** The warnings that the plan has printed. */
+  readonly forecast?: readonly OperationNote[] | undefined
 }
 
 export function createPresenter(context: CommandContext, shown: Shown): Presenter {
-  const { format, terminal } = context
+  const { format } = context
   if (context.quiet) {
     const presenter = createPresenter({ ...context, quiet: false, terminal: undefined }, shown)
     return {
@@ -40,88 +37,76 @@ export function createPresenter(context: CommandContext, shown: Shown): Presente
   }
   if (format === 'json') return eventPresenter(context)
   if (format === 'yaml') return endPresenter(context)
-  return terminal === undefined ? linePresenter(context, shown) : screenPresenter(context, terminal, shown)
+  return textPresenter(context, shown)
 }
 
 const SECOND_MS = 1_000
-/** No screen shows more notes than this. */
-const KEPT_NOTES = 20
+/** A note may arrive this long before or after the status that has the same cause. */
+const NOTE_LAG_MS = 2_000
 
-function screenPresenter(
-  { format }: CommandContext,
-  terminal: NonNullable<CommandContext['terminal']>,
-  { footer, expectedMs }: Shown,
-): Presenter {
-  const screen = createScreen(terminal)
-  const pace = createNodePace(expectedMs)
-  const notes: TimedNote[] = []
-  let operation: OperationView | undefined
-  let trouble: string | undefined
-  const draw = (foot?: string): void => {
-    if (operation === undefined) return
-    const now = Date.now()
-    const view = { operation: pace.estimated(operation, now), notes, trouble, footer: foot }
-    screen.draw(renderOperation(view, now, screen))
-  }
-  // The elapsed times must advance even without events.
-  const ticking = setInterval(() => draw(footer), SECOND_MS)
-  return {
-    operation(next) {
-      operation = next
-      pace.see(next, Date.now())
-      draw(footer)
-    },
-    note(note) {
-      if (note.level === 'Debug' && format !== 'wide') return
-      notes.push({ ...note, at: Date.now() })
-      if (notes.length > KEPT_NOTES) notes.shift()
-      draw(footer)
-    },
-    trouble(error) {
-      trouble = error === undefined ? undefined : troubleText(error)
-      draw(footer)
-    },
-    async done(ended) {
-      clearInterval(ticking)
-      operation = ended ?? operation
-      trouble = undefined
-      draw()
-      screen.keep()
-    },
-  }
-}
+/** The line of a node, and the result, say what holds up a drain and why it was skipped. */
+const TOLD_BY_NODES = ['DrainPreview', 'DrainSkipped']
 
 const troubleText = ({ message, why }: KobeError): string =>
   `not connected: ${message}${why === undefined ? '' : ` (${why})`}; trying again`
 
-function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown): Presenter {
-  /** The causes that were printed since the operation last went on. */
-  let told: string[] = []
-  const isNews = (cause: string): boolean => !repeats(cause, told) && told.push(cause) > 0
-  const log = createChangeLog(isNews)
-  const pace = createNodePace(expectedMs)
-  let isTroubled = false
-  const say = (text: string): void => output.line(`${clockTime(Date.now(), Date.now())}  ${text}`)
-  let last: OperationView | undefined
-  const change = (operation: OperationView): void => {
-    if (
-      operation.phase === 'Running' &&
-      (last?.phase === 'Frozen' || last?.progress?.done !== operation.progress?.done)
-    )
-      told = []
-    last = operation
-    const now = Date.now()
-    pace.see(operation, now)
-    for (const line of log.push(pace.estimated(operation, now), now)) say(line)
-  }
-  // The log holds back a cause that follows another one closely, and no further update may come while the node waits.
-  const ticking = setInterval(() => last && change(last), SECOND_MS).unref()
+/** Holds each warning back until it is known whether the status gives its cause too. */
+function createWarnings(forecast: readonly OperationNote[]) {
+  const shownAt = new Map<string, number>()
+  const told = new Set(forecast.map(({ message }) => message))
+  let waiting: (OperationNote & { readonly receivedAt: number })[] = []
   return {
-    operation: change,
+    add(note: OperationNote, now: number): void {
+      if (note.level === 'Warning' && !TOLD_BY_NODES.includes(note.reason) && !told.has(note.message))
+        waiting.push({ ...note, receivedAt: now })
+      told.add(note.message)
+    },
+    due(operation: OperationView | undefined, now: number, isLast: boolean): OperationNote[] {
+      for (const reason of operation ? reasonsShown(operation) : []) shownAt.set(reason, now)
+      const ripe = waiting.filter(({ receivedAt }) => isLast || now - receivedAt >= NOTE_LAG_MS)
+      waiting = waiting.slice(ripe.length)
+      return ripe.filter(({ reason, receivedAt }) => (shownAt.get(reason) ?? 0) < receivedAt - NOTE_LAG_MS)
+    },
+  }
+}
+
+function textPresenter(
+  { output, format, terminal }: CommandContext,
+  { footer, forecast = [], ...words }: Shown,
+): Presenter {
+  const isWide = format === 'wide'
+  const checklist = new Checklist({ ...words, isWide })
+  const warnings = createWarnings(forecast)
+  let operation: OperationView | undefined
+  let isTroubled = false
+  function print({ label, text, tone }: Entry): void {
+    if (terminal === undefined) output.say(`${clockTime(Date.now(), Date.now())}  ${label}`, text)
+    else if (tone !== undefined) output.say(label, text, tone)
+  }
+  function update(isLast = false): void {
+    const now = Date.now()
+    const current = operation
+    for (const { message } of warnings.due(current, now, isLast))
+      print({ label: 'warning: ', text: message, tone: 'busy' })
+    if (current === undefined) return
+    checklist.push(current, now).forEach(print)
+    const turns = checklist.turns.filter(({ node }) => isInFlight(node))
+    if (terminal)
+      output.live((size) =>
+        isLast || current.ended ? [] : renderOperation({ operation: current, turns, footer }, now, size),
+      )
+  }
+  // Times advance, and lines fall due, without any event.
+  const ticking = setInterval(update, SECOND_MS).unref()
+  return {
+    operation(next) {
+      operation = next
+      // The last notes follow the end, and `done` prints both in order.
+      if (!next.ended) update()
+    },
     note(note) {
-      // The log already has the steps of the nodes, so only warnings are added.
-      const { at: _, ...untimed } = note
-      if (format === 'wide' || (note.level === 'Warning' && isNews(note.message))) say(plainText(noteLine(untimed, 0)))
+      if (isWide) print({ label: `${note.reason}  `, text: note.message, tone: 'faint' })
+      else warnings.add(note, Date.now())
     },
     trouble(error) {
       if (error !== undefined && !isTroubled) output.note(`kobe: ${troubleText(error)}`)
@@ -130,7 +115,8 @@ function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown
     },
     async done(ended) {
       clearInterval(ticking)
-      if (ended !== undefined) change(ended)
+      operation = ended ?? operation
+      update(true)
     },
   }
 }

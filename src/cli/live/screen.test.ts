@@ -79,12 +79,11 @@ describe('a screen', () => {
     expect(sink.writes[1]).toContain('\u001b[3A')
   })
 
-  test('leaves its last drawing where it is', () => {
+  test('prints other lines above its drawing', () => {
     const { sink, shown } = terminal(80)
     const screen = createScreen(sink)
     screen.draw(drawn('one'))
-    screen.keep()
-    screen.draw(drawn('two'))
-    expect(shown()).toEqual(['one', 'two'])
+    screen.above(() => sink.write('two\n'))
+    expect(shown()).toEqual(['two', 'one'])
   })
 })

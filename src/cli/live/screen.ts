@@ -2,17 +2,20 @@
  * A part of the terminal that is redrawn in place. Each redraw is one write that overwrites the old lines and clears only
  * their remainder, so nothing flickers. An unchanged screen is not written again.
  */
-import type { Sink } from '../output.ts'
+import type { Sink } from '../progress.ts'
 import { cutTo, type Line, painted, plainText, widthOf } from './line.ts'
 
-interface Screen {
+export interface ScreenSize {
   /** The number of lines that fit. Lines that scroll away could not be erased. */
   readonly rows: number
   readonly columns: number
+}
+
+interface Screen extends ScreenSize {
   /** Replaces what was drawn before. */
   draw(lines: readonly Line[]): void
-  /** Leaves what is drawn where it is; the next drawing begins below it. */
-  keep(): void
+  /** Lets `print` write whole lines above the drawing. */
+  above(print: () => void): void
 }
 
 const ERASE_LINE_END = '\u001b[K'
@@ -26,13 +29,13 @@ const DEFAULT_ROWS = 24
 
 export function createScreen(sink: Sink): Screen {
   let drawn: readonly Line[] = []
-  const columns = (): number => Math.max(20, (sink.columns ?? DEFAULT_COLUMNS) - 1)
+  const columns = (): number => Math.max(20, (sink.columns || DEFAULT_COLUMNS) - 1)
   // If the window was made narrower, the terminal has wrapped the old lines.
   const height = (): number =>
     drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / (columns() + 1))), 0)
   return {
     get rows() {
-      return Math.max(5, (sink.rows ?? DEFAULT_ROWS) - 1)
+      return Math.max(5, (sink.rows || DEFAULT_ROWS) - 1)
     },
     get columns() {
       return columns()
@@ -45,8 +48,11 @@ export function createScreen(sink: Sink): Screen {
       sink.write(`${BEGIN}${up === 0 ? '' : `\u001b[${up}A\r`}${text}${ERASE_BELOW}${END}`)
       drawn = next
     },
-    keep() {
-      drawn = []
+    above(print) {
+      const lines = drawn
+      this.draw([])
+      print()
+      this.draw(lines)
     },
   }
 }

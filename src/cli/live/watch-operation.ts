@@ -1,19 +1,20 @@
 /** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
+
+import { remedyFor } from '../../api/causes.ts'
 import { KobeError } from '../../client/errors.ts'
-import { followOperation, type OperationView } from '../../client/follow-operation.ts'
+import { followOperation, type OperationNote, type OperationView } from '../../client/follow-operation.ts'
 import type { CommandContext } from '../define-command.ts'
 import { interruptCode } from '../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
 import { printGaps } from './gap-table.ts'
-import type { ExpectedMs } from './node-pace.ts'
-import { hasRemarks } from './older-servers.ts'
+import { hasRemarks, outageText, phaseText } from './operation-view.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {
   readonly operation: Pick<OperationView, 'name' | 'cluster' | 'type'>
   readonly timeoutMs: number | undefined
-  /** What the plan expects of a batch, by group. */
-  readonly expectedMs?: ExpectedMs | undefined
+  /** The warnings that the plan has printed. */
+  readonly forecast?: readonly OperationNote[] | undefined
   /** The user asked for the cancellation, so `Cancelled` counts as success. */
   readonly isCancelWanted?: boolean
   readonly exitOnFreeze?: boolean
@@ -23,11 +24,11 @@ export interface Watched {
 /** Returns the exit code. Throws `UserError` if the operation did not succeed, and `KobeError` on a timeout or an API error. */
 export async function watchOperation(
   context: CommandContext,
-  { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false, failOnLeftOut = false }: Watched,
+  { operation, timeoutMs, forecast, exitOnFreeze = false, ...wishes }: Watched,
 ): Promise<ExitCode> {
   const { signal, output } = context
   const footer = `Ctrl-C stops watching, not the ${operation.type}.`
-  const presenter = createPresenter(context, { footer, expectedMs })
+  const presenter = createPresenter(context, { footer, forecast })
   const frozen = new AbortController()
   let ended: OperationView | undefined
   try {
@@ -36,28 +37,27 @@ export async function watchOperation(
       timeoutMs,
       onOperation(view) {
         presenter.operation(view)
-        if (exitOnFreeze && view.phase === 'Frozen') frozen.abort(frozenError(view))
+        if (exitOnFreeze && view.phase === 'Frozen') frozen.abort(view)
       },
       onNote: presenter.note,
       onTrouble: presenter.trouble,
     })
   } catch (error) {
-    frozen.signal.throwIfAborted()
-    if (!signal.aborted) throw withWayOn(error, operation)
+    if (!signal.aborted && !frozen.signal.aborted) throw withWayOn(error, operation)
   } finally {
     await presenter.done(ended)
   }
-  printResult(context, ended)
-  if (failOnLeftOut && ended?.phase === 'Succeeded' && ended.progress?.skipped) throw leftOutError(ended)
-  if (ended !== undefined) return isCancelWanted && ended.phase === 'Cancelled' ? EXIT.ok : judged(ended)
+  printResult(context, ended ?? frozen.signal.reason)
+  if (ended === undefined && frozen.signal.aborted) throw frozenError(frozen.signal.reason)
+  if (ended !== undefined) return judged(context, ended, wishes)
   output.note(`stopped watching; ${goesOn(operation)}`)
   return interruptCode(signal)
 }
 
-const frozenError = ({ type, name, cluster, message, hold }: OperationView): UserError =>
+const frozenError = ({ type, name, cluster, reason, message, hold }: OperationView): UserError =>
   new UserError(`${type} ${name} of ${cluster} is frozen`, {
-    why: hold === undefined ? message : `frozen: ${hold.cause}`,
-    fix: `\`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
+    why: hold === undefined ? message : `${reason}: ${hold.cause}`,
+    fix: `${remedyFor(reason) ?? 'fix the cause'}; then \`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
     exitCode: EXIT.stalled,
   })
 
@@ -69,16 +69,26 @@ const leftOutError = (operation: OperationView): UserError =>
   })
 
 /** The counts do not say which nodes were removed or left out, nor what was interrupted. */
-export function resultLine(ended: OperationView): string | undefined {
+function resultLine(ended: OperationView): string | undefined {
   const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
   if (ended.phase === 'Succeeded' && saysMore) return ended.message
-  return ended.result?.headline && `${ended.result.headline}.`
+  return [ended.phase !== 'Succeeded' && outageText(ended), ended.result?.headline]
+    .flatMap((part) => (part ? `${part}.` : []))
+    .join(' ')
+}
+
+/** The message of an ended operation, without the headline and the gaps that `printResult` has printed. */
+export function causeText(
+  { format }: CommandContext,
+  { message, result }: Partial<OperationView> = {},
+): string | undefined {
+  return (format === 'text' && result?.cause) || message
 }
 
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
   if (ended === undefined || format === 'json' || format === 'yaml') return
   const line = resultLine(ended)
-  if (line) output.line(line)
+  if (line) output.say('', line, 'strong')
   printGaps(output, ended)
 }
 
@@ -105,18 +115,29 @@ function howToResume(operation: OperationView): string {
   return `\`kobe ${command} ${target}\` resumes it`
 }
 
-function judged(operation: OperationView): ExitCode {
-  const { phase, type, name, cluster, lastError, message } = operation
-  if (phase === 'Succeeded') return EXIT.ok
+function judged(
+  context: CommandContext,
+  operation: OperationView,
+  { isCancelWanted, failOnLeftOut }: Partial<Watched>,
+): ExitCode {
+  const { phase } = operation
+  if (failOnLeftOut && phase === 'Succeeded' && operation.progress?.skipped) throw leftOutError(operation)
+  if (phase === 'Succeeded' || (isCancelWanted && phase === 'Cancelled')) return EXIT.ok
+  throw failureOf(context, operation)
+}
+
+function failureOf(context: CommandContext, operation: OperationView): UserError {
+  const { phase, type, name, cluster, reason, lastError } = operation
+  const message = causeText(context, operation)
   const again = howToResume(operation)
   if (phase === 'Failed') {
-    throw new UserError(`${type} ${name} of ${cluster} failed`, {
-      why: lastError ?? message,
-      fix: `\`kobe node explain ${name}\` and docs/guides/runbook-rollout-stopped.md say more; then ${again}`,
+    return new UserError(`${type} ${name} of ${cluster} failed`, {
+      why: operation.result ? message : (lastError ?? message),
+      fix: `${remedyFor(reason) ?? 'fix the cause'}; then ${again}. \`kobe node explain ${name}\` says more`,
       exitCode: EXIT.operationFailed,
     })
   }
-  throw new UserError(`${type} ${name} of ${cluster} is ${phase}`, {
+  return new UserError(`${type} ${name} of ${cluster} ${phaseText(operation)}`, {
     why: message,
     fix: type === 'Rollout' || type === 'Upgrade' ? again : undefined,
     exitCode: EXIT.operationCancelled,

@@ -3,8 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { type CallOptions, CREATE_OPTIONS, type Input } from '../../client/api.ts'
 import { type CommandContext, type CommandInput, durationOption, type OptionDefinition } from '../define-command.ts'
-import type { ExpectedMs } from '../live/node-pace.ts'
-import { goesOn, watchOperation } from '../live/watch-operation.ts'
+import { goesOn, type Watched, watchOperation } from '../live/watch-operation.ts'
 import { EXIT, type ExitCode, usageError } from '../user-error.ts'
 import { aboutCluster } from './cluster-argument.ts'
 import type { OperationAnswer } from './find-operation.ts'
@@ -35,8 +34,7 @@ export interface Following {
   readonly timeoutMs: number | undefined
   readonly exitOnFreeze?: boolean
   readonly failOnLeftOut?: boolean
-  /** What the plan expects of a batch, by group. */
-  readonly expectedMs?: ExpectedMs | undefined
+  readonly forecast?: Watched['forecast']
 }
 
 export function followingOf(input: CommandInput): Following {

@@ -1,6 +1,8 @@
 /** The report of an operation as Markdown, for a change ticket. */
+import { remedyFor } from '../../api/causes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { gapsOf, requesterOf, type Span, spanLength, waitsOf } from '../../client/describe-report.ts'
+import { describeStages } from '../../client/node-steps.ts'
 import { progressText } from '../live/operation-view.ts'
 import { printable } from '../printable.ts'
 import type { RunReport } from './run-report.ts'
@@ -21,7 +23,7 @@ function section(title: string, header: readonly string[], rows: readonly (reado
 }
 
 function facts(report: RunReport): string[] {
-  const { name, phase, message, startedAt, endedAt, cancelReason } = report.operation
+  const { name, phase, reason, message, startedAt, endedAt, cancelReason } = report.operation
   const fields = [
     ['Operation', code(name)],
     ['Requested by', code(requesterOf(report))],
@@ -32,6 +34,7 @@ function facts(report: RunReport): string[] {
     ['Result', [phase, progressText(report.operation)].filter(Boolean).join(', ')],
     ['Nodes', report.counts && code(report.counts)],
     ['Message', message && code(message)],
+    ['Next', (phase === 'Failed' || phase === 'Frozen') && remedyFor(reason)],
     ['Cancelled', cancelReason && code(cancelReason)],
   ]
   return fields.flatMap(([label, value]) => (value ? `- ${label}: ${value}` : []))
@@ -40,8 +43,7 @@ function facts(report: RunReport): string[] {
 export function markdownReport(report: RunReport): string {
   const { operation, nodes, omissions } = report
   const times = (span: Span): string[] => [formatTimestamp(Date.parse(report.from) + span.startMs), spanLength(span)]
-  const stepText = (one: Span & { step: string }): string =>
-    one.durationMs < 1_000 ? one.step : `${one.step} ${spanLength(one)}`
+  const stages = { Prepare: 'prepare', Drain: 'drain', Change: report.systems ? 'command' : 'change', Verify: 'verify' }
   const lines = [
     `# ${operation.type} of ${code(operation.cluster)}`,
     '',
@@ -55,7 +57,7 @@ export function markdownReport(report: RunReport): string {
         code(node.group),
         node.outcome,
         ...times(node),
-        node.steps.map(stepText).join(', '),
+        describeStages(node.steps, stages),
       ]),
     ),
     ...(report.systems

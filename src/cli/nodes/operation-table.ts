@@ -5,13 +5,16 @@ import type { CommandContext } from '../define-command.ts'
 import { since } from '../live/elapsed.ts'
 import { printGaps } from '../live/gap-table.ts'
 import { plainText, textColumns } from '../live/line.ts'
-import { leftText, renderOperation } from '../live/render-operation.ts'
+import { NodeTurn } from '../live/node-turn.ts'
+import { leftText, shownNodes } from '../live/operation-view.ts'
+import { renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
 /** Prints the current state of one operation, node by node. */
 export function printOperation({ output, terminal, format }: CommandContext, operation: OperationAnswer): void {
   const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
-  for (const line of renderOperation({ operation, notes: [] }, Date.now(), size)) {
+  const turns = shownNodes(operation).map((node) => new NodeTurn(node, '', { isWide: format === 'wide' }, Date.now()))
+  for (const line of renderOperation({ operation, turns }, Date.now(), size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)
@@ -37,8 +40,9 @@ function operationRow(operation: OperationAnswer, now: number): string[] {
   return [name, cluster, type, phase, done, begun === undefined ? '-' : `${begun} ago`, tookText(operation, now)]
 }
 
-function tookText({ startedAt = '', endedAt = '', eta, ended }: OperationAnswer, now: number): string {
-  if (!ended) return leftText(eta, now) ?? '-'
+function tookText(operation: OperationAnswer, now: number): string {
+  const { startedAt = '', endedAt = '', ended } = operation
+  if (!ended) return leftText(operation, now) ?? '-'
   const took = Date.parse(endedAt) - Date.parse(startedAt)
   return Number.isNaN(took) ? '-' : elapsed(took)
 }

@@ -15,7 +15,11 @@ const EMPTY: RolloutPlan = {
   notes: [],
 }
 
-function printed(print: typeof printPlan, plan: Partial<RolloutPlan>, format = 'table'): string {
+function printed(
+  print: (context: CommandContext, plan: RolloutPlan) => void,
+  plan: Partial<RolloutPlan>,
+  format = 'table',
+): string {
   const written: string[] = []
   const sink = { write: (text: string) => written.push(text) }
   const output = createOutput(sink, sink, { color: false })
@@ -54,7 +58,7 @@ test('a long list of pods keeps those that do not fit', () => {
   const pods = [...fitting, { pod: 'default/large', verdict: 'DoesNotFit' as const, reason: 'Insufficient cpu' }]
   const nodes = [{ name: 'n1', reasons: [], findings: [], pods }]
   const plan = { totalNodes: 1, batches: [{ group: 'workers', nodes, waitsFor: [], estimateMs: 0 }] }
-  expect(printed(printPlan, plan)).toMatch(/default\/large +n1 +DoesNotFit +- +Insufficient cpu\n+and 11 more/)
+  expect(printed(printPlan, plan)).toMatch(/default\/large +n1 +DoesNotFit +- +Insufficient cpu\n+and 60 more/)
   expect(printed(printPlan, plan, 'wide')).toContain('default/web-59')
 })
 
@@ -66,16 +70,18 @@ test.each([printPlan, printPlanInShort])('a timeout is not shown as an estimate'
   expect(text).not.toContain('30m')
 })
 
-test('a long plan begins with its warnings and blocks, and groups equal findings', () => {
+test('a long plan ends with its blocks and warnings, and groups equal findings', () => {
   const batches = Array.from({ length: 1_000 }, (_, at) => {
     const finding =
-      at === 999 ? ({ kind: 'Unmanaged', blocks: true } as const) : ({ kind: 'EmptyDir', blocks: false } as const)
+      at === 999 ? ({ kind: 'Unmanaged', blocks: true } as const) : ({ kind: 'LongJob', blocks: false } as const)
     const findings = [{ ...finding, pods: [], budgets: [], message: `about ${finding.kind}` }]
     return { group: 'workers', waitsFor: [], estimateMs: 0, nodes: [{ name: `n${at}`, reasons: [], findings }] }
   })
   const plan = { batches, notes: [{ level: 'Warning' as const, reason: 'Interruption', message: 'a gap' }] }
   const text = printed(printPlan, plan)
-  expect(text).toMatch(/a gap.*n999 +blocked.*and 996 more \(note: EmptyDir\).*BATCH.*and 970 more/s)
+  expect(text).toMatch(
+    /BATCH.*and 970 more.*n999 +blocked.*and 996 more \(note: LongJob\).*Blocked +n999\nWarning +a gap\n$/s,
+  )
   expect(text.split('\n').length).toBeLessThan(60)
-  expect(printed(printPlan, plan, 'wide').match(/about EmptyDir/g)).toHaveLength(999)
+  expect(printed(printPlan, plan, 'wide').match(/about LongJob/g)).toHaveLength(999)
 })

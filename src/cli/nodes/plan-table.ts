@@ -1,42 +1,91 @@
 /** Prints the plan of a rollout, in full or as a summary. */
+
 import { plural } from '../../base/plural.ts'
 import { elapsed } from '../../base/short-duration.ts'
+import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
-import { printNotes } from '../planner-notes.ts'
-import { printFields } from '../show-lease.ts'
+import { shownNotes } from '../planner-notes.ts'
 import { type FindingRow, printGrouped } from './grouped-section.ts'
 
 export type RolloutPlan = Answer<'planRolloutOfSettings'>
 type Batch = RolloutPlan['batches'][number]
 type Finding = Batch['nodes'][number]['findings'][number]
 
-export function printPlan(context: CommandContext, plan: RolloutPlan): void {
+type Field = readonly [label: string, text: string | undefined]
+
+/** The details come first, so that the summary and the warnings stay on the screen. `subject` replaces the summary's first lines. */
+export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: readonly Field[]): void {
   const { output, format } = context
-  printFields(context, [
-    ['Cluster', plan.cluster],
-    ['State', plan.state],
-    ['Refused', plan.refused === undefined ? undefined : `${plan.refused.reason}: ${plan.refused.message}`],
-    ['Nodes', `${plan.totalNodes} in ${plural(plan.batches.length, 'batch', 'batches')}`],
-    ['Estimate', plan.totalNodes === 0 ? undefined : `${estimateOf(plan)} (${plan.estimateBasis})`],
-  ])
-  const { warnings = [], others = [] } = Object.groupBy(plan.notes, ({ level }) =>
-    level === 'Warning' ? 'warnings' : 'others',
-  )
-  printGrouped(
-    context,
-    ['WARNING', 'OBJECT', 'MESSAGE'],
-    warnings.map(({ reason, about = '-', message }) => ({ group: reason, cells: [reason, about, message] })),
-    0,
-  )
-  printFindings(context, plan)
-  output.line()
   const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
   if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? nothing)
   else printBatches(context, plan)
-  printLeftOut(context, plan)
   printPods(context, plan)
-  printNotes(output, others, format === 'wide')
+  printLeftOut(context, plan)
+  printFindings(context, plan)
+  output.line()
+  for (const [label, text] of summaryOf(plan, format, subject))
+    if (text) output.say(label.padEnd(LABEL_WIDTH), text, ALARMS.includes(label) ? 'busy' : 'plain')
+}
+
+function summaryOf(
+  plan: RolloutPlan,
+  format: CommandContext['format'],
+  subject: readonly Field[] | undefined,
+): Field[] {
+  const blocked = blockedNodes(plan).map(({ name }) => name)
+  const hasEstimate = plan.totalNodes > 0 && blocked.length === 0 && subject === undefined
+  return [
+    ...noteFields(
+      'Note',
+      shownNotes(plan.notes, format === 'wide').filter(({ level }) => level !== 'Warning'),
+      format,
+    ),
+    ...noteFields(
+      'Warning',
+      plan.notes.filter((note) => note.level === 'Warning' && !isLoss(note)),
+      format,
+    ),
+    ...(subject ?? [
+      ['Cluster', plan.cluster],
+      ['State', plan.state],
+    ]),
+    ['Nodes', `${plan.totalNodes} in ${plural(plan.batches.length, 'batch', 'batches')}`],
+    ['Estimate', hasEstimate ? `${estimateOf(plan)} (${plan.estimateBasis})` : undefined],
+    ['Blocked', someOf(blocked)],
+    ['Left out', someOf(plan.leftOut.map(({ node }) => node))],
+    ['Warning', emptyDirWarning(plan)],
+    ...noteFields('Warning', plan.notes.filter(isLoss), format),
+    ['Refused', plan.refused && `${plan.refused.reason}: ${plan.refused.message}`],
+  ]
+}
+
+const LABEL_WIDTH = 12
+const ALARMS = ['Warning', 'Blocked', 'Refused']
+const MAX_NOTES_OF_A_REASON = 6
+
+/** Whether something will be down or lost. */
+const isLoss = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
+  level === 'Warning' && ['Interruption', 'LocalData', 'NoRoom'].includes(reason)
+
+function noteFields(label: string, notes: RolloutPlan['notes'], format: CommandContext['format']): Field[] {
+  const texts = [...Map.groupBy(notes, ({ reason }) => reason)].flatMap(([reason, same]) => {
+    const all = same.map(({ about = '', message }) => (message.includes(about) ? message : `${about}: ${message}`))
+    if (format === 'wide') return all.map((text) => `${reason}: ${text}`)
+    const more = all.length - MAX_NOTES_OF_A_REASON
+    return more > 0 ? [...all.slice(0, MAX_NOTES_OF_A_REASON), `and ${more} more: -o wide lists all`] : all
+  })
+  return texts.map((text) => [label, text])
+}
+
+const nodesOf = ({ batches }: RolloutPlan): Batch['nodes'] => batches.flatMap(({ nodes }) => nodes)
+const blockedNodes = (plan: RolloutPlan): Batch['nodes'] =>
+  nodesOf(plan).filter(({ findings }) => findings.some(({ blocks }) => blocks))
+const isAcceptedLoss = ({ kind, blocks }: Finding): boolean => kind === 'EmptyDir' && !blocks
+
+function emptyDirWarning(plan: RolloutPlan): string | undefined {
+  const pods = nodesOf(plan).flatMap(({ findings }) => findings.filter(isAcceptedLoss).flatMap((one) => one.pods))
+  return pods.length === 0 ? undefined : `these pods will lose their emptyDir data: ${few(pods)}`
 }
 
 const MOST_NODES = 30
@@ -44,8 +93,9 @@ const MOST_NAMES = 11
 
 function printBatches({ output, format }: CommandContext, plan: RolloutPlan): void {
   const rows = plan.batches.flatMap((batch, index) => batchRows(batch, index + 1, estimateOf(plan, batch)))
-  const shown = format === 'wide' ? rows : rows.slice(0, MOST_NODES)
-  output.table(['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'], shown)
+  const columns = format === 'wide' ? undefined : 4
+  const shown = format === 'wide' ? rows : rows.slice(0, MOST_NODES).map((row) => row.slice(0, columns))
+  output.table(['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'].slice(0, columns), shown)
   if (shown.length < rows.length) output.line(`and ${rows.length - shown.length} more: -o wide lists all`)
 }
 
@@ -76,28 +126,37 @@ function blockedBy(findings: readonly Finding[]): string {
 const SHOWN = 2
 
 /** `default/web-1, default/web-2 and 3 more`. */
-function few(names: readonly string[]): string {
-  const more = names.length - SHOWN
-  return more <= 0 ? names.join(', ') : `${names.slice(0, SHOWN).join(', ')} and ${more} more`
-}
+const few = (names: readonly string[]): string => someOf(names, SHOWN)
 
 const MOST_PODS = 50
 
-/** In a long list, the pods that fit are the first to be left out. */
+/** Pods that fit elsewhere are only counted. */
 function printPods({ output, format }: CommandContext, { batches }: RolloutPlan): void {
   const all = batches.flatMap(({ nodes }) =>
     nodes.flatMap(({ name, pods = [] }) => pods.map((pod) => ({ ...pod, from: name }))),
   )
   const rank = ({ verdict }: (typeof all)[number]): number =>
     ['DoesNotFit', 'Unknown', 'Waits', 'Fits'].indexOf(verdict)
-  const shown = new Set(format === 'wide' ? all : all.toSorted((a, b) => rank(a) - rank(b)).slice(0, MOST_PODS))
+  const shown = new Set(
+    format === 'wide'
+      ? all
+      : all
+          .filter(({ verdict }) => verdict !== 'Fits')
+          .toSorted((a, b) => rank(a) - rank(b))
+          .slice(0, MOST_PODS),
+  )
   output.section(
     ['POD', 'FROM', 'VERDICT', 'TO', 'DETAILS'],
     all
       .filter((pod) => shown.has(pod))
       .map(({ pod, from, verdict, to = '-', reason = '' }) => [pod, from, verdict, to, reason]),
   )
-  if (shown.size < all.length) output.line(`and ${all.length - shown.size} more: -o wide lists all`)
+  if (shown.size === all.length) return
+  output.line(
+    shown.size > 0
+      ? `and ${all.length - shown.size} more: -o wide lists all`
+      : 'Every evicted pod fits on another node: -o wide says where.',
+  )
 }
 
 /** Prints what would block a drain, what the operation would wait for, and what else would affect the drains. */
@@ -105,6 +164,7 @@ function printFindings(context: CommandContext, { batches }: RolloutPlan): void 
   const findings = batches
     .flatMap(({ nodes }) => nodes)
     .flatMap(({ name, findings }) => findings.map((one) => ({ name, ...one })))
+    .filter((one) => context.format === 'wide' || !isAcceptedLoss(one))
   const rowsOf = (what: 'blocked' | 'note'): FindingRow[] =>
     findings
       .filter(({ blocks }) => blocks === (what === 'blocked'))
@@ -112,7 +172,7 @@ function printFindings(context: CommandContext, { batches }: RolloutPlan): void 
   const waits = batches.flatMap(({ waitsFor }, index) =>
     waitsFor.map((message) => ({ group: 'waits', cells: [`batch ${index + 1}`, 'waits', message] })),
   )
-  printGrouped(context, ['WHERE', 'WHAT', 'DETAILS'], [...rowsOf('blocked'), ...waits, ...rowsOf('note')], MOST_NAMES)
+  printGrouped(context, ['WHERE', 'WHAT', 'DETAILS'], [...rowsOf('note'), ...waits, ...rowsOf('blocked')], MOST_NAMES)
 }
 
 function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan): void {
@@ -133,25 +193,32 @@ function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan)
   )
 }
 
-const durationOf = ({ estimateUnknown, estimateMs }: RolloutPlan): string =>
-  estimateUnknown ? 'duration unknown' : `about ${elapsed(estimateMs)}`
+const durationOf = (plan: RolloutPlan): string =>
+  plan.estimateUnknown || blockedNodes(plan).length > 0 ? 'duration unknown' : `about ${elapsed(plan.estimateMs)}`
 
 /** Prints the summary that precedes an operation. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
-  const { cluster, batches, totalNodes, leftOut } = plan
+  const { cluster, batches, totalNodes } = plan
   const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`
   const work = `${plural(totalNodes, 'node')} in ${plural(batches.length, 'batch', 'batches')}, ${durationOf(plan)}`
   output.line(`${cluster}: ${totalNodes === 0 ? nothing : work}`)
   for (const { group, names, most } of groupsOf(batches)) {
-    output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)
+    output.say(`  ${group}: `, `${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)
   }
-  for (const { node, message } of leftOut.slice(0, SHOWN)) output.line(`  left out: ${node}: ${message}`)
-  if (leftOut.length > SHOWN) output.line(`  left out: ${leftOut.length - SHOWN} more`)
-  for (const { message } of plan.notes.filter(isToldInShort)) output.line(`  warning: ${message}`)
-  const findings = batches.flatMap(({ nodes }) => nodes).flatMap((node) => node.findings)
-  const emptied = findings.flatMap(({ kind, blocks, pods }) => (kind === 'EmptyDir' && !blocks ? pods : []))
-  if (emptied.length > 0) output.line(`  warning: these pods will lose their emptyDir data: ${few(emptied)}`)
-  printBlocked(output, batches)
+  printObstacles(output, plan)
+}
+
+function printObstacles(output: CommandContext['output'], plan: RolloutPlan): void {
+  const blocked = blockedNodes(plan).map(
+    ({ name, findings }) => `${name}: ${findings.flatMap(({ blocks, message }) => (blocks ? message : [])).join('; ')}`,
+  )
+  const lists = { 'left out': plan.leftOut.map(({ node, message }) => `${node}: ${message}`), blocked }
+  for (const [title, texts] of Object.entries(lists)) {
+    for (const text of texts.slice(0, SHOWN)) output.say(`  ${title}: `, text)
+    if (texts.length > SHOWN) output.say(`  ${title}: `, `and ${texts.length - SHOWN} more, which --dry-run lists`)
+  }
+  for (const text of [...plan.notes.filter(isToldInShort).map(({ message }) => message), emptyDirWarning(plan)])
+    if (text) output.say('  warning: ', text, 'busy')
 }
 
 const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
@@ -164,14 +231,8 @@ const TOLD_IN_SHORT: ReadonlySet<string> = new Set([
   'StartFirst',
 ])
 
-const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
+export const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
   level === 'Warning' && TOLD_IN_SHORT.has(reason)
-
-function printBlocked(output: CommandContext['output'], batches: readonly Batch[]): void {
-  const blocked = batches.flatMap(({ nodes }) => nodes).filter(({ findings }) => findings.some(({ blocks }) => blocks))
-  for (const { name, findings } of blocked.slice(0, SHOWN)) output.line(`  blocked: ${name}: ${blockedBy(findings)}`)
-  if (blocked.length > 0) output.note('the same command with `--dry-run` says more about what blocks')
-}
 
 interface GroupInShort {
   readonly group: string

@@ -1,9 +1,8 @@
 /** Prints the plan of an operation and, unless this is a dry run, starts and follows it. */
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
-import type { ExpectedMs } from '../live/node-pace.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
-import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
+import { isToldInShort, printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
 import type { RolloutRequest } from './rollout-options.ts'
 
 export const PREVIEW_OR_RUN_OPTIONS: readonly OptionDefinition[] = [
@@ -21,24 +20,20 @@ export async function previewOrRun(
   const { type = 'Rollout' } = body
   const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
   if (input.options['dryRun'] === true) return await printDryRun(context, plan)
-  return await beginAndFollow(
-    context,
-    { ...body, cluster, type },
-    { ...following, expectedMs: announcePlan(context, plan, type) },
-  )
+  const forecast = announcePlan(context, plan, type)
+  return await beginAndFollow(context, { ...body, cluster, type }, { ...following, forecast })
 }
 
-/** A refusal is reported by the operation itself, since the plan may already be out of date. */
+/** Returns the printed warnings. A refusal is reported by the operation itself, since the plan may already be out of date. */
 export function announcePlan(
   context: CommandContext,
   plan: RolloutPlan,
   type: NonNullable<RolloutRequest['type']>,
-): ExpectedMs {
+): RolloutPlan['notes'] {
   const { output, format } = context
   if (format === 'json') output.event({ event: 'plan', plan })
   else if (format !== 'yaml' && plan.refused === undefined) printPlanInShort(context, plan, type)
-  if (plan.estimateUnknown) return {}
-  return Object.fromEntries(plan.batches.map(({ group, estimateMs }) => [group, estimateMs]))
+  return plan.refused === undefined ? plan.notes.filter(isToldInShort) : []
 }
 
 export async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {

@@ -46,7 +46,7 @@ function printPool({ output, format }: CommandContext, pool: PoolExplanation, us
   output.line(`Pool       ${name}`)
   if (cause !== undefined) output.wrap(stalled ? 'Stalled    ' : 'Notice     ', `${cause.reason}: ${cause.message}`)
   printUpgrade(output, members)
-  printCauses(output, shownNotes(notes, format === 'wide'), [cause?.message])
+  printCauses(output, shownNotes(notes, format === 'wide'), [cause?.reason])
   if (usage !== undefined)
     printUsage(
       output,

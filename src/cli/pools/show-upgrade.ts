@@ -1,4 +1,5 @@
 /** Prints and follows the upgrade of a pool. */
+import { plural } from '../../base/plural.ts'
 import type { FollowUpgradeOptions, PoolUpgrade, UpgradeResult } from '../../client/follow-upgrade.ts'
 import { describeProgress, followUpgrade } from '../../client/follow-upgrade.ts'
 import { adviceForStall } from '../../client/wait-for-lease.ts'
@@ -79,7 +80,11 @@ export async function showUntilResult(
   const { result, revision, status } = end
   const failure = failureOf(end)
   await output.result({ ...status, result }, () => {
-    if (failure !== undefined) return
+    if (failure !== undefined)
+      return output.wrap(
+        '',
+        `Pool ${name} has ${plural(status.ready, 'cluster')} ready to lease, and every lease keeps its cluster.`,
+      )
     output.wrap(
       '',
       `Revision ${revision} of pool ${name} ${result === 'Untried' ? `is untried: ${status.message}` : 'has rolled out'}.`,

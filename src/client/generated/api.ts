@@ -6158,6 +6158,10 @@ export interface Operations {
          */
         summary: string
         /**
+         * Unless it succeeded: its message without the headline and the listed gaps.
+         */
+        cause?: string
+        /**
          * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
          */
         headline?: string
@@ -6299,6 +6303,31 @@ export interface Operations {
          * The progress of its drain, without the pods and causes.
          */
         summary?: string
+        /**
+         * The pods that its drain has yet to move.
+         */
+        podsLeft?: number
+        /**
+         * What holds up its drain most, or why it failed.
+         */
+        cause?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * The first pods or claims concerned.
+           *
+           * @maxItems 3
+           *
+           * Items: `namespace/name`
+           */
+          objects?: string[]
+          /**
+           * This cause alone, with its remedy.
+           */
+          message?: string
+        }
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -7711,6 +7740,10 @@ export interface Operations {
            */
           summary: string
           /**
+           * Unless it succeeded: its message without the headline and the listed gaps.
+           */
+          cause?: string
+          /**
            * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
            */
           headline?: string
@@ -7852,6 +7885,31 @@ export interface Operations {
            * The progress of its drain, without the pods and causes.
            */
           summary?: string
+          /**
+           * The pods that its drain has yet to move.
+           */
+          podsLeft?: number
+          /**
+           * What holds up its drain most, or why it failed.
+           */
+          cause?: {
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * The first pods or claims concerned.
+             *
+             * @maxItems 3
+             *
+             * Items: `namespace/name`
+             */
+            objects?: string[]
+            /**
+             * This cause alone, with its remedy.
+             */
+            message?: string
+          }
           /**
            * Estimated remaining time in milliseconds, if known.
            */
@@ -8379,6 +8437,10 @@ export interface Operations {
          */
         summary: string
         /**
+         * Unless it succeeded: its message without the headline and the listed gaps.
+         */
+        cause?: string
+        /**
          * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
          */
         headline?: string
@@ -8520,6 +8582,31 @@ export interface Operations {
          * The progress of its drain, without the pods and causes.
          */
         summary?: string
+        /**
+         * The pods that its drain has yet to move.
+         */
+        podsLeft?: number
+        /**
+         * What holds up its drain most, or why it failed.
+         */
+        cause?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * The first pods or claims concerned.
+           *
+           * @maxItems 3
+           *
+           * Items: `namespace/name`
+           */
+          objects?: string[]
+          /**
+           * This cause alone, with its remedy.
+           */
+          message?: string
+        }
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -8860,6 +8947,10 @@ export interface Operations {
          */
         summary: string
         /**
+         * Unless it succeeded: its message without the headline and the listed gaps.
+         */
+        cause?: string
+        /**
          * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
          */
         headline?: string
@@ -9001,6 +9092,31 @@ export interface Operations {
          * The progress of its drain, without the pods and causes.
          */
         summary?: string
+        /**
+         * The pods that its drain has yet to move.
+         */
+        podsLeft?: number
+        /**
+         * What holds up its drain most, or why it failed.
+         */
+        cause?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * The first pods or claims concerned.
+           *
+           * @maxItems 3
+           *
+           * Items: `namespace/name`
+           */
+          objects?: string[]
+          /**
+           * This cause alone, with its remedy.
+           */
+          message?: string
+        }
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -9339,6 +9455,10 @@ export interface Operations {
            */
           summary: string
           /**
+           * Unless it succeeded: its message without the headline and the listed gaps.
+           */
+          cause?: string
+          /**
            * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
            */
           headline?: string
@@ -9480,6 +9600,31 @@ export interface Operations {
            * The progress of its drain, without the pods and causes.
            */
           summary?: string
+          /**
+           * The pods that its drain has yet to move.
+           */
+          podsLeft?: number
+          /**
+           * What holds up its drain most, or why it failed.
+           */
+          cause?: {
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * The first pods or claims concerned.
+             *
+             * @maxItems 3
+             *
+             * Items: `namespace/name`
+             */
+            objects?: string[]
+            /**
+             * This cause alone, with its remedy.
+             */
+            message?: string
+          }
           /**
            * Estimated remaining time in milliseconds, if known.
            */
@@ -9846,6 +9991,10 @@ export interface Operations {
            */
           summary: string
           /**
+           * Unless it succeeded: its message without the headline and the listed gaps.
+           */
+          cause?: string
+          /**
            * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
            */
           headline?: string
@@ -9987,6 +10136,31 @@ export interface Operations {
            * The progress of its drain, without the pods and causes.
            */
           summary?: string
+          /**
+           * The pods that its drain has yet to move.
+           */
+          podsLeft?: number
+          /**
+           * What holds up its drain most, or why it failed.
+           */
+          cause?: {
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * The first pods or claims concerned.
+             *
+             * @maxItems 3
+             *
+             * Items: `namespace/name`
+             */
+            objects?: string[]
+            /**
+             * This cause alone, with its remedy.
+             */
+            message?: string
+          }
           /**
            * Estimated remaining time in milliseconds, if known.
            */
@@ -10436,6 +10610,10 @@ export interface Operations {
          */
         summary: string
         /**
+         * Unless it succeeded: its message without the headline and the listed gaps.
+         */
+        cause?: string
+        /**
          * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
          */
         headline?: string
@@ -10577,6 +10755,31 @@ export interface Operations {
          * The progress of its drain, without the pods and causes.
          */
         summary?: string
+        /**
+         * The pods that its drain has yet to move.
+         */
+        podsLeft?: number
+        /**
+         * What holds up its drain most, or why it failed.
+         */
+        cause?: {
+          /**
+           * Stable code.
+           */
+          reason: string
+          /**
+           * The first pods or claims concerned.
+           *
+           * @maxItems 3
+           *
+           * Items: `namespace/name`
+           */
+          objects?: string[]
+          /**
+           * This cause alone, with its remedy.
+           */
+          message?: string
+        }
         /**
          * Estimated remaining time in milliseconds, if known.
          */
@@ -12027,6 +12230,10 @@ export interface Operations {
            */
           summary: string
           /**
+           * Unless it succeeded: its message without the headline and the listed gaps.
+           */
+          cause?: string
+          /**
            * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
            */
           headline?: string
@@ -12168,6 +12375,31 @@ export interface Operations {
            * The progress of its drain, without the pods and causes.
            */
           summary?: string
+          /**
+           * The pods that its drain has yet to move.
+           */
+          podsLeft?: number
+          /**
+           * What holds up its drain most, or why it failed.
+           */
+          cause?: {
+            /**
+             * Stable code.
+             */
+            reason: string
+            /**
+             * The first pods or claims concerned.
+             *
+             * @maxItems 3
+             *
+             * Items: `namespace/name`
+             */
+            objects?: string[]
+            /**
+             * This cause alone, with its remedy.
+             */
+            message?: string
+          }
           /**
            * Estimated remaining time in milliseconds, if known.
            */

@@ -167,5 +167,5 @@ const EXPECTED: ReadonlySet<FindingKind> = new Set(['ClosedBudget', 'LongJob', '
 function noteOf({ kind, node, blocks, message }: Finding): Note {
   const level = blocks || !EXPECTED.has(kind) ? 'Warning' : 'Info'
   const prefix = blocks ? 'would not be drained' : 'may take longer to drain'
-  return { reason: NodeReason.DrainPreview, level, message: `${node} ${prefix}: ${kind}: ${message}` }
+  return { reason: NodeReason.DrainPreview, level, message: `${node} ${prefix}: ${message}` }
 }

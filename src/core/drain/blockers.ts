@@ -2,13 +2,12 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { describeDrainCause, rankOfCause } from '../../api/causes.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { plural } from '../../base/plural.ts'
-import { someOf } from '../../base/some-of.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
-import type { Answer, BlockCause, Blocker, DrainObserved } from './model.ts'
+import type { Answer, BlockCause, Blocker, DrainObserved, DrainPolicy, ExplainedCause } from './model.ts'
 import { detaching, isKept } from './order.ts'
 import { podName } from './pod.ts'
 
@@ -54,10 +53,10 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 export const UNREADY_ADVICE = 'repair the pods that are not Ready, or set unhealthyPodEvictionPolicy: AlwaysAllow'
 
 /** More replicas help only a budget that asks for a fixed number of pods, or for less than all of them. */
-export function zeroBudgetAdvice(budget?: DisruptionBudget): string {
-  const { maxUnavailable, minAvailable } = budget?.spec ?? {}
-  if (maxUnavailable !== undefined) return 'never allows an eviction: raise its maxUnavailable'
-  return `never allows an eviction: ${minAvailable === '100%' ? 'lower its minAvailable' : 'raise the replicas or relax it'}`
+export function zeroBudgetAdvice(budget: DisruptionBudget): string {
+  const { maxUnavailable, minAvailable } = budget.spec ?? {}
+  if (maxUnavailable !== undefined) return 'raise its maxUnavailable'
+  return minAvailable === '100%' ? 'lower its minAvailable' : 'raise the replicas or relax it'
 }
 
 const isReportedUnready = ({ status }: TrimmedPod): boolean =>
@@ -68,7 +67,7 @@ const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'Several
 function adviceOn(budgets: readonly DisruptionBudget[], pods: readonly TrimmedPod[]): string | undefined {
   if (pods.some(isReportedUnready)) return UNREADY_ADVICE
   const closed = budgets.find((budget) => budgetState(budget) === 'never')
-  return closed && `it ${zeroBudgetAdvice(closed)}`
+  return closed && zeroBudgetAdvice(closed)
 }
 
 function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly ClassifiedPod[]): Blocker {
@@ -87,29 +86,29 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
   })
 }
 
-/** `BudgetExhausted: default/web-1 (PodDisruptionBudget default/web; 12 attempts)` */
-export function describeBlockers(blockers: readonly Blocker[]): string {
-  // One such pod ends a drain before any eviction, so the other pods are not at fault.
-  const refused = blockers.filter(({ cause }) => REMEDIES[cause] !== undefined)
-  return (refused.length > 0 ? refused : blockers).map(describe).join('; ')
-}
+/** One such pod ends a drain before any eviction, so the other pods are not at fault. */
+const REFUSALS: ReadonlySet<BlockCause> = new Set(['Unmanaged', 'EmptyDir'])
+/** For other causes, the server's answer would only repeat the sentence. */
+const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
+  'WebhookDenied',
+  'ServerError',
+  'NoAnswer',
+  'Forbidden',
+  'Throttled',
+  'Conflict',
+])
 
-export const UNMANAGED_ADVICE =
-  'no controller would recreate it: move it, or set spec.drain.force in the ManagedCluster to delete it'
-
-const REMEDIES: Partial<Record<BlockCause, string>> = {
-  Unmanaged: UNMANAGED_ADVICE,
-  EmptyDir: 'it would lose its data: move it, or set spec.drain.deleteEmptyDirData in the ManagedCluster',
-}
-
-function describe({ cause, pods, budgets, lastAnswer, attempts, advice = REMEDIES[cause] }: Blocker): string {
-  // The server's answer would only repeat that the budget is exhausted.
-  const isExplained = cause === 'BudgetExhausted' && budgets.length > 0
-  const details = [
-    ...(budgets.length === 0 ? [] : [`PodDisruptionBudget ${budgets.join(', ')}`]),
-    ...(advice === undefined ? [] : [advice]),
-    ...(attempts === 0 ? [] : [plural(attempts, 'attempt')]),
-    ...(lastAnswer === undefined || isExplained ? [] : [`last answer: ${lastAnswer}`]),
-  ]
-  return `${cause}: ${someOf(pods)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`
+/** Returns the causes that are worth naming, the most serious first. */
+export function explainBlockers(blockers: readonly Blocker[], { driver }: DrainPolicy): ExplainedCause[] {
+  const named = [
+    blockers.filter(({ cause }) => REFUSALS.has(cause)),
+    blockers.filter(({ cause }) => cause !== 'NotTried'),
+  ].find(({ length }) => length > 0)
+  return (named ?? blockers)
+    .toSorted((a, b) => rankOfCause(a.cause) - rankOfCause(b.cause))
+    .map(({ cause: reason, pods: objects, budgets, advice, lastAnswer }) => {
+      const isUnexplained = WITH_ANSWER.has(reason) || (reason === 'BudgetExhausted' && budgets.length === 0)
+      const answer = isUnexplained && lastAnswer ? ` (last answer: ${lastAnswer})` : ''
+      return { reason, objects, message: describeDrainCause({ reason, objects, budgets, advice }, driver) + answer }
+    })
 }

@@ -24,8 +24,8 @@ function messages(leases: NonNullable<PreviewInput['leases']>): string[] | undef
 test("a member's budget is explained by its lease, and other budgets as before", () => {
   const lease = aLease({ phase: 'Bound', binding: aBinding(member), expiresAt: '2026-03-01T12:00:00Z' })
   expect(messages([aLease({ name: 'other' }), lease])).toEqual([
-    `default/server (PodDisruptionBudget default/server): protects the pool member ${name} for lease lease-1 of alice, which expires at 2026-03-01T12:00:00Z: wait for that, or have the lease released`,
-    'default/web (PodDisruptionBudget default/web): never allows an eviction: raise the replicas or relax it, or let a Deployment start its new pod first',
+    `budget default/server allows no eviction of default/server: it protects the pool member ${name} for lease lease-1 of alice, which expires at 2026-03-01T12:00:00Z: wait for that, or have the lease released`,
+    'budget default/web never allows an eviction of default/web: raise the replicas or relax it, or let the Deployment start its new pod first',
   ])
 })
 

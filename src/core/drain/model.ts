@@ -8,8 +8,10 @@
  *
  * The memory is a convenience: a drain whose memory was lost goes on from the pods, only its attempts count again.
  */
+
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import type { Cause, Driver } from '../../api/causes.ts'
 
 const ON_TIMEOUT = {
   /** The drain fails; the caller uncordons the node. */
@@ -34,6 +36,8 @@ export interface DrainPolicy {
   readonly deleteEmptyDirData: boolean
   /** Whether pods without a controller may be evicted. Default false. */
   readonly force: boolean
+  /** Decides which settings a remedy names. */
+  readonly driver?: Driver
   readonly onTimeout: OnTimeout
   /** Pods with all of these labels are treated like `wait-completed`. */
   readonly longJobLabels?: Readonly<Record<string, string>> | undefined
@@ -188,6 +192,10 @@ export interface Blocker {
   readonly attempts: number
 }
 
+export interface ExplainedCause extends Cause {
+  readonly message: string
+}
+
 export interface PodRef {
   readonly namespace: string
   readonly name: string
@@ -211,8 +219,13 @@ export interface DrainPlan {
   readonly returned: readonly string[]
   /** A sentence with the numbers: node, pods, budgets, last answers. */
   readonly message: string
-  /** The message without the node, and the count alone. */
-  readonly progress: { readonly details: string; readonly summary: string }
+  /** `details` is the message without the node, `summary` its count alone, and `cause` its first cause. */
+  readonly progress: {
+    readonly details: string
+    readonly summary: string
+    readonly podsLeft: number
+    readonly cause: ExplainedCause | undefined
+  }
   /** Present while InProgress. */
   readonly requeueAfterMs?: number
   readonly deadline: number

@@ -81,7 +81,7 @@ describe('the rules of the drain helper', () => {
     ]
     const observed = observe({ pods: [pod('a')], memory: answered(['a', 'Budget'], ['a', 'Budget']), budgets })
     expect(planDrain(observed, 300_000).message).toBe(
-      'node n1: 1 of 1 pods still to go after 300 s: BudgetExhausted: default/a (PodDisruptionBudget default/app; 2 attempts)',
+      'node n1: 1 pod left after 300 s: budget default/app allows no eviction of default/a',
     )
     expect(planDrain({ ...observed, budgets: [] }, 300_000).message).toContain('(2 attempts; last answer: said Budget)')
   })
@@ -128,7 +128,7 @@ describe('what ends a drain early, and what does not', () => {
       actions: [],
       blockers: [{ cause: 'NotTried' }, { cause: 'Unmanaged' }],
       message: expect.stringMatching(
-        / s: Unmanaged: default\/b \(.*set spec.drain.force in the ManagedCluster to delete it\)$/,
+        / s: no controller would recreate default\/b: .*set spec.drain.force in the ManagedCluster to delete it$/,
       ),
     })
   })

@@ -16,8 +16,9 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
 import { requeueAt } from '../requeue.ts'
-import { blockersOf, type ClassifiedPod, describeBlockers } from './blockers.ts'
+import { blockersOf, type ClassifiedPod, explainBlockers } from './blockers.ts'
 import { verdictOf } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan } from './model.ts'
@@ -136,12 +137,22 @@ function summarize(situation: DrainState, outcome: DrainOutcome): Omit<DrainPlan
   const { observed, judged, left, deadline, now } = situation
   const blockers = outcome === 'Drained' ? [] : blockersOf(observed, judged)
   const seconds = Math.max(0, Math.round((now - observed.startedAt) / 1000))
-  const summary = `${left.length} of ${observed.pods.length} pods still to go`
+  const summary = `${plural(left.length, 'pod')} left`
+  const causes = explainBlockers(blockers, observed.policy)
   const details =
-    outcome === 'Drained' ? `drained in ${seconds} s` : `${summary} after ${seconds} s: ${describeBlockers(blockers)}`
+    outcome === 'Drained'
+      ? `drained in ${seconds} s`
+      : `${summary} after ${seconds} s: ${causes.map((cause) => cause.message).join('; ')}`
   const message = `node ${observed.node.name}: ${details}`
   const returned = judged
     .filter(({ verdict }) => verdict.kind === 'skip' && verdict.why === 'Returned')
     .map(({ pod }) => podName(pod))
-  return { outcome, blockers, returned, message, progress: { details, summary }, deadline }
+  return {
+    outcome,
+    blockers,
+    returned,
+    message,
+    progress: { details, summary, podsLeft: left.length, cause: causes[0] },
+    deadline,
+  }
 }

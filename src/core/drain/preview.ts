@@ -2,6 +2,7 @@
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { describeDrainCause } from '../../api/causes.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
@@ -10,7 +11,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { someOf } from '../../base/some-of.ts'
 import { atOnce, mapInSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
-import { UNMANAGED_ADVICE, UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
+import { UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
@@ -142,8 +143,8 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   // A pod that is replaced by a rolling update loses its data too.
   for (const pod of leaving.filter((one) => !isFinished(one) && hasEmptyDirOnDisk(one))) append(found, 'EmptyDir', pod)
   const findings = [...found].flatMap(([kind, pods]) =>
-    [...Map.groupBy(pods, (pod) => whyOf(kind, pod, input))].map(([why, group]) =>
-      finding(input, { kind, node, group, why }),
+    [...Map.groupBy(pods, (pod) => adviceOf(kind, pod, input))].map(([advice, group]) =>
+      finding(input, { kind, node, group, advice }),
     ),
   )
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings }
@@ -183,26 +184,6 @@ function allowsUnready({ spec, status }: DisruptionBudget): boolean {
   return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
 }
 
-const whyZeroBudget = (budget?: DisruptionBudget): string =>
-  `${zeroBudgetAdvice(budget)}, or let a Deployment start its new pod first`
-
-const WHY: Readonly<Record<DrainFindingKind, string>> = {
-  ZeroBudget: whyZeroBudget(),
-  ClosedBudget: 'allows no eviction now: its pods are not all healthy',
-  SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
-  Unmanaged: UNMANAGED_ADVICE,
-  EmptyDir: 'its emptyDir data will be lost',
-  DaemonSetUnknown: 'its DaemonSet could not be read',
-  LongJob: 'the drain waits for it to finish',
-  DoNotDisrupt: 'asks not to be disrupted: the drain waits until it ends or its annotation is removed',
-  LongGracePeriod:
-    'its grace period is longer than the drain waits: raise drain.timeout, or set drain.gracePeriodSeconds',
-  ToleratesCordon: 'tolerates the cordon: if it is recreated on this node, it stays and goes down with the node',
-  Denied: 'a dry-run eviction was denied',
-  Forbidden: 'the operator may not evict it',
-  ServerError: 'the API server returned an error for its eviction',
-}
-
 const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' || kind === 'ClosedBudget'
 
 /**
@@ -221,18 +202,26 @@ function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): bool
   return !isByName && siblings.length > 0 && siblings.every((one) => budgetsOf(one, own).length === 0)
 }
 
-function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string {
+/** Undefined where the kind's own remedy fits. */
+function adviceOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string | undefined {
+  if (kind === 'EmptyDir' && input.policy.deleteEmptyDirData) return ''
   const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
-  if (budget === undefined) return WHY[kind]
-  if (isMemberBudget(budget)) return describeMemberBudget(budget, input.leases ?? [])
-  const failure = budgetFailure(budget)
-  if (failure !== undefined) return failure
+  if (budget === undefined) return undefined
+  if (isMemberBudget(budget)) return `it ${describeMemberBudget(budget, input.leases ?? [])}`
+  return budgetFailure(budget) ?? budgetAdvice(budget, pod, input)
+}
+
+function budgetAdvice(budget: DisruptionBudget, pod: TrimmedPod, input: PreviewContext): string {
   if (mayBeReleased(pod, input))
-    return `allows no eviction now: the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
-  if (!hasReadyCondition(pod)) return `allows no eviction now: ${UNREADY_ADVICE}`
+    return `the drain waits for the operator of ${ownerName(pod)} to move the pod or to lift the budget`
+  if (!hasReadyCondition(pod)) return UNREADY_ADVICE
+  if (budgetState(budget) === 'never')
+    return (
+      zeroBudgetAdvice(budget) +
+      (controllerOf(pod)?.kind === 'ReplicaSet' ? ', or let the Deployment start its new pod first' : '')
+    )
   const unready = input.unready.get(budget) ?? []
-  const why = kind === 'ZeroBudget' ? whyZeroBudget(budget) : WHY[kind]
-  return unready.length === 0 ? why : `${why}, so repair ${someOf(unready)}`
+  return `its pods are not all healthy${unready.length === 0 ? '' : `, so repair ${someOf(unready)}`}`
 }
 
 function isBlocking(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): boolean {
@@ -253,12 +242,20 @@ const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
 
 function finding(
   input: PreviewContext,
-  { kind, node, group, why }: { kind: DrainFindingKind; node: string; why: string; group: readonly TrimmedPod[] },
+  {
+    kind,
+    node,
+    group,
+    advice,
+  }: { kind: DrainFindingKind; node: string; advice: string | undefined; group: readonly TrimmedPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, input.budgets)).map(budgetName))].toSorted()
   const blocks = group.some((pod) => isBlocking(kind, pod, input))
   const ofBudget = isOfBudget(kind) || kind === 'SeveralBudgets'
-  const subject = ofBudget ? `${someOf(pods)} (PodDisruptionBudget ${names.join(', ')})` : someOf(pods)
-  return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message: `${subject}: ${why}` }
+  // An operator may lift such a budget, and that of a member ends with its lease.
+  const mayOpen = !blocks || group.some((pod) => budgetsOf(pod, input.budgets).some(isMemberBudget))
+  const reason = kind === 'ZeroBudget' && mayOpen ? 'ClosedBudget' : kind
+  const message = describeDrainCause({ reason, objects: pods, budgets: names, advice }, input.policy.driver)
+  return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message }
 }

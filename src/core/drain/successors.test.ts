@@ -40,7 +40,7 @@ test('the next stateful pod, and the end of the drain, wait for the successor to
   const ready = withSuccessor(database('a'))
   expect(drain({ ...starting, pods: [database('b')] }).actions).toEqual([])
   expect(drain({ ...ready, pods: [database('b')] }).actions).toMatchObject([{ kind: 'Evict' }])
-  expect(drain(starting).message).toContain('SuccessorNotReady: db/a')
+  expect(drain(starting).message).toContain('no new pod is Ready with the claim db/a')
   expect(drain(ready).outcome).toBe('Drained')
   expect(drain({ ...starting, policy: { ...policy, onTimeout: 'Force' } }, policy.timeoutMs).outcome).toBe('Drained')
 })

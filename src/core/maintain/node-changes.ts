@@ -126,3 +126,9 @@ export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly N
   const damaged = (cluster?.damage ?? []).flatMap(({ failingOn = [] }) => failingOn)
   return [...new Set([...suspects, ...damaged])].filter((name) => isFinished(commands.get(name)))
 }
+
+/** For a node that is done. */
+export function hasRebooted({ commands, options }: RunRecord, name: string): boolean {
+  const { bootId, finalBootId } = commands.get(name) ?? {}
+  return finalBootId === undefined ? options.reboots : finalBootId !== bootId
+}

@@ -4,7 +4,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
-import { GapsSchema, HoldSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
+import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
 import {
   AllowLastWorker,
   MaxUnavailable,
@@ -49,6 +49,8 @@ const OperationNodeView = object('A node that is in progress, failed or skipped.
   since: text('When it entered that step (RFC 3339).'),
   waitingFor: optional(text('What it waits for, or why it failed.')),
   summary: optional(text('The progress of its drain, without the pods and causes.')),
+  podsLeft: optional(count('The pods that its drain has yet to move.')),
+  cause: optional(NodeCauseSchema),
   estimateMs: optional(count('Estimated remaining time in milliseconds, if known.')),
 })
 

@@ -67,7 +67,16 @@ function etaView(eta: string | undefined, now: number): Pick<OperationView, 'eta
   return eta === undefined || at === undefined ? {} : { eta, etaMs: Math.max(0, at - now) }
 }
 
-const nodeView = ({ name, group, step, since, message, summary }: OperationNode): OperationView['nodes'][number] =>
+const nodeView = ({
+  name,
+  group,
+  step,
+  since,
+  message,
+  summary,
+  podsLeft,
+  cause,
+}: OperationNode): OperationView['nodes'][number] =>
   omitUndefined({
     name,
     group,
@@ -75,4 +84,6 @@ const nodeView = ({ name, group, step, since, message, summary }: OperationNode)
     since,
     waitingFor: message,
     summary,
+    podsLeft,
+    cause,
   })

@@ -1,5 +1,7 @@
 /** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
+
 import type { ComponentChildren } from 'preact'
+import { remedyFor } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import {
   gapsOf,
@@ -9,6 +11,7 @@ import {
   spanLength,
   waitsOf,
 } from '../../client/describe-report.ts'
+import { STAGES } from '../../client/node-steps.ts'
 import { usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
@@ -17,7 +20,6 @@ import { filtered } from '../route.ts'
 import { sentence } from '../sentence.ts'
 import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
-import { STAGES } from './operation.tsx'
 
 type Turn = OperationReport['nodes'][number]
 
@@ -44,7 +46,8 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, phase, message, cancelReason } = report.operation
+  const { type, cluster, phase, reason, message, cancelReason } = report.operation
+  const remedy = (phase === 'Failed' || phase === 'Frozen') && remedyFor(reason)
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}
@@ -59,9 +62,12 @@ export function Report({ name }: { name: string }) {
       {trouble}
       <Card title={report.request} about={`Requested by ${requesterOf(report)}`}>
         <div>
-          {[...report.changes, message, cancelReason && `Cancellation: ${cancelReason}`].map(
-            (line) => line && <p key={line}>{sentence(line)}</p>,
-          )}
+          {[
+            ...report.changes,
+            message,
+            remedy ? `Next: ${remedy}` : undefined,
+            cancelReason && `Cancellation: ${cancelReason}`,
+          ].map((line) => line && <p key={line}>{sentence(line)}</p>)}
         </div>
         <Remarks lines={report.omissions} />
       </Card>

@@ -1,8 +1,10 @@
 /** An operation that has not ended: its progress, the step of each node, and what is still to come. */
+
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
+import { isBlocked, obstacleOf, STAGES } from '../../client/node-steps.ts'
 import { type Item, outage } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog } from '../parts/dialog.tsx'
@@ -14,13 +16,6 @@ import { now } from '../time.ts'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
-
-export const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
-  Prepare: ['Claimed', 'Provisioning', 'Marking', 'Cordoning'],
-  Drain: ['Draining'],
-  Change: ['Stopping', 'Changing', 'Starting', 'Restarting', 'Upgrading', 'LeavingEtcd', 'Terminating', 'Restoring'],
-  Verify: ['Verifying', 'Uncordoning'],
-}
 
 export function Operation({ operation }: { operation: OperationItem }) {
   const { name, type, phase, requestedBy, message, cancelRequested, nodes, may } = operation
@@ -49,7 +44,8 @@ export function Operation({ operation }: { operation: OperationItem }) {
   )
 }
 
-export function Progress({ operation: { type, phase, progress, eta } }: { operation: OperationItem }) {
+export function Progress({ operation }: { operation: OperationItem }) {
+  const { type, progress, eta } = operation
   if (progress === undefined) return null
   const { total, done, inFlight, failed, skipped } = progress
   const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
@@ -62,7 +58,7 @@ export function Progress({ operation: { type, phase, progress, eta } }: { operat
           </strong>
           {others.map(([what, count]) => `, ${count} ${what}`)}
         </span>
-        {eta && phase !== 'Frozen' && Date.parse(eta) > now.value && (
+        {eta && !isBlocked(operation) && Date.parse(eta) > now.value && (
           <span class="muted">
             about <Elapsed at={eta} future /> left
           </span>
@@ -74,7 +70,8 @@ export function Progress({ operation: { type, phase, progress, eta } }: { operat
 }
 
 function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[0]['pods'] | undefined }) {
-  const { name, group, step, since, waitingFor } = node
+  const { name, group, step, since } = node
+  const waitingFor = obstacleOf(node) ?? node.summary
   const current = Object.values(STAGES).findIndex((steps) => steps.includes(step))
   const stages = Object.keys(STAGES).map((stage, index) => (
     <li

@@ -39,7 +39,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     const start = (block: typeof patch) =>
       world.shell(commandsIn(block!)[0]!.replace('maintain', 'maintain --yes --settle-time 0s'))
     await world.annotate('worker-1', { [NODE_ANNOTATIONS.noImage]: 'true' })
-    expectPrinted(patch!, await expectEnd(start(patch), 9, '\n\nSuspect: worker-1.\n'))
+    expectPrinted(patch!, await expectEnd(start(patch), 9, '\n\nNo workload went down. Suspect: worker-1.\n'))
     expect([world.ran(), await world.cordoned(), (await readyPods(world)).length]).toEqual([
       ['worker-1'],
       ['worker-1'],

@@ -66,7 +66,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       )
     await setFinalizers(['example.com/hold'])
     world.release('worker-1')
-    await run.says('worker-2: Draining')
+    await run.says('worker-2  draining')
     await kill(run)
     expect([world.ran(), await world.cordoned()]).toEqual([['worker-1'], ['worker-2']])
     expect((await readRun(world.client))?.record?.cluster?.operation?.workloads).toMatchObject([{ ready: 3 }])
@@ -126,7 +126,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     )
     await kill(run)
     const resumed = world.maintain('--resume')
-    await resumed.says('worker-2: Verifying, waits for: its kubelet has not renewed its Lease yet')
+    await resumed.says('worker-2  waiting: its kubelet has not renewed its Lease yet')
     expect(await world.cordoned()).toEqual(['worker-2'])
     await world.power('worker-2', 'on')
     await expectFinished(world, resumed)
@@ -162,7 +162,8 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
       world.maintain(selector),
       9,
       `worker-2 | no input for worker-2 at=${address} ${address}`,
-      'worker-2 stays cordoned: its command exited with 2',
+      'worker-2 stays cordoned',
+      'worker-2: its command exited with 2',
     )
     expect([world.ran(), await world.cordoned()]).toEqual([['worker-1', 'worker-2'], ['worker-2']])
     expect(JSON.stringify(await world.client.get(CONFIG_MAPS, RUN_OBJECT))).not.toMatch(/patch\.sh|no input/)
@@ -259,7 +260,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await using world = await startMaintainWorld(cli)
     const run = world.maintain('--settle-time 1h')
     for (const node of WORKERS) {
-      await run.says(`${node}: Verifying, waits for: it stays cordoned for 1h`)
+      await run.says(`${node}  waiting: it stays cordoned for 1h`)
       expect(await world.cordoned()).toEqual([node])
       await world.reboot(node)
     }

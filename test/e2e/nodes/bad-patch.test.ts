@@ -20,7 +20,10 @@ test('a bad restart costs one node and no service, and --resume finishes it afte
   await setBroken('true')
 
   const failed = await demo.operate('node rollout demo --restart --node worker-1 --node worker-2')
-  expect(failed).toMatchObject({ code: 9, output: expect.stringMatching(/^Suspect: worker-1\.$/m) })
+  expect(failed).toMatchObject({
+    code: 9,
+    output: expect.stringMatching(/^No workload went down\. Suspect: worker-1\.$/m),
+  })
   expect(failed.message).not.toMatch(/Without a/)
   expect([boots(), cordoned(), (await demo.cluster()).status?.damage]).toEqual([[1, 0, 0], ['worker-1'], undefined])
 

@@ -39,7 +39,7 @@ describe('a plan', () => {
   afterAll(() => kobe.dispose())
 
   test('shows where each pod of a node would go', async () => {
-    const text = await cli('node plan demo --restart --group workers')
+    const text = await cli('node plan demo --restart --group workers -o wide')
     say(text)
     expect(text).toMatch(/^POD +FROM +VERDICT +TO +DETAILS$/m)
     const { batches } = await kobe.json<RolloutPlan>('node', 'plan', 'demo', '--restart', '--node', 'worker-1')

@@ -84,6 +84,6 @@ describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
     const [last, ...others] = [...nodeNames(demo, 'worker'), ...nodeNames(demo, 'demo-')]
     for (const name of others) await demo.patchNode(name, { spec: { unschedulable: true } })
     const { output } = await demo.cli(`node rollout demo --restart --node ${last}`)
-    expect(output).toContain(`${last}: the only schedulable worker, and allowLastWorker is not set`)
+    expect(output).toContain(`${last}: the only schedulable worker: add --allow-last-worker`)
   })
 })

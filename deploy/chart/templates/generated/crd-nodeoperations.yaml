@@ -590,6 +590,35 @@ spec:
                         description: The progress of its drain, without the pods and causes.
                         maxLength: 512
                         type: string
+                      podsLeft:
+                        description: The pods that its drain has yet to move.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      cause:
+                        description: What holds up its drain most, or why it failed.
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable code.
+                            minLength: 1
+                            type: string
+                          objects:
+                            description: The first pods or claims concerned.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 3
+                            type: array
+                            items:
+                              description: "`namespace/name`"
+                              maxLength: 317
+                              type: string
+                          message:
+                            description: This cause alone, with its remedy.
+                            maxLength: 512
+                            type: string
+                        required:
+                          - reason
                     required:
                       - name
                       - group
@@ -747,6 +776,10 @@ spec:
                   properties:
                     summary:
                       description: The outcome alone. If `message` differs, there is more to know.
+                      maxLength: 4096
+                      type: string
+                    cause:
+                      description: "Unless it succeeded: its message without the headline and the listed gaps."
                       maxLength: 4096
                       type: string
                     headline:

@@ -1,5 +1,5 @@
 import { defineCommand } from '../../define-command.ts'
-import { causesOf } from '../../live/render-operation.ts'
+import { reasonsShown } from '../../live/operation-view.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation } from '../../nodes/find-operation.ts'
 import { printOperation } from '../../nodes/operation-table.ts'
@@ -34,7 +34,7 @@ export const explainOperationCommand = defineCommand({
       const others = shownNotes(notes, format === 'wide').filter(
         ({ about }) => !operation.nodes.some(({ name }) => name === about),
       )
-      printCauses(output, format === 'wide' ? others : essential(others), causesOf(operation))
+      printCauses(output, format === 'wide' ? others : essential(others), reasonsShown(operation))
     })
   },
 })

@@ -53,8 +53,8 @@ export const rotateCommand = defineCommand({
     const body = rotateBody(input)
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options['dryRun'] === true) return await printDryRun(context, plan)
-    const expectedMs = announcePlan(context, plan, 'Rollout')
-    return await createAndFollow(context, params.name, { ...following, expectedMs }, (idempotencyKey, options) =>
+    const forecast = announcePlan(context, plan, 'Rollout')
+    return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
       context.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
     )
   },

@@ -124,11 +124,15 @@ async function restartWorkers(
   ]
   try {
     // No load balancer outside of the cluster sends requests to these nodes.
-    await maintain(context, {
-      args: [],
-      rest,
-      options: { ...options, context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' },
-    })
+    await maintain(
+      context,
+      {
+        args: [],
+        rest,
+        options: { ...options, context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' },
+      },
+      'kobe node power restart',
+    )
     return undefined
   } catch (error) {
     if (!(error instanceof UserError && error.fix?.includes('--abort'))) return error

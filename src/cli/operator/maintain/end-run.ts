@@ -1,5 +1,6 @@
 /** Cleans up after a run, says what is left, and chooses the exit code. */
 
+import { remedyFor } from '../../../api/causes.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { MAX_LISTED } from '../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../base/plural.ts'
@@ -12,6 +13,7 @@ import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { cleanUpNodes, listNodes, staysCordoned } from '../../../operator/maintain/node-marks.ts'
 import { interruptCode } from '../../interrupt.ts'
+import { causeText } from '../../live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import type { Run } from './follow-run.ts'
 import { writeReport } from './report-file.ts'
@@ -106,12 +108,14 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
 }
 
 function judge({ context, store, ending }: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
-  const { phase = 'Cancelled', message: why } = ended ?? {}
+  const { phase = 'Cancelled', reason } = ended ?? {}
+  const why = causeText(context, ended)
   if (phase === 'Succeeded' && !result.resumable) {
     if (result.notDone.length > 0) throw leftOutError(result.notDone, why)
     return EXIT.ok
   }
-  const fix = result.resumable ? howToGoOn(store.record, result) : 'no node was drained, so start a new run'
+  const next = result.resumable ? howToGoOn(store.record, result) : 'start a new run, because no node was drained'
+  const fix = [remedyFor(reason, 'maintain'), next].filter(Boolean).join('; then ')
   if (phase !== 'Cancelled') throw new UserError('the run has failed', { why, fix, exitCode: EXIT.operationFailed })
   throw new UserError('the run was interrupted', {
     why,

@@ -1,8 +1,12 @@
 /** Shows a run while it works, and reacts to signals and to the loss of its lock or its API server. */
+
+import { basename } from 'node:path'
 import { formatDuration } from '../../../api/duration.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
+import { hasRebooted } from '../../../core/maintain/node-changes.ts'
 import { nodeTimeoutMs } from '../../../core/nodes/state/run-facts.ts'
+import type { Note } from '../../../core/plan.ts'
 import { operationView } from '../../../http/operations/operation-view.ts'
 import { systemClock as clock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
@@ -100,10 +104,14 @@ async function windDown({ context, engine, lock, closing }: Run, polling: Promis
 }
 
 /** Resolves when no command is running any more, with the operation if it has ended. */
-export async function followRun(run: Run): Promise<OperationView | undefined> {
-  const { context, cluster, engine, ending, lock } = run
-  // The commands print between these lines, so nothing can be redrawn in place.
-  const presenter = createPresenter({ ...context, terminal: undefined }, { footer: '' })
+export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
+  const { context, request, cluster, engine, store, ending, lock } = run
+  const presenter = createPresenter(context, {
+    forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
+    footer: 'Ctrl-C stops after the nodes in progress.',
+    command: request.commandTitle ?? basename(request.command[0] ?? ''),
+    remarkOn: (node) => (hasRebooted(store.record, node) ? 'rebooted' : undefined),
+  })
   const [stopListening, mustGiveUp, stopped] = [listenForSignals(run), watchLock(run), new AbortController()]
   let lastNote = ''
   await engine.begin((_about, { type, reason, message }) => {

@@ -40,9 +40,9 @@ import { readSurroundings } from './surroundings.ts'
 
 const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
 
-export async function maintain(context: CommandContext, input: CommandInput): Promise<ExitCode> {
+export async function maintain(context: CommandContext, input: CommandInput, commandTitle?: string): Promise<ExitCode> {
   const { output, signal } = context
-  const request = parseRequest(input)
+  const request = { ...parseRequest(input), commandTitle }
   requireProgram(request.command, context.cwd)
   requireProgram(request.onlyIf ?? [], context.cwd)
   requireReportFile(request, context.cwd)
@@ -111,7 +111,7 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
     const requester = await askRequester(session)
     if (!(await claim(session, store, plan))) return EXIT.ok
     const run = { ...session, engine, store, ending, log, skipped }
-    return await endRun(run, await followRun(run), requester)
+    return await endRun(run, await followRun(run, context.quiet ? [] : plan.notes), requester)
   } finally {
     await engine.close()
   }
@@ -171,7 +171,10 @@ async function showPlan(
   if (request.isDryRun) return await output.result(view, () => printPlan(context, view))
   if (format === 'json') return output.event({ event: 'plan', plan: view })
   if (plan.refused !== undefined || (request.isConfirmed && (context.quiet || format === 'yaml'))) return
-  printPlan(context, view)
+  printPlan(context, view, [
+    ['Cluster', `${cluster.context}, at ${cluster.server}`],
+    ['Command', request.commandTitle ?? request.command.map(asTyped).join(' ')],
+  ])
   output.line()
   for (const [name, { retry }] of unfinishedCommands(record).filter(([one]) => plannedNodes(plan).includes(one)))
     output.line(`${name} goes first: its command ${retry ? 'runs' : 'does not run'} again.`)
@@ -197,7 +200,10 @@ async function claim(session: Session, store: RunStore, plan: RolloutPlan): Prom
   }
   await requireConsent(
     session,
-    `Drain ${plural(plan.totalNodes, 'node')} of ${cluster.context}, and run \`${request.command.map(asTyped).join(' ')}\` for each?`,
+    // Without text output, no plan stands above the question.
+    context.format === 'json'
+      ? `Drain ${plural(plan.totalNodes, 'node')} of ${cluster.context}, and run \`${request.command.map(asTyped).join(' ')}\` for each?`
+      : `Drain ${plural(plan.totalNodes, 'node')}, and run the command for each?`,
   )
   if (isNew) {
     await takeLock(session)

@@ -12,6 +12,8 @@ import { parseUntil } from './until-option.ts'
 export interface MaintainRequest extends Resumption {
   readonly mode: 'start' | 'resume' | 'abort'
   readonly command: readonly string[]
+  /** What the output calls a command that the user has not typed. */
+  readonly commandTitle?: string | undefined
   /** The words of `--only-if`. Like the command, they are never stored. */
   readonly onlyIf: readonly string[] | undefined
   readonly askTimeout: string

@@ -2,9 +2,10 @@
 
 import { plural } from '../../../base/plural.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
+import { mayStillRun } from '../../../core/maintain/command-stage.ts'
 import type { NodeChanges } from '../../../core/maintain/node-changes.ts'
 import { titled } from '../../../core/nodes/availability/interruptions.ts'
-import { printResult, resultLine } from '../../live/watch-operation.ts'
+import { printResult } from '../../live/watch-operation.ts'
 import { SYSTEM_COLUMNS, systemRow } from '../../nodes/run-report.ts'
 import type { SkippedNode } from './ask-nodes.ts'
 import type { Run } from './follow-run.ts'
@@ -34,7 +35,8 @@ export function describeCounts({ done, notDone, skipped, vanished, joined }: Run
   return `${sentences.join('. ')}.`
 }
 
-export function printRunResult({ context }: Run, result: RunResult, ended: OperationView | undefined): void {
+export function printRunResult(run: Run, result: RunResult, ended: OperationView | undefined): void {
+  const { context } = run
   const { output, format } = context
   if (format === 'json') output.event({ event: 'result', ...result })
   if (!isText(context)) return
@@ -43,13 +45,36 @@ export function printRunResult({ context }: Run, result: RunResult, ended: Opera
     output.note([ended?.result?.headline ?? [], describeCounts(result), result.cordoned.map(describeCordoned)].flat())
     return
   }
-  if (ended && resultLine(ended)) output.line()
-  printResult(context, ended)
-  output.section(
-    SYSTEM_COLUMNS.map((title) => title.toUpperCase()),
-    result.systems.map(systemRow),
-  )
+  printSystems(context, result)
   output.line()
-  output.line(describeCounts(result))
-  printCordoned(context, result.cordoned)
+  printResult(context, ended)
+  output.say('', describeCounts(result))
+  printStillCordoned(run, result, ended)
+}
+
+/** The error gives the cause of a node that has failed alone. */
+function printStillCordoned({ context, store }: Run, result: RunResult, ended: OperationView | undefined): void {
+  const [{ node = '' } = {}, another] = result.cordoned
+  const command = store.record.commands.get(node)
+  const isInError =
+    !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
+  if (isInError && command && !mayStillRun(command)) context.output.line(`${node} stays cordoned.`)
+  else printCordoned(context, result.cordoned)
+}
+
+/** The table is too wide for most terminals, so nodes with the same versions share a sentence there. */
+function printSystems({ output, terminal, format }: Run['context'], { systems }: RunResult): void {
+  const rows = systems.map(systemRow)
+  if (terminal === undefined || format === 'wide') {
+    output.section(
+      SYSTEM_COLUMNS.map((title) => title.toUpperCase()),
+      rows,
+    )
+    return
+  }
+  const sentenceOf = ([, rebooted, kernel, image, runtime, kubelet]: readonly string[]): string =>
+    `${rebooted === 'yes' ? 'rebooted' : 'not rebooted'}; kernel ${kernel}, ${image}, ${runtime}, kubelet ${kubelet}`
+  if (rows.length > 0) output.line()
+  for (const [sentence, same] of Map.groupBy(rows, sentenceOf))
+    output.say('', `${same.map(([node]) => node).join(', ')}: ${sentence}`, 'faint')
 }

@@ -112,5 +112,5 @@ export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefi
 export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
 
 export function printCordoned({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
-  for (const one of cordoned) output.line(describeCordoned(one))
+  for (const one of cordoned) output.say('', describeCordoned(one))
 }

@@ -5,6 +5,7 @@
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
+import { plural } from '../../../base/plural.ts'
 import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/kept-pods.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
@@ -16,6 +17,7 @@ import { isWork } from '../limits/work.ts'
 import type { ClusterNode } from '../model.ts'
 import { runsCommands } from '../state/command.ts'
 import { surgeRoom } from '../state/ledger.ts'
+import { named } from '../state/problem.ts'
 import { completedRestart, isRestart } from '../state/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
@@ -138,9 +140,15 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): B
     affordable.push(candidate)
   }
   const members = safeTogether(facts, affordable)
-  const message = `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable, ${unavailable.length} are`
+  const message =
+    members.length === 0
+      ? `${describeUnavailable(unavailable)}, because group ${group.name} allows ${plural(budget, 'unavailable node')}`
+      : `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable`
   return { group, members, message }
 }
+
+const describeUnavailable = (nodes: readonly { readonly name: string }[]): string =>
+  nodes.length === 0 ? 'no node may go' : `${named(nodes)} must be in service first`
 
 /** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
 function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {

@@ -5,6 +5,7 @@ import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
+import { runsCommands } from '../state/command.ts'
 import { nodeTimeoutMs } from '../state/run-facts.ts'
 import { drainTimeoutOf } from '../state/timeouts.ts'
 
@@ -21,6 +22,7 @@ export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
     gracePeriodSeconds,
     deleteEmptyDirData,
     force,
+    ...(runsCommands({ spec }) && { driver: 'maintain' }),
     onTimeout,
     longJobLabels: spec.drain.waitCompleted?.matchLabels,
   }

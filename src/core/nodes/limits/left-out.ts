@@ -42,7 +42,7 @@ export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, '
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
     return {
       reason: NodeReason.LastWorker,
-      message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker, and allowLastWorker is not set`,
+      message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker: add --allow-last-worker`,
     }
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
   return protection(facts, member)

@@ -84,7 +84,7 @@ describe('the batches', () => {
     const sick = aMember('w9', { machine: { settings: { offering: 'v2' } }, node: { ready: false } })
     const { batches, notes } = plan([...doneControl, ...named(['w1', 'w2']), sick])
     expect(batches.map(({ waitsFor }) => waitsFor)).toEqual([
-      ['0 of 2 left in group worker; at most 1 unavailable, 1 are', '1 other node is not Ready: w9'],
+      ['w9 must be in service first, because group worker allows 1 unavailable node', '1 other node is not Ready: w9'],
       [],
     ])
     expect(notes.map(({ level, message }) => `${level} ${message}`)).toContain(

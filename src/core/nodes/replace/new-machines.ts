@@ -43,6 +43,8 @@ export interface Supply {
   readonly actions: readonly NodeAction[]
   /** Absent once every replacement that is due is in service. */
   readonly waits?: string | undefined
+  /** By the name of an old node, what its own replacement waits for. Absent if a scaling group launches them. */
+  readonly waitsByNode?: ReadonlyMap<string, string | undefined> | undefined
   readonly failure?: Problem | undefined
 }
 
@@ -56,6 +58,7 @@ export function supplyOf(facts: RunFacts, batch: Batch): Supply {
   return {
     actions: [...supply.actions, ...writes],
     waits: supply.waits ?? (writes.length === 0 ? undefined : 'labelling the new nodes'),
+    waitsByNode: supply.waitsByNode,
     failure: supply.failure ?? offTarget(facts, batch),
   }
 }
@@ -123,10 +126,11 @@ function createdByKobe(facts: RunFacts, batch: Batch): Supply {
   }
   const each = replacementsOf(observed)
     .filter(isDue)
-    .map((replacement) => createOne(facts, replacement))
+    .map((replacement) => ({ ...createOne(facts, replacement), node: replacement.replaces }))
   return {
     actions: each.flatMap(({ actions }) => actions),
     waits: each.find(({ waits }) => waits)?.waits,
+    waitsByNode: new Map(each.map(({ node, waits }) => [node, waits])),
     failure: each.find(({ failure }) => failure)?.failure,
   }
 }

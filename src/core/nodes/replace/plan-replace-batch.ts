@@ -37,7 +37,7 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
   const supply = supplyOf(facts, batch)
   const steps = batch.nodes.map((entry) => oldNodeStep(facts, entry))
   const hold = holdOf(facts, batch, steps, supply)
-  const views = steps.map((view) => restrain(facts, view, hold))
+  const views = steps.map((view) => restrain(facts, view, hold, supply))
   const failure = facts.lock.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
   const step = {
     ...(hold ?? { reason: NodeReason.BatchClaimed, message: supply.waits ?? summary(views) }),
@@ -86,14 +86,18 @@ export function belowSize({ observed }: RunFacts, name: string, machines: number
 }
 
 /** Pauses or withdraws a node that is still up. */
-function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined): StepView {
+function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined, supply: Supply): StepView {
   const { entry, member, step } = view
   if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
   const withdrawn = { entry, member, step, change: { withdrawn: true } }
   if (!view.beforeStop) return facts.lock.freeze !== undefined && isOverdue(facts) ? withdrawn : view
   if (hasRecovered(facts, entry, member) || mustWithdraw(facts, member, hold)) return withdrawn
-  if (hold === undefined) return view
-  return { entry, member, step: hold.reason === NodeReason.Provisioning ? 'Provisioning' : step, waits: hold.message }
+  return hold === undefined ? view : held(view, hold, supply)
+}
+
+function held({ entry, member, step }: StepView, hold: Problem, supply: Supply): StepView {
+  if (hold.reason !== NodeReason.Provisioning) return { entry, member, step, waits: hold.message }
+  return { entry, member, step: 'Provisioning', waits: supply.waitsByNode?.get(entry.name) ?? hold.message }
 }
 
 /** It was claimed only because it was dead. */

@@ -2,10 +2,12 @@
 
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { MAX_CAUSE_OBJECTS } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { Note } from '../../plan.ts'
+import type { DrainFacts } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
 import { aboutNode, note } from '../state/step.ts'
 import { type StepView, truncate } from '../state/step-view.ts'
@@ -60,13 +62,31 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
   const message =
     change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
   const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
-  const { details, summary } = member?.drain?.progress ?? {}
+  const failure = change?.failed ?? entry.failed
   return omitUndefined({
     name: entry.name,
     group: member?.group ?? 'unknown',
     step: shown,
     message,
-    summary: waits === details ? summary : undefined,
+    ...(failure ? { cause: { reason: failure.reason } } : drainOf(member?.drain?.progress, waits)),
+  })
+}
+
+/** Empty unless the drain is what the node waits for. */
+function drainOf(
+  progress: DrainFacts['progress'],
+  waits: string | undefined,
+): Pick<OperationNode, 'summary' | 'podsLeft' | 'cause'> {
+  if (progress === undefined || progress.details !== waits) return {}
+  const { summary, podsLeft, cause } = progress
+  return omitUndefined({
+    summary,
+    podsLeft,
+    cause: cause && {
+      reason: cause.reason,
+      objects: cause.objects?.slice(0, MAX_CAUSE_OBJECTS) ?? [],
+      message: truncate(cause.message),
+    },
   })
 }
 

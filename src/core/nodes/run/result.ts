@@ -21,6 +21,7 @@ import { runsCommands } from '../state/command.ts'
 import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
 import { isAutomatic } from '../state/operation.ts'
+import { fitStatus } from '../state/outcome.ts'
 import { named } from '../state/problem.ts'
 import { restartIdOf } from '../state/restart.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
@@ -35,6 +36,7 @@ import { unrepairedNodes } from './unrepaired.ts'
 export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
   omitUndefined<OperationResult>({
     summary: outcome.message,
+    cause: outcome.phase === 'Succeeded' ? undefined : causeOf(facts, outcome),
     headline: headline(facts, outcome),
     suspects: bounded(suspects(facts), MAX_LISTED),
     leftOut: bounded(
@@ -82,14 +84,30 @@ function resumeHint(facts: RunFacts, outcome: Outcome): string | undefined {
   return isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined
 }
 
-export function finalMessage(facts: RunFacts, outcome: Outcome): string {
+export const finalMessage = (facts: RunFacts, outcome: Outcome): string =>
+  [
+    alarms(facts).length > 0 && headline(facts, outcome),
+    details(facts, outcome, describeInterruptions(facts)),
+    resumeHint(facts, outcome),
+  ]
+    .filter(Boolean)
+    .join('. ')
+
+/** Clients list the gaps themselves, so these are left out unless that list is incomplete. */
+function causeOf(facts: RunFacts, outcome: Outcome): string {
+  const { omitted, unwatched } = facts.observed.gaps ?? {}
+  return fitStatus(
+    details(facts, outcome, omitted || unwatched ? describeInterruptions(facts) : otherInterruptions(facts)),
+  )
+}
+
+function details(facts: RunFacts, outcome: Outcome, interruptions: readonly string[]): string {
   const short = (outcome.phase === 'Cancelled' && damageAfter(facts, outcome)) || []
   return [
-    alarms(facts).length === 0 ? undefined : headline(facts, outcome),
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
     ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
-    ...describeInterruptions(facts),
+    ...interruptions,
     missingProof(facts, outcome),
     ...list(
       'Not recovered yet, which holds the next operation',
@@ -97,7 +115,6 @@ export function finalMessage(facts: RunFacts, outcome: Outcome): string {
     ),
     ...list('Still down', outcome.phase === 'Succeeded' && facts.lock.repairs ? stillDown(facts) : []),
     ...list('Deleted during the rollout', facts.lock.gone ?? []),
-    resumeHint(facts, outcome),
   ]
     .filter((part) => part !== undefined)
     .join('. ')
@@ -132,7 +149,8 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
-    ...list('needs attention', [...leftBehind(facts), ...excludedNodes(facts)]),
+    // `kobe node maintain` lists its cordoned nodes itself, with the outcome of their commands.
+    ...list('needs attention', [...(runsCommands(facts) ? [] : leftBehind(facts)), ...excludedNodes(facts)]),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
 }
@@ -201,6 +219,10 @@ function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
 /** What the users of the cluster may have noticed. */
 export const describeInterruptions = (facts: RunFacts): string[] => [
   ...describeGaps(facts.observed.gaps, facts.now),
+  ...otherInterruptions(facts),
+]
+
+const otherInterruptions = (facts: RunFacts): string[] => [
   ...titled('Ended while running', endedJobs(facts)),
   ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),

@@ -90,7 +90,7 @@ describe('workloads during a rotation', () => {
     })
     await world.want('workers', { image: 'v3' })
     await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
-    await reports('stateful', 'SuccessorNotReady: default/ledger')
+    await reports('stateful', 'no new pod is Ready with the claim default/ledger')
     const pod = { name: 'ledger-0', namespace: 'default' }
     await world.until('the successor runs', async () => {
       const { spec, status } = await world.client.get(PODS, pod)

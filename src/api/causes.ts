@@ -1,0 +1,115 @@
+/**
+ * Says in plain words why a node operation waits or has failed, and what to do. The operator stores these sentences in the status, and the
+ * CLI, the page and the report add the remedy of a failure. Two causes are the same if their reasons and objects are, whatever their words.
+ */
+import { someOf } from '../base/some-of.ts'
+
+export interface Cause {
+  readonly reason: string
+  /** Pods or claims, as `namespace/name`. */
+  readonly objects?: readonly string[] | undefined
+}
+
+export const causeKey = ({ reason, objects = [] }: Cause): string => [reason, ...objects].join(' ')
+
+/** `kobe node maintain` has options in place of a ManagedCluster's fields. */
+export type Driver = 'operator' | 'maintain'
+
+const byBudget = (pods: string, budgets: string): string =>
+  `${budgets ? `budget ${budgets}` : 'a budget'} allows no eviction of ${pods}`
+const byWebhook = (pods: string): string => `a webhook denies the eviction of ${pods}`
+
+/** What keeps pods on a node, in a drain or in its preview. The most serious comes first. */
+const DRAIN_CAUSES = {
+  Unmanaged: (pods) => `no controller would recreate ${pods}`,
+  EmptyDir: (pods) => `the emptyDir data of ${pods} would be lost`,
+  SeveralBudgets: (pods, budgets) => `${pods} cannot be evicted under several budgets (${budgets})`,
+  Forbidden: (pods) => `Kobe may not evict ${pods}`,
+  DaemonSetUnknown: (pods) => `the DaemonSet of ${pods} cannot be read`,
+  WebhookDenied: byWebhook,
+  Denied: byWebhook,
+  ZeroBudget: (pods, budgets) => `budget ${budgets} never allows an eviction of ${pods}`,
+  ClosedBudget: byBudget,
+  BudgetExhausted: byBudget,
+  DoNotDisrupt: (pods) => `the annotation do-not-disrupt protects ${pods}`,
+  LongJob: (pods) => `${pods} must finish first`,
+  ServerError: (pods) => `the API server fails to evict ${pods}`,
+  NoAnswer: (pods) => `the API server has not answered the eviction of ${pods}`,
+  Throttled: (pods) => `the API server throttles the eviction of ${pods}`,
+  Conflict: (pods) => `another write has delayed the eviction of ${pods}`,
+  SuccessorNotReady: (claims) => `no new pod is Ready with the claim ${claims}`,
+  VolumeAttached: (claims) => `the volume of ${claims} is still attached`,
+  AwaitsSuccessor: (pods) => `${pods} must stay until another replica is Ready`,
+  Terminating: (pods) => `${pods} must stop first`,
+  LongGracePeriod: (pods) => `the grace period of ${pods} is longer than the drain waits`,
+  ToleratesCordon: (pods) => `${pods} may come back despite the cordon, and go down with the node`,
+  NotTried: (pods) => `${pods} will be evicted next`,
+} as const satisfies Record<string, (objects: string, budgets: string) => string>
+
+export interface DrainCause extends Cause {
+  readonly reason: keyof typeof DRAIN_CAUSES
+  readonly budgets: readonly string[]
+  /** A remedy that fits this workload, in place of the reason's own. */
+  readonly advice?: string | undefined
+}
+
+/** A lower number is more serious. */
+export const rankOfCause = (reason: DrainCause['reason']): number => Object.keys(DRAIN_CAUSES).indexOf(reason)
+
+/** Every healthy drain has these causes, so they are not reported as a wait. */
+export const isRoutine = ({ reason }: Cause): boolean => reason === 'Terminating' || reason === 'NotTried'
+
+const REPAIR_NODES = 'repair or remove the nodes that are down'
+const REPAIR_PODS = 'find out with `kubectl describe pod` why those pods do not run, and repair that'
+
+const REMEDIES: Readonly<Record<string, string | Readonly<Record<Driver, string>>>> = {
+  Unmanaged: {
+    operator: 'move it, or set spec.drain.force in the ManagedCluster to delete it',
+    maintain: 'move it, or add --force to delete it',
+  },
+  EmptyDir: 'move it, or set spec.drain.deleteEmptyDirData in the ManagedCluster',
+  SeveralBudgets: 'leave only one',
+  Forbidden: 'grant create on pods/eviction',
+  DoNotDisrupt: 'wait for its end, or remove the annotation',
+  LongGracePeriod: {
+    operator: 'raise drain.timeout, or set drain.gracePeriodSeconds',
+    maintain: 'raise --drain-timeout',
+  },
+  DrainFailed: 'remove what keeps the pods on the node',
+  NoRoom: 'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room',
+  PodsPending: REPAIR_PODS,
+  PodsFailing: REPAIR_PODS,
+  PodsNotReady: REPAIR_PODS,
+  DamageRemains: 'repair the workload, or add --accept-damage',
+  NodeSuspect: 'find out why pods fail on the suspect node, and correct the change',
+  PreflightFailed: REPAIR_NODES,
+  BudgetSpent: REPAIR_NODES,
+  QuorumAtRisk: 'repair or remove the unhealthy member of etcd',
+  NoData: "restore Kobe's access to the cluster and its provider",
+  CommandFailed: "read the command's output, and check the node",
+  DaemonSetsNotReady: 'read the log of that pod',
+  LocalData: 'move the data and delete the volume, or accept its loss with --discard-volume',
+  NodeTimeout: {
+    operator: "look at the machine's console, and repair it",
+    maintain: 'check the node, or add --no-reboots if the command does not reboot it',
+  },
+  HookFailed: "read the log of the hook's Job",
+  StartFailed: 'free some capacity at the provider',
+  InsufficientCapacity: 'free some capacity at the provider',
+  HealthCheckFailing: 'repair what the check has found, or add --skip-check',
+}
+
+/** Undefined if the cause's own message says what to do. */
+export function remedyFor(reason: string | undefined, driver: Driver = 'operator'): string | undefined {
+  const remedy = REMEDIES[reason ?? '']
+  return typeof remedy === 'object' ? remedy[driver] : remedy
+}
+
+export function describeDrainCause(
+  { reason, objects = [], budgets, advice }: DrainCause,
+  driver: Driver | undefined,
+): string {
+  return [DRAIN_CAUSES[reason](someOf(objects), budgets.join(', ')), advice ?? remedyFor(reason, driver)]
+    .filter(Boolean)
+    .join(': ')
+}

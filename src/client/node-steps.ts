@@ -1,0 +1,66 @@
+/** The steps of a node in plain words, for the CLI, the page and the report. */
+
+import { isRoutine } from '../api/causes.ts'
+import { elapsed } from '../base/short-duration.ts'
+import type { Answer } from './operations.ts'
+
+type Operation = Answer<'getOperation'>
+type Node = Operation['nodes'][number]
+
+export const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
+  Prepare: ['Claimed', 'Provisioning', 'Marking', 'Cordoning'],
+  Drain: ['Draining'],
+  Change: ['Stopping', 'Changing', 'Starting', 'Restarting', 'Upgrading', 'LeavingEtcd', 'Terminating', 'Restoring'],
+  Verify: ['Verifying', 'Uncordoning'],
+}
+
+/** Steps that differ only inside Kobe have the same words. */
+export const ACTIVITIES: Readonly<Record<Node['step'], string>> = {
+  Claimed: 'preparing',
+  Marking: 'preparing',
+  Cordoning: 'preparing',
+  Provisioning: 'starting a new machine',
+  Draining: 'draining',
+  Stopping: 'stopping',
+  Changing: 'applying the settings',
+  Starting: 'starting',
+  Restarting: 'restarting',
+  Upgrading: 'upgrading',
+  LeavingEtcd: 'leaving etcd',
+  Terminating: 'removing the machine',
+  Restoring: 'restoring the old settings',
+  Verifying: 'verifying',
+  Uncordoning: 'verifying',
+  Failed: 'failed',
+  Skipped: 'left out',
+}
+
+export interface TimedStep {
+  readonly step: Node['step']
+  readonly durationMs: number
+}
+
+/** Returns text such as `drain 11s, command 24s`, with those of the stages that the node has reached. */
+export function describeStages(steps: readonly TimedStep[], titles: Readonly<Record<string, string>>): string {
+  return Object.entries(titles)
+    .flatMap(([stage, title]) => {
+      const own = steps.filter(({ step }) => STAGES[stage]?.includes(step))
+      return own.length === 0 ? [] : `${title} ${elapsed(own.reduce((sum, { durationMs }) => sum + durationMs, 0))}`
+    })
+    .join(', ')
+}
+
+/** What a node waits for, unless its drain is only taking its course. An older server's text is shown as it comes. */
+export function obstacleOf({ cause, waitingFor }: Node): string | undefined {
+  return cause && isRoutine(cause) ? undefined : (cause?.message ?? (waitingFor || undefined))
+}
+
+/** Nobody knows how long a blocked operation will take. */
+export const isBlocked = ({
+  phase,
+  hold,
+  nodes,
+}: Pick<Operation, 'phase' | 'hold'> & { readonly nodes: readonly Node[] }): boolean =>
+  phase === 'Frozen' ||
+  hold !== undefined ||
+  nodes.some((node) => ['Claimed', 'Draining'].includes(node.step) && obstacleOf(node))
