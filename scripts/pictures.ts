@@ -13,17 +13,17 @@ const stage = await startPageStage(cleanup)
 const link = await stage.loginLink()
 const tab = await openTab(browser, link, { viewport: { width: 1160, height: 444 }, deviceScaleFactor: 1.5 })
 
-/** Shows what a real run prints on a terminal. Dots stand for most of the rollout's log, and for the ends of long lines. */
+/** Shows what a real run prints on a terminal. It leaves out the routine steps of each node. */
 async function takeDemo(): Promise<void> {
   const options = { cwd: ROOT, env: { NO_COLOR: '' }, timeoutMs: 600_000 }
   const printed = await ok(
     'script',
-    ['--quiet', '--return', '--command', 'node bin/kobe.js demo', '/dev/null'],
+    ['--quiet', '--return', '--command', 'stty cols 136; node bin/kobe.js demo', '/dev/null'],
     options,
   )
   const html = printed
     .trimEnd()
-    .replace(/(?:^ {2}\d\d:\d\d:\d\d .*\r\n){2,}(?=(?: {2}\d\d:.*\r\n){2})/gm, '  ...\n')
+    .replace(/(?:^ {2}\d\d:\d\d:\d\d (?!.*(?:done in|waiting|failed|succeeded)).*\r\n)+/gm, '  ...\n')
     .replace(/[&<]/g, (sign) => `&#${sign.charCodeAt(0)};`)
     .split('\u001b[')
     .map((part, index) => (index === 0 ? part : part.replace(/^(\d+)m/, '</span><span class="sgr$1">')))

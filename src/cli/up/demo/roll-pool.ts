@@ -21,6 +21,8 @@ export interface PoolFigures {
 }
 
 const POOL = { name: FIRST_POOL, namespace: DEFAULT_NAMESPACE }
+const MIN_REQUESTS = 100
+const REQUESTS_AT_ONCE = 10
 const NEW_VERSION = EMBEDDED_VERSION.replace(/\d+$/, (patch) => String(Number(patch) + 1))
 
 export async function rollPool({ kobe, say, patch, until, host, folder, signal }: Session): Promise<PoolFigures> {
@@ -45,9 +47,9 @@ export async function rollPool({ kobe, say, patch, until, host, folder, signal }
   const requests = until('the idle members to be replaced', async () => {
     const isDone =
       idle.every((name) => members.get(POOL.namespace, name) === undefined) && ready().length >= idle.length
-    await requireAnswer(lease, signal)
-    answeredRequests += 1
-    return isDone
+    await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, () => requireAnswer(lease, signal)))
+    answeredRequests += REQUESTS_AT_ONCE
+    return isDone && answeredRequests >= MIN_REQUESTS
   })
   await Promise.all([kobe(`pool status ${POOL.name} --wait`), requests]).finally(stopCounting)
   return { replacedMembers: idle.length, fewestReadyMembers, answeredRequests }

@@ -1,4 +1,5 @@
 /** The second part of the demo: workers are replaced, and a disruption budget holds up a drain. */
+
 import { NODES } from '../../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../api/builtin/policy.ts'
@@ -7,17 +8,20 @@ import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { DEMO_CLUSTER, hasDemoStarted } from '../demo-nodes.ts'
+import { rollBadPatch } from './bad-patch.ts'
 import { demoFailure, type Session } from './session.ts'
 
 export interface NodeFigures {
   readonly replacedNodes: number
   readonly budgetWaitSeconds: number
+  /** The only node that got the bad patch. */
+  readonly suspectNode: string
   readonly workloads: readonly { readonly name: string; readonly pods: number; readonly fewestReadyPods: number }[]
 }
 
 const BUDGET = { name: 'db', namespace: 'default' }
 /** Long enough for the drain to retry, and for the reader to see it wait. */
-const HOLD_MS = 4_000
+const HOLD_MS = 5_000
 
 export async function rotateNodes(session: Session): Promise<NodeFigures> {
   const { kobe, say, patch, until, host, signal } = session
@@ -50,16 +54,22 @@ export async function rotateNodes(session: Session): Promise<NodeFigures> {
     holdDrain(session, () => readyOf(BUDGET.name)),
     kobe(`node rotate ${DEMO_CLUSTER} --group workers --image v2 --exit-on-freeze`),
   ])
+  const suspectNode = await rollBadPatch(session)
 
   const hurt = workloads.find((one) => one.fewestReadyPods < one.pods - 1)
   if (hurt !== undefined)
     throw demoFailure(`only ${hurt.fewestReadyPods} of ${hurt.pods} pods of ${hurt.name} stayed Ready`)
   const after = await nodeUids()
-  return { replacedNodes: before.filter((uid) => !after.includes(uid)).length, budgetWaitSeconds, workloads }
+  return {
+    replacedNodes: before.filter((uid) => !after.includes(uid)).length,
+    budgetWaitSeconds,
+    suspectNode,
+    workloads,
+  }
 }
 
 /** Opens the budget once a drain has waited for it. Returns the seconds of that wait. */
-async function holdDrain({ kobe, say, patch, until, host }: Session, readyPods: () => Pod[]): Promise<number> {
+async function holdDrain({ say, patch, until, host }: Session, readyPods: () => Pod[]): Promise<number> {
   const guarded = readyPods()
   const nodes = guarded.map(({ spec }) => spec.nodeName)
   const requireUntouched = (): void => {
@@ -70,11 +80,10 @@ async function holdDrain({ kobe, say, patch, until, host }: Session, readyPods: 
   await until('a drain to reach the database', async () => {
     requireUntouched()
     const inProgress = (await host.list(NODE_OPERATIONS)).items.flatMap(({ status }) => status?.nodes ?? [])
-    return inProgress.some(({ name, step }) => step === 'Draining' && nodes.includes(name))
+    return inProgress.some(({ name, cause }) => cause?.reason === 'BudgetExhausted' && nodes.includes(name))
   })
   const began = systemClock.monotonic()
   await until('the end of the pause', () => systemClock.monotonic() - began >= HOLD_MS)
-  await kobe(`node status ${DEMO_CLUSTER}`)
   requireUntouched()
   say(
     `Kobe waits for the budget, and all ${guarded.length} pods of the database still run. Now one of them may go at a time.`,

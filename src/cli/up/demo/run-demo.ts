@@ -40,9 +40,9 @@ export async function runDemo(context: CommandContext, keep: boolean): Promise<v
       context.onSignal(() => undefined),
     )
     say(
-      "The operator, the commands and the clusters' API servers are Kobe's real ones. Nodes, machines and pods are simulated,",
+      "The operator, the commands and the clusters' API servers are Kobe's real ones. Nodes, machines and pods are simulated, " +
+        'and a version is only what a cluster reports. You need no kubectl: the demo sends those requests itself.',
     )
-    say('and a version is only what a cluster reports. You need no kubectl: the demo sends those requests itself.')
     say()
     say(`1. Start Kobe in ${folder}`, 'strong')
     const session = await startSession(context, folder, onStop)
@@ -74,6 +74,7 @@ function printFigures(output: Output, seconds: number, pool: PoolFigures, nodes:
   output.line(
     `  Kobe replaced ${plural(nodes.replacedNodes, 'node')}, and waited ${nodes.budgetWaitSeconds} s for the closed budget.`,
   )
+  output.line(`  Kobe stopped the bad patch at one node, ${nodes.suspectNode}.`)
   output.line(`  The fewest Ready pods at any time were: ${fewest.join(', ')}.`)
   output.line()
 }

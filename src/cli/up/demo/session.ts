@@ -13,13 +13,15 @@ import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { stateDirAt } from '../../../operator/start/state-dir.ts'
 import type { CommandContext } from '../../define-command.ts'
-import { piece, type Tone } from '../../live/line.ts'
+import type { Tone } from '../../live/line.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 import { LAUNCHER } from '../detach.ts'
 import type { OnStop } from '../with-stops.ts'
 
 /** These would lead a command to the user's own Kobe, clusters or files. */
 const FOREIGN_VARIABLE = /^(KOBE_|KUBE|GITHUB_|OPERATOR_NAMESPACE$)/
+/** The further lines of a long message of a command begin under its text. */
+const INDENT = /^ *(\d\d:\d\d:\d\d +|\w+: )?/
 const POLL_MS = 100
 const PATIENCE_MS = 180_000
 
@@ -30,12 +32,14 @@ export type Session = Awaited<ReturnType<typeof startSession>>
 export function narrator({ output, format, quiet }: CommandContext): Say {
   const isData = format === 'json' || format === 'yaml'
   return (text = '', tone = 'plain') => {
-    if (!isData && !quiet) output.line([piece(text, tone)])
+    if (!isData && !quiet) output.say(INDENT.exec(text)?.[0] ?? '', text.replace(INDENT, ''), tone)
     else if (text !== '') output.hint(text)
   }
 }
 
 interface RunOptions {
+  /** Any other exit code is a failure. Default 0. */
+  readonly exitCode?: number
   readonly variables?: Readonly<Record<string, string | undefined>>
   readonly signal?: AbortSignal
   readonly onLine?: (line: string) => void
@@ -45,7 +49,7 @@ interface RunOptions {
 export async function runKobe(
   folder: string,
   line: string,
-  { variables, signal, onLine }: RunOptions = {},
+  { variables, signal, onLine, exitCode = 0 }: RunOptions = {},
 ): Promise<void> {
   signal?.throwIfAborted()
   const inherited = Object.entries(processEnv()).filter(([name]) => !FOREIGN_VARIABLE.test(name))
@@ -62,7 +66,8 @@ export async function runKobe(
   signal?.addEventListener('abort', stop)
   const [code] = await once(child, 'close').finally(() => signal?.removeEventListener('abort', stop))
   signal?.throwIfAborted()
-  if (code !== 0) throw new UserError(`\`kobe ${line}\` failed in ${folder}`, { why: printed.slice(-3).join(' ') })
+  if (code !== exitCode)
+    throw new UserError(`\`kobe ${line}\` failed in ${folder}`, { why: printed.slice(-3).join(' ') })
 }
 
 /** Starts a Kobe in `folder`. `onStop` ends the session's commands and connections, but not that Kobe. */
@@ -72,15 +77,15 @@ export async function startSession(context: CommandContext, folder: string, onSt
   const signal = AbortSignal.any([context.signal, ended.signal])
   const commands: Promise<void>[] = []
   const variables: Record<string, string | undefined> = {}
-  function kobe(line: string, isShown = true): Promise<void> {
+  function kobe(line: string, { isShown = true, exitCode = 0 } = {}): Promise<void> {
     say(`$ kobe ${line}`, 'good')
     const onLine = (text: string) => isShown && text !== '' && say(`  ${text}`)
-    const running = runKobe(folder, line, { variables, signal, onLine })
+    const running = runKobe(folder, line, { variables, signal, onLine, exitCode })
     commands.push(running)
     return running
   }
 
-  await kobe('up --detach --memory --demo nodes --http-port 0 --https-port 0', false)
+  await kobe('up --detach --memory --demo nodes --http-port 0 --https-port 0', { isShown: false })
   const dir = stateDirAt(join(folder, '.kobe'))
   const { endpoint, token }: ClientFile = JSON.parse(readFileSync(dir.clientFile, 'utf8'))
   // Otherwise, should this Kobe stop, a command would look for another one in the parent folders.
@@ -102,8 +107,8 @@ export async function startSession(context: CommandContext, folder: string, onSt
     async patch(type: ResourceType, ref: Required<ObjectRef>, body: object): Promise<void> {
       signal.throwIfAborted()
       const kubectl = `kubectl --kubeconfig ${relative(folder, dir.hostKubeconfig)} -n ${ref.namespace}`
-      say(`$ ${kubectl} patch ${type.kind.toLowerCase()} ${ref.name} \\`, 'good')
-      say(`    --type=merge -p ${shellQuoted(JSON.stringify(body))}`, 'good')
+      say(`$ ${kubectl} patch ${type.kind === 'PodDisruptionBudget' ? 'pdb' : type.kind.toLowerCase()} \\`, 'good')
+      say(`    ${ref.name} --type=merge -p ${shellQuoted(JSON.stringify(body))}`, 'good')
       await host.patch(type, ref, { type: 'merge', body })
     },
     async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
