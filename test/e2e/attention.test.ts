@@ -76,8 +76,8 @@ describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE
     const explained = await stage.kobe.cliOk('node', 'explain', 'demo')
     say(followed.stdout, followed.stderr, explained)
     expect(followed.code).toBe(8)
-    expect(count(followed.stdout, 'BudgetExhausted')).toBe(1)
-    expect(explained).toMatch(/^demo .*Frozen\n.*\nCause {2}(.+\n)+Next .*`kobe node unfreeze demo`/)
+    expect(count(followed.stdout, 'left after')).toBe(1)
+    expect(explained).toMatch(/^demo: .* is frozen\n(.+\n)+Cause {2}(.+\n)+Next .*\s+`kobe node unfreeze demo`/)
     expect(count(explained, 'raise its maxUnavailable')).toBe(1)
     expect(longLines(explained)).toEqual([])
   })
@@ -152,7 +152,7 @@ describe.runIf(needs('chromium'))('what needs a person', { timeout: 2 * PATIENCE
     say(report)
     expect(report).toMatch(/Requested by: `local-admin`.*Change: `workers: image \S+, wanted v2`/s)
     expect(report).toMatch(/\| Failed \|.*drain \ds.*\n.*\| Done \|.*change/)
-    expect(report).toMatch(/\| all \| Frozen \| .*PodDisruptionBudget default\/db/)
+    expect(report).toMatch(/\| all \| Frozen \| .*budget default\/db/)
   })
 
   test("a person's freeze is listed, and does not change the doctor's exit code", async () => {

@@ -77,7 +77,7 @@ describe.concurrent('kobe node maintain', { timeout: 400_000 }, () => {
     world.release('worker-1')
     await expectEnd(run, 5, 'Not done: worker-2, worker-3.', '--resume')
     expect([world.ran(), await world.leftovers()]).toEqual([['worker-1'], ['ConfigMap']])
-    const resumed = world.maintain('--resume --soak 3s')
+    const resumed = world.maintain('--resume --soak 10s')
     await expectFinished(world, resumed)
     expect(resumed.output()).toContain('must stay Ready until')
   })

@@ -71,7 +71,7 @@ test('a blocked node goes last, and a retry spares its other pods', async () => 
   expect(await world.operate('first', restart)).toMatchObject({
     phase: 'Failed',
     counts: { done: 2 },
-    message: expect.stringMatching(/worker-1.*PodDisruptionBudget default\/stuck/),
+    message: expect.stringMatching(/worker-1.*budget default\/stuck/),
   })
   expect([...world.touched]).toEqual(['worker-2', 'worker-3', 'worker-1'])
   await world.until('the neighbour is back', async () => world.ready('neighbour') === 1)

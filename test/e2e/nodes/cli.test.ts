@@ -147,7 +147,7 @@ describe('kobe node', { timeout: 300_000 }, () => {
         env: kobe.env,
       },
     )
-    await eventually('the first node is worked on', 60_000, async () => watching.output().includes('Draining'))
+    await eventually('the first node is worked on', 60_000, async () => watching.output().includes('draining'))
     watching.child.kill('SIGINT')
     expect(await watching.exited).toBe(EXIT.interrupted)
     expect(watching.output()).toContain('kobe node status demo --follow')
@@ -189,7 +189,7 @@ describe('kobe node', { timeout: 300_000 }, () => {
     const { code, stderr } = await rollout('--offering', 'four')
     say(stderr)
     expect(code).toBe(EXIT.failed)
-    expect(stderr).toMatch(/default\/web-\S+ .*PodDisruptionBudget default\/web/)
+    expect(stderr).toMatch(/budget default\/web allows no eviction of default\/web-/)
     await Promise.all([allow(1), within('60s')])
     const again = await long('node', 'rollout', 'demo')
     expect(again.code, again.stdout + again.stderr).toBe(EXIT.ok)

@@ -77,7 +77,9 @@ describe('simulated nodes', { timeout: 300_000 }, () => {
     await client.patch(NODES, { name: 'worker-3' }, { type: 'merge', body: { spec: { unschedulable: true } } })
     await patchSpec({ drain: { timeout: '5s' } })
     const command = 'cluster scale demo --remove worker-3 --remove worker-4 --remove worker-5'
-    expect(await cli(`${command} --dry-run`)).toMatch(/worker-4 +blocked +default\/unmanaged/)
+    expect(await cli(`${command} --dry-run`)).toMatch(
+      /worker-4 +blocked +no controller would recreate default\/unmanaged/,
+    )
     expect(await cli(command, FAILED)).toMatch(/worker-4: drain: .*default\/unmanaged/)
     expect((await settled()).lastError).toContain('worker-4')
     expect(await cordoned()).toEqual(['worker-3'])

@@ -87,12 +87,12 @@ describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, ()
     expect(status?.phase).toBe('Failed')
     const { status: cluster } = await world.cluster()
     say(cluster?.lastError ?? '')
-    expect(cluster?.lastError).toMatch(/default\/web-\S+ .*PodDisruptionBudget default\/web/)
+    expect(cluster?.lastError).toMatch(/budget default\/web allows no eviction of default\/web-/)
     expect(cluster?.state).toBe('Running')
     expect(await marks()).toEqual([])
     const preview = world.log.filter((line) => line.includes('DrainPreview'))
     expect(preview.join('\n')).toMatch(
-      /would not be drained: ZeroBudget: default\/web-\S+ .*PodDisruptionBudget default\/web/,
+      /would not be drained: budget default\/web never allows an eviction of default\/web-/,
     )
   })
 

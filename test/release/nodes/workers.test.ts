@@ -118,7 +118,7 @@ describe.runIf(needs('kubectl', 'cluster'))(`real workers`, { timeout: PATIENCE_
     await follow('Compare')
     expect(boots()).toEqual([0, 0, 0, 0])
     await follow('Hand over')
-    await untilPrints('node status prod', 'Succeeded')
+    await untilPrints('node status prod', 'has succeeded')
     await follow('Check')
     expect(boots()).toEqual([0, 1, 0, 0])
     await follow('Go back')

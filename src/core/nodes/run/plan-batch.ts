@@ -70,7 +70,7 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
     facts.now < batchDeadline(facts)
   )
     return view
-  return failed(view, notDoneInTime(facts, `${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`))
+  return failed(view, notDoneInTime(facts, view.waits || `it is still at the step ${view.step}`))
 }
 
 /** A node that runs out of time during a pause fails because of the pause, not because of the step that it had reached. */
