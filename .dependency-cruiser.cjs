@@ -181,7 +181,9 @@ module.exports = {
       '^src/api/[^/]+$',
       TOP,
     ]),
-    only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', ['^src/(client/|api/causes)']),
+    only('page', 'the web page knows only the HTTP API, through its generated types.', '^src/page/', [
+      '^src/(client/|api/causes)',
+    ]),
     only(
       'cli',
       'commands know only the HTTP API, through client/; cli/up/ and cli/operator/ start servers.',

@@ -23,7 +23,7 @@ async function takeDemo(): Promise<void> {
   )
   const html = printed
     .trimEnd()
-    .replace(/(?:^ {2}\d\d:\d\d:\d\d (?!.*(?:done in|waiting|failed|succeeded)).*\r\n)+/gm, '  ...\n')
+    .replace(/(?:^ {2}\d\d:\d\d:\d\d (?!.*(?:done in|waiting|failed|suspect|succeeded)).*\r\n)+/gm, '  ...\n')
     .replace(/[&<]/g, (sign) => `&#${sign.charCodeAt(0)};`)
     .split('\u001b[')
     .map((part, index) => (index === 0 ? part : part.replace(/^(\d+)m/, '</span><span class="sgr$1">')))

@@ -29,6 +29,8 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'restore-etcd.md': 'test/release/nodes/kubeadm.test.ts',
   'run-your-image.md': 'test/cluster/containers/guide.test.ts',
   'warm-containers.md': 'test/release/containers/pools.test.ts',
+  'move-from-kind.md': 'test/release/containers/kubernetes.test.ts',
+  'drill.md': 'test/release/containers/drill.test.ts',
   'local-registry.md': 'test/release/containers/machine.test.ts',
   'k3s-pools.md': 'test/cluster/backends/k3s/lease.test.ts',
   'cluster-api.md': 'test/release/capi/namespaces.test.ts',

@@ -105,7 +105,11 @@ export class Checklist {
     // The result of the operation says why a node has failed, and lists those that were left out.
     return [
       node.step === 'Failed'
-        ? { label, text: activity, tone: 'bad' }
+        ? {
+            label,
+            text: operation.result?.suspects?.includes(node.name) ? 'has turned out to be suspect' : activity,
+            tone: 'bad',
+          }
         : { label, text: operation.ended ? activity : turn.describe(operation) },
     ]
   }

@@ -72,6 +72,7 @@ export function reasonsShown(operation: OperationView): string[] {
     ended || holdKind(operation) ? reason : undefined,
     ...nodes.map(({ step, cause }) => (step === 'Skipped' ? 'DrainSkipped' : cause?.reason)),
     ...(result?.leftOut ?? []).map((node) => node.reason),
+    holdKind(operation) === 'Frozen' ? 'Frozen' : undefined,
     ended ? 'Interruption' : undefined,
   ].filter((one) => one !== undefined)
 }

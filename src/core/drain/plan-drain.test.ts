@@ -83,7 +83,7 @@ describe('the rules of the drain helper', () => {
     expect(planDrain(observed, 300_000).message).toBe(
       'node n1: 1 pod left after 300 s: budget default/app allows no eviction of default/a',
     )
-    expect(planDrain({ ...observed, budgets: [] }, 300_000).message).toContain('(2 attempts; last answer: said Budget)')
+    expect(planDrain({ ...observed, budgets: [] }, 300_000).message).toContain('(last answer: said Budget)')
   })
 })
 

@@ -133,9 +133,11 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   ])('a version that %s fails the upgrade, and the old one keeps serving', async (_what, version, cause) => {
     await sh(`mkdir -p mirror/v1.31.99/bin/linux/amd64; cd $_; for name in ${KUBERNETES_PROGRAMS.join(' ')}; do
       printf '#!/bin/sh\necho Error: unknown flag; echo Usage; exit 1' > $name; sha256sum $name > $name.sha256; done`)
+    await sh('kobe pool wait containers')
     await setVersion(version)
     expect((await sh('! kobe pool status --wait 2>&1')).replace(/\s+/g, ' ')).toMatch(cause)
     expect(await versionOfNextJob()).toBe('v1.31.4')
+    await sh('kobe pool undo containers --wait')
   })
 
   test('two pools that wait for one version fetch it once', async () => {

@@ -34,7 +34,11 @@ export const explainOperationCommand = defineCommand({
       const others = shownNotes(notes, format === 'wide').filter(
         ({ about }) => !operation.nodes.some(({ name }) => name === about),
       )
-      printCauses(output, format === 'wide' ? others : essential(others), reasonsShown(operation))
+      printCauses(
+        output,
+        format === 'wide' ? others : essential(others),
+        format === 'wide' ? [] : reasonsShown(operation),
+      )
     })
   },
 })

@@ -41,7 +41,7 @@ function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
       ? `that waits for ${name} again, unless you add ${flags}`
       : `that runs it again for ${name}, unless you add --assume-done ${name}`
   })
-  return ['continue with --resume and the command', ...choices, 'or give up with --abort'].join('; ')
+  return ['repeat your command line with --resume', ...choices, 'or give up with --abort'].join('; ')
 }
 
 /** Whether `--until` has left nodes for a resume. A result lists only its first nodes that were left out. */
@@ -83,7 +83,7 @@ function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
     `the run has lost ${lock.lost === undefined ? 'the API server' : 'its lock'}, and could not clean up`,
     {
       why: [lock.lost ?? cause, ...outcomes].join('; '),
-      fix: 'unless somebody else has taken over, continue with --resume and the command, or give up with --abort',
+      fix: 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort',
       exitCode: EXIT.unavailable,
     },
   )

@@ -72,6 +72,6 @@ export function uncheckedNotes(facts: RunFacts, member: ClusterNode): Note[] {
   if (lockCheckOf(facts).length === 0) return []
   const check = [checkAt(facts, member.name, 'Claimed'), checkAt(facts, member.name, 'Draining')].find(cannotCheck)
   if (check === undefined) return []
-  const message = `${member.name} is restarted without knowing of package locks and inhibitors: the check ${check.failure}`
+  const message = `${member.name} will be restarted without knowing of package locks and inhibitors: the check ${check.failure}`
   return [note(NodeReason.LocksUnknown, message, 'Warning', aboutNode(member.name, member.node?.uid))]
 }
