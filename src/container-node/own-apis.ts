@@ -109,9 +109,11 @@ async function switchPower({ workers, drills }: Parts, request: IncomingMessage)
   return [200, await worker.switch(verb)]
 }
 
-async function answerDrill({ drills }: Parts, request: IncomingMessage): Promise<Answer> {
+async function answerDrill({ drills, workers }: Parts, request: IncomingMessage): Promise<Answer> {
   const [id = ''] = segmentsAfter(NODE_API.drills, request)
   if (request.method === 'POST') {
+    const [off] = [...workers].find(([, { liveRoot }]) => liveRoot === undefined) ?? []
+    if (off) return failure(400, 'BadRequest', `${off} is off; run \`kobe node power start ${off}\` first`)
     const refusal = await drills.start(id, (await json(request)) as DrillRequest)
     return refusal === undefined ? [200, {}] : failure(400, 'BadRequest', refusal)
   }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { judgeDrill, type ObservedDrill } from './judge-drill.ts'
+import { judgeDrill, type ObservedDrill, whyUntested } from './judge-drill.ts'
 import { type DrillTarget, drillTarget } from './targets.ts'
 
 const service = (name: string, spec = {}) => ({
@@ -60,4 +60,14 @@ test('a URL must name a port of a Service with a cluster IP', () => {
   expect(targetOf('http://example.com/')).toContain('is not a Service')
   expect(targetOf('http://shop:8080/')).toContain('has no port 8080, only 80')
   expect(targetOf('http://peers/')).toContain('has no cluster IP')
+})
+
+test('a URL whose own pods are all on the control node is refused, unless it leads through an Ingress', () => {
+  const pods = [pod('shop', {}, { nodeName: 'control' }), pod('db')]
+  const why = (url: string, hasHost: boolean) => whyUntested(targetOf(url) as DrillTarget, pods, ['worker-1'], hasHost)
+  expect([why('http://shop', false), why('http://shop', true), why('http://db', false)]).toEqual([
+    expect.stringContaining('no pod on a worker'),
+    undefined,
+    undefined,
+  ])
 })

@@ -63,7 +63,19 @@ export function judgeDrill(observed: ObservedDrill): DrillResult {
   return { urls, events: record.events, workers, endpointDelayMs, problems }
 }
 
-const podsOf = ({ metadata, spec }: Service, { pods }: ObservedDrill): Pod[] =>
+/** A URL whose pods no restart touches would always pass. A Host header says that they only forward to others, as an Ingress controller does. */
+export function whyUntested(
+  { service }: DrillTarget,
+  pods: readonly Pod[],
+  workers: readonly string[],
+  hasHost: boolean,
+): string | undefined {
+  const own = podsOf(service, { pods })
+  if (hasHost || own.length === 0 || own.some(({ spec }) => workers.includes(spec.nodeName ?? ''))) return undefined
+  return `the Service ${service.metadata.name} has no pod on a worker, so no restart would test it`
+}
+
+const podsOf = ({ metadata, spec }: Service, { pods }: Pick<ObservedDrill, 'pods'>): Pod[] =>
   pods.filter(
     (pod) =>
       spec?.selector &&

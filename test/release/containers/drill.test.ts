@@ -71,6 +71,7 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
       'kobe node power stop worker-1 --kubeconfig .kobe/host.kubeconfig': 'not a cluster whose workers Kobe can switch',
       'kobe node power stop pool-containers-1': 'it is not a worker',
       'kobe node drill --url http://typo/': 'typo is not a Service',
+      [`kubectl cordon worker-1; trap 'kubectl uncordon worker-1' EXIT; ${DRILL}`]: 'worker-1 is cordoned',
       [`${DRILL}missing`]: 'HTTP 404',
       [`${LOCAL} --nodes 2 -- ${DRILL}`]: 'the cluster has 1 worker',
     }
@@ -120,6 +121,7 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
     expect(await sh('kobe node power stop worker-1; ! kobe load dev --image shop:dev 2>&1')).toContain(
       'kobe node power start worker-1',
     )
+    expect(await sh(`! ${DRILL} 2>&1`)).toContain('worker-1 is off')
     await sh('kobe node power start worker-1')
     expect(await bootIds()).not.toBe(before)
     await world.untilPrints(visit('worker-2', 'worker-1'), 'boot\nboot')

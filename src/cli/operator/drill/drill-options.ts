@@ -4,7 +4,7 @@ import { validateHeaderName, validateHeaderValue } from 'node:http'
 import { parseDuration } from '../../../api/duration.ts'
 import type { DrillRequest } from '../../../api/node-api.ts'
 import type { CommandInput } from '../../define-command.ts'
-import { listOption, stringOption } from '../../define-command.ts'
+import { durationOption, listOption, stringOption } from '../../define-command.ts'
 import { usageError } from '../../user-error.ts'
 import { durationOrZero } from '../maintain/request.ts'
 
@@ -41,6 +41,8 @@ function parseHeader(text: string): [string, string] {
 }
 
 export function drillOptions(input: CommandInput): DrillOptions {
+  // The rollout reads these only after the calls have begun.
+  for (const name of ['drainTimeout', 'nodeTimeout']) durationOption(input, name)
   const urls = listOption(input, 'url').map(parseUrl)
   if (urls.length === 0 || urls.length > MAX_URLS)
     throw usageError(`a drill needs 1 to ${MAX_URLS} URLs`, 'name each with --url, as in `--url http://shop/`')

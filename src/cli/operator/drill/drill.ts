@@ -3,19 +3,20 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
-import { PODS } from '../../../api/builtin/pod.ts'
+import type { Node } from '../../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import type { DrillRecord, DrillRequest } from '../../../api/node-api.ts'
 import { MACHINE_LABEL, NODE_API } from '../../../api/node-api.ts'
 import { plural } from '../../../base/plural.ts'
-import { judgeDrill } from '../../../core/drill/judge-drill.ts'
+import { judgeDrill, whyUntested } from '../../../core/drill/judge-drill.ts'
 import type { DrillTarget } from '../../../core/drill/targets.ts'
 import { drillTarget } from '../../../core/drill/targets.ts'
-import { currentBootId } from '../../../core/maintain/node-changes.ts'
+import { currentBootId, nodesByName } from '../../../core/maintain/node-changes.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { listInPages } from '../../../kube/list-in-pages.ts'
-import { listNodes } from '../../../operator/maintain/node-marks.ts'
+import { hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../define-command.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import { maintain } from '../maintain/maintain.ts'
@@ -34,13 +35,8 @@ export function drill(context: CommandContext, input: CommandInput): Promise<Exi
   const options = drillOptions(input)
   return withOwnCluster(context, input, async (cluster) => {
     const { client } = cluster
-    const before = await bootIdsOfWorkers(client)
-    if (before.size < 2)
-      throw refusal(
-        REFUSED,
-        `the cluster has ${plural(before.size, 'worker')}, so evicted pods would have no place`,
-        'start it with --nodes 3',
-      )
+    const before = await listWorkers(client)
+    requireUsable(before)
     const services = await listInPages(client, SERVICES, (service) => service)
     const targets = targetsOf(options, services)
     const endCalls = await startCalls(context, client, {
@@ -48,10 +44,14 @@ export function drill(context: CommandContext, input: CommandInput): Promise<Exi
       targets: targets.map(({ url, address }) => ({ url, address })),
     })
     const pods = await listInPages(client, PODS, (pod) => pod)
-    const failure = await restartWorkers(context, input, cluster)
+    // Pods may have started while the URLs were checked, so they are judged only now.
+    const failure = whyRefused(targets, pods, before, options) ?? (await restartWorkers(context, input, cluster))
     const record = await endCalls().catch((error: unknown) => Promise.reject(failure ?? error))
-    const after = await bootIdsOfWorkers(client)
-    const workers = [...before].map(([name, bootId]) => ({ name, restarted: (after.get(name) ?? bootId) !== bootId }))
+    const after = nodesByName(await listWorkers(client))
+    const workers = [...nodesByName(before)].map(([name, node]) => ({
+      name,
+      restarted: currentBootId(after.get(name) ?? node) !== currentBootId(node),
+    }))
     const result = judgeDrill({ ...options, targets, record, services, pods, workers })
     if (failure === undefined || record.events.length > 0) await printDrill(context, result, failure === undefined)
     if (failure !== undefined) throw failure
@@ -59,9 +59,32 @@ export function drill(context: CommandContext, input: CommandInput): Promise<Exi
   })
 }
 
-async function bootIdsOfWorkers(client: KubeClient): Promise<Map<string, string>> {
-  const workers = (await listNodes(client)).filter(({ metadata }) => metadata.labels?.[MACHINE_LABEL] === 'worker')
-  return new Map(workers.map((node) => [node.metadata.name, currentBootId(node)]))
+const listWorkers = async (client: KubeClient): Promise<Node[]> =>
+  (await listNodes(client)).filter(({ metadata }) => metadata.labels?.[MACHINE_LABEL] === 'worker')
+
+function requireUsable(workers: readonly Node[]): void {
+  if (workers.length < 2)
+    throw refusal(
+      REFUSED,
+      `the cluster has ${plural(workers.length, 'worker')}, so evicted pods would have no place`,
+      'start it with --nodes 3',
+    )
+  // The cordon of another drill is reported as that drill.
+  const name = workers.find((node) => node.spec?.unschedulable && !hasTraces(node))?.metadata.name
+  if (name !== undefined) throw refusal(REFUSED, `${name} is cordoned`, `run \`kubectl uncordon ${name}\``)
+}
+
+function whyRefused(
+  targets: readonly DrillTarget[],
+  pods: readonly Pod[],
+  workers: readonly Node[],
+  { headers }: DrillOptions,
+): UserError | undefined {
+  const names = workers.map(({ metadata }) => metadata.name)
+  const [why] = targets.flatMap((target) => whyUntested(target, pods, names, 'host' in headers) ?? [])
+  return why === undefined
+    ? undefined
+    : refusal(REFUSED, why, "run its pods on the workers; if they are an Ingress controller, add --header 'Host: NAME'")
 }
 
 function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service[]): DrillTarget[] {
@@ -135,9 +158,9 @@ async function restartWorkers(
     )
     return undefined
   } catch (error) {
-    if (!(error instanceof UserError && error.fix?.includes('--abort'))) return error
-    // A drill is not resumed, because its calls would have a gap.
-    const fix = 'remove the cause, clean up with `kobe node maintain --abort --yes`, and run the drill again'
+    if (!(error instanceof UserError && /--abort|--node\b/.test(error.fix ?? ''))) return error
+    // A drill is neither resumed nor limited to some nodes, because its calls would have a gap.
+    const fix = `${context.signal.aborted ? '' : 'remove the cause, '}clean up with \`kobe node maintain --abort --yes\`, and run the drill again`
     return new UserError(error.message, { ...error, fix, cause: error })
   }
 }
