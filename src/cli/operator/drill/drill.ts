@@ -109,7 +109,7 @@ async function startCalls(
   output.progress('checking that each URL answers')
   await client
     .raw('POST', path, request, { signal })
-    .catch(refusedAs(REFUSED, 'check `kubectl get pods,endpointslices`, and try again'))
+    .catch(refusedAs(REFUSED, 'remove that cause, and run the drill again'))
     .finally(output.progressDone)
   // If too many heartbeats fail, the last request reports it.
   const heartbeat = setInterval(() => client.raw('GET', path).catch(() => undefined), HEARTBEAT_MS).unref()
