@@ -139,3 +139,12 @@ test('a warning is printed unless the status has its reason, also without a furt
   expect(lines.slice(1)).toEqual(['somebody uncordoned a', 'demo: waiting: no room'])
   await presenter.done(undefined)
 })
+
+test('a terminal keeps what a node waits for when the viewer leaves', async () => {
+  const lines: string[] = []
+  const output = { say: (label: string, text: string) => lines.push(label + text), live: () => undefined }
+  const presenter = createPresenter({ format: 'text', terminal: {}, output } as never, { footer: '' })
+  presenter.operation(operation(0, [{ ...draining(1, 'BudgetExhausted'), since: '2020-01-01T00:00:00Z' }]) as never)
+  await presenter.done(undefined)
+  expect(lines).toEqual(['[1/2] a  waiting: about default/db'])
+})

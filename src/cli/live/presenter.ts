@@ -6,7 +6,7 @@ import type { CommandContext } from '../define-command.ts'
 import { Checklist, type Entry } from './checklist.ts'
 import { clockTime } from './elapsed.ts'
 import type { TurnWords } from './node-turn.ts'
-import { isInFlight, reasonsShown } from './operation-view.ts'
+import { holdKind, isInFlight, reasonsShown } from './operation-view.ts'
 import { renderOperation } from './render-operation.ts'
 
 interface Presenter {
@@ -117,8 +117,17 @@ function textPresenter(
       clearInterval(ticking)
       operation = ended ?? operation
       update(true)
+      // A timeout or Ctrl-C must not erase what the operation waits for. The error of a freeze has its cause.
+      if (terminal && operation?.phase === 'Running') for (const line of waitLines(operation, checklist)) print(line)
     },
   }
+}
+
+function waitLines(operation: OperationView, { turns }: Checklist): Entry[] {
+  if (holdKind(operation)) return [{ label: '', text: operation.message ?? '', tone: 'busy' }]
+  return turns
+    .filter(({ obstacle }) => obstacle)
+    .map((turn) => ({ label: turn.label, text: turn.describe(operation), tone: 'busy' }))
 }
 
 function eventPresenter({ output }: CommandContext): Presenter {
