@@ -18,7 +18,7 @@ async function takeDemo(): Promise<void> {
   const options = { cwd: ROOT, env: { NO_COLOR: '' }, timeoutMs: 600_000 }
   const printed = await ok(
     'script',
-    ['--quiet', '--return', '--command', 'stty cols 136; node bin/kobe.js demo', '/dev/null'],
+    ['--quiet', '--return', '--command', 'stty cols 132; node bin/kobe.js demo', '/dev/null'],
     options,
   )
   const html = printed

@@ -133,7 +133,8 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   ])('a version that %s fails the upgrade, and the old one keeps serving', async (_what, version, cause) => {
     await sh(`mkdir -p mirror/v1.31.99/bin/linux/amd64; cd $_; for name in ${KUBERNETES_PROGRAMS.join(' ')}; do
       printf '#!/bin/sh\necho Error: unknown flag; echo Usage; exit 1' > $name; sha256sum $name > $name.sha256; done`)
-    await sh('kobe pool wait containers')
+    // The last job has used up the idle member, and without a fallback the old template is not refilled after the edit.
+    await world.untilPrints(`${HOST} get clusterinstances -o jsonpath={..phase}`, 'Ready')
     await setVersion(version)
     expect((await sh('! kobe pool status --wait 2>&1')).replace(/\s+/g, ' ')).toMatch(cause)
     expect(await versionOfNextJob()).toBe('v1.31.4')
@@ -150,7 +151,9 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
     const pools = ['left', 'right'].map((name) =>
       JSON.stringify({ apiVersion: 'kobe.kunobi.ninja/v1alpha1', kind: 'ClusterPool', metadata: { name }, spec }),
     )
-    await sh(`echo '${pools.join('')}' | ${HOST} create -f -; kobe pool wait left; kobe pool wait right`)
+    await sh(
+      `echo '${pools.join('')}' | ${HOST} create -f -; kobe pool wait left --for ready; kobe pool wait right --for ready`,
+    )
     expect(await sh("grep -c 'v1.32.3/.*/kubelet$' mirror.log")).toBe('1')
     expect(
       await sh("! kobe with-lease left --load shop:dev --report-dir report -- sh -c 'sh e2e.sh; false'"),
