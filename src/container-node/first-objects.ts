@@ -8,6 +8,7 @@ import { ENDPOINT_SLICES } from '../api/builtin/networking.ts'
 import { CLUSTER_ROLES } from '../api/builtin/rbac.ts'
 import { STORAGE_CLASSES } from '../api/builtin/storage.ts'
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
+import { LAST_APPLIED } from '../api/last-applied.ts'
 import { NODE_API_GROUP } from '../api/node-api.ts'
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
@@ -34,7 +35,7 @@ export async function createFirstObjects(
   const own = loopbackApi({ ...served, group: NODE_API_GROUP, version: 'v1' })
   const { apiService: metrics } = loopbackApi({ ...served, group: METRICS_GROUP, version: METRICS_VERSION })
   // With this, a `kubectl apply` of metrics-server also removes Kobe's port and CA.
-  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify(metrics) }
+  const annotations = { [LAST_APPLIED]: JSON.stringify(metrics) }
   const create = (type: ResourceType, object: DraftObject & OtherFields): Promise<unknown> =>
     client.create(type, object)
   await create(SERVICES, own.service)

@@ -82,7 +82,7 @@ function causeLines({ operation, turns }: ScreenView, { rows, columns }: ScreenS
   const isHeld = holdKind(operation) !== undefined
   // The message of a running batch only counts the steps that the nodes' lines have.
   const isRepeated = !isHeld && turns.length > 0 && turns.every(({ node }) => isInFlight(node))
-  return [...wrapped('', isRepeated ? '' : message, columns, isHeld ? 'busy' : 'plain').slice(0, most)]
+  return wrapped('', isRepeated ? '' : message, columns, isHeld ? 'busy' : 'plain').slice(0, most)
 }
 
 /** Nodes that wait for the same thing share its text. */

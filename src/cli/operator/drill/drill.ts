@@ -1,7 +1,6 @@
 /** `kobe node drill`: `kobe node maintain` restarts the workers, while the control node calls the URLs. */
 
 import { randomUUID } from 'node:crypto'
-import { join } from 'node:path'
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
 import type { Node } from '../../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -18,6 +17,7 @@ import { isKubeError } from '../../../kube/errors.ts'
 import { listInPages } from '../../../kube/list-in-pages.ts'
 import { hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../define-command.ts'
+import { LAUNCHER } from '../../up/detach.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import { maintain } from '../maintain/maintain.ts'
 import { refusal } from '../maintain/session.ts'
@@ -27,7 +27,6 @@ import { drillOptions } from './drill-options.ts'
 import { printDrill, verdictOf } from './drill-result.ts'
 import { refusedAs, withOwnCluster } from './own-cluster.ts'
 
-const KOBE = join(import.meta.dirname, '..', '..', '..', '..', 'bin', 'kobe.js')
 const HEARTBEAT_MS = 1_000
 const REFUSED = 'the drill is refused, and nothing was changed'
 
@@ -137,7 +136,7 @@ async function restartWorkers(
   const kubeconfig = options['kubeconfig'] ? [`--kubeconfig=${options['kubeconfig']}`] : []
   const rest = [
     process.execPath,
-    KOBE,
+    LAUNCHER,
     'node',
     'power',
     'restart',
