@@ -9,7 +9,7 @@ import { text as streamText } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { Power, PowerVerb } from '../../api/node-api.ts'
-import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import type { Machine } from '../cluster.ts'
 import { runcSpec } from './runc-spec.ts'
 

@@ -1,19 +1,19 @@
 /** A megabyte of YAML takes about a second that cannot be split, so large texts are converted in a worker thread. */
+
 import { once } from 'node:events'
 import { extname } from 'node:path'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { convert, type Direction } from './yaml-json.ts'
 
 const WORKER_FROM_LENGTH = 48 * 1024
 
 /** One worker runs at a time: a syntax tree takes a hundred times the memory of its text. */
-let idle: Promise<unknown> = Promise.resolve()
+const workers = createKeyedQueue()
 
 /** @throws Error that says what is wrong, and where */
 export function convertYaml(direction: Direction, text: string): Promise<string> {
   if (text.length < WORKER_FROM_LENGTH) return convert(direction, text)
-  const converted = idle.then(() => convertInWorker(direction, text))
-  idle = Promise.allSettled([converted]).then(() => undefined)
-  return converted
+  return workers.run('yaml', () => convertInWorker(direction, text))
 }
 
 async function convertInWorker(direction: Direction, text: string): Promise<string> {

@@ -2,6 +2,8 @@
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import type { KeyedQueue } from '../../base/keyed-queue.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ObstacleFacts } from '../../core/nodes/model.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
@@ -32,7 +34,6 @@ import { createSharedTrials, type TryEvictions } from '../node-operation/drain/t
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains, previewRestarts } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
-import { createKeyQueue, type KeyQueue } from './key-queue.ts'
 import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
@@ -49,7 +50,7 @@ const PROVIDER_TIMEOUT_MS = 10_000
 export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
   const deadlines: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
-  const { inTurn } = createKeyQueue()
+  const queue = createKeyedQueue()
   return {
     nodes: async (cluster, options) => {
       await waitForCacheSync(deps, deadlines, cluster)
@@ -62,7 +63,7 @@ export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
     },
     plan: async (cluster, request) => {
       await waitForCacheSync(deps, deadlines, cluster)
-      return await plan({ deps, tryAll, inTurn }, cluster, request)
+      return await plan({ deps, tryAll, queue }, cluster, request)
     },
   }
 }
@@ -113,7 +114,7 @@ function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait):
 interface Planner {
   readonly deps: ControllerDeps
   readonly tryAll: TryEvictions
-  readonly inTurn: KeyQueue['inTurn']
+  readonly queue: KeyedQueue
 }
 
 async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan> {
@@ -138,7 +139,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     clusterWide: verdict.clusterWide,
   })
   // Each plan works on a copy of the cluster, so many at once would exhaust the heap.
-  const found = await planner.inTurn(objectKey(cluster), () =>
+  const found = await planner.queue.run(objectKey(cluster), () =>
     predict(planner, observed, request, ifComplete(seen.session)),
   )
   return verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }

@@ -5,6 +5,7 @@
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
@@ -12,7 +13,6 @@ import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ClientAt } from '../../providers/provider.ts'
 import { followClient } from './followed-client.ts'
-import { createKeyQueue } from './key-queue.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
@@ -84,7 +84,7 @@ const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
 export function createSessions(options: SessionsOptions): Sessions {
   const held = new Map<string, OpenSession>()
   /** Serializes access per cluster, so that concurrent reconciles share one session. */
-  const { inTurn, busy } = createKeyQueue()
+  const queue = createKeyedQueue()
   const listeners = new Set<(cluster: string) => void>()
   const notify = (cluster: string): void => {
     for (const listener of listeners) listener(cluster)
@@ -106,9 +106,9 @@ export function createSessions(options: SessionsOptions): Sessions {
     held.set(key, opened)
     return opened.session
   }
-  const forget = (key: string): Promise<void> => inTurn(key, () => close(key))
+  const forget = (key: string): Promise<void> => queue.run(key, () => close(key))
   return {
-    of: (cluster) => inTurn(objectKey(cluster), () => current(objectKey(cluster), cluster)),
+    of: (cluster) => queue.run(objectKey(cluster), () => current(objectKey(cluster), cluster)),
     on(listener) {
       listeners.add(listener)
       return () => listeners.delete(listener)
@@ -117,7 +117,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     forget,
     sameClusterAs: (key) => sharingNodes(held, key),
     async close() {
-      await Promise.all([...held.keys(), ...busy()].map(forget))
+      await Promise.all([...held.keys(), ...queue.busyKeys()].map(forget))
     },
   }
 }

@@ -1,5 +1,7 @@
 /** Ownership and retention of lease diagnostics, the same for every storage. */
+
 import { hash } from 'node:crypto'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import type { DiagnosticsStore } from '../../controllers/lease/diagnostics/store.ts'
 import type { DiagnosticsReader, StoredDiagnostics } from '../../http/deps.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -36,16 +38,12 @@ export interface DiagnosticsArchive extends DiagnosticsStore, DiagnosticsReader 
 
 export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clock; log: Log }): DiagnosticsArchive {
   // Serialized, because concurrent runs would race to delete the same bundles.
-  let last: Promise<void> = Promise.resolve()
-  const prune = (): Promise<void> => {
-    last = last
-      .then(() => pruneAll(storage, clock.now()))
-      .catch((error: unknown) => log.warn({ err: error }, 'diagnostics could not be pruned'))
-    return last
-  }
+  const queue = createKeyedQueue()
+  const warn = (err: unknown): void => log.warn({ err }, 'diagnostics could not be pruned')
+  const prune = (): Promise<void> => queue.run('prune', () => pruneAll(storage, clock.now())).catch(warn)
   let cancel = clock.setTimer(0, tick)
   function tick(): void {
-    last = prune()
+    prune().catch(warn)
     cancel = clock.setTimer(PRUNE_EVERY_MS, tick)
   }
   return {

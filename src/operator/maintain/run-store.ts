@@ -1,6 +1,8 @@
 /** Keeps the record of a run in a ConfigMap of its cluster. Only the holder of the lock writes it. */
+
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { RUN_OBJECT, type RunRecord } from '../../core/maintain/record.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
@@ -34,7 +36,7 @@ export class RunStore {
   readonly #lock: RunLock
   #object: ConfigMap | undefined
   #saved: RunRecord | undefined
-  #queue: Promise<unknown> = Promise.resolve()
+  readonly #writes = createKeyedQueue()
 
   constructor(client: KubeClient, lock: RunLock, record: RunRecord, stored: StoredRun | undefined) {
     this.record = record
@@ -46,10 +48,7 @@ export class RunStore {
 
   /** @throws KubeError, also if this process does not hold the lock before and after the write */
   save(): Promise<void> {
-    const write = (): Promise<void> => this.#write()
-    const saving = this.#queue.then(write, write)
-    this.#queue = saving
-    return saving
+    return this.#writes.run(KEY, () => this.#write())
   }
 
   async remove(): Promise<void> {

@@ -1,7 +1,7 @@
 /** Instances of EC2 Auto Scaling groups, one per node group. They are only ever replaced. */
 
 import { isRecord } from '../../base/is-record.ts'
-import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { etcdHealth, removeEtcdMember } from '../etcd/members.ts'
 import { kubeadmEtcdHealth, kubeadmServes, withMachineIds } from '../kubeadm-health.ts'
 import {

@@ -3,8 +3,8 @@
 import type { CapiMachine } from '../../api/cluster-api.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { clusterPlaceOf } from '../../api/v1alpha1/cluster-api-settings.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import { someOf } from '../../base/some-of.ts'
-import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import {
   type ClusterTarget,

@@ -3,7 +3,7 @@
  * submitting it again. A job only tells that a VM is busy or why a request failed: success is read from the VM.
  */
 import { backoffMs } from '../../base/backoff.ts'
-import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import type { MachineState, ProviderError } from '../provider.ts'
 import type { CloudStackClient, Params } from './client.ts'
 import { ACCOUNT_ERROR, absentOn, CloudStackError, INTERNAL_ERROR, PARAM_ERROR } from './errors.ts'

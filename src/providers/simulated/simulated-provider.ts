@@ -3,9 +3,9 @@
  * survive an operator restart.
  */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
+import { createKeyedQueue } from '../../base/keyed-queue.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { type ClusterTarget, type Provider, ProviderError } from '../provider.ts'
 import type { CloudChange, CloudState } from './cloud-state.ts'

@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createKeyedQueue } from '../../../src/kube/controller/keyed-queue.ts'
+import { createKeyedQueue } from '../../../src/base/keyed-queue.ts'
 import type { WebhookRequest, WireMachine } from '../../../src/providers/webhook/protocol.ts'
 import { sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { type EtcdCluster, startEtcdCluster } from '../../support/harness/real-nodes/etcd-cluster.ts'

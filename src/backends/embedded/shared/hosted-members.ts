@@ -1,5 +1,5 @@
 /** The members inside a shared process. Requests about one folder run one after another. */
-import { createKeyedQueue } from '../../../kube/controller/keyed-queue.ts'
+import { createKeyedQueue } from '../../../base/keyed-queue.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import { type MemberServer, startMemberServer } from '../programs/member-server.ts'
 import type { HostedMembers, MemberRequest } from './shared-protocol.ts'
@@ -45,7 +45,7 @@ export function createHostedMembers(
     list: () => ({
       members: [...members].map(([folder, { launch, server }]) => ({ folder, launch, port: server.port })),
     }),
-    isEmpty: () => members.size === 0 && !queue.isBusy(),
+    isEmpty: () => members.size === 0 && queue.busyKeys().length === 0,
     async dropSuperseded() {
       const dropped = [...members].filter(([, { server }]) => !server.isCurrent())
       await Promise.all(dropped.map(([folder]) => queue.run(folder, () => end(folder))))

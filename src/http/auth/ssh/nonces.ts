@@ -2,12 +2,14 @@
  * The nonces that a key has used, in one ConfigMap per key that all replicas replace under its resourceVersion. Of two replicas
  * that get the same signature, only one can write it. Requests that arrive during a write share the next one.
  */
+
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../../api/builtin/core.ts'
 import { ownerReference } from '../../../api/resource.ts'
 import type { AccessPolicy } from '../../../api/v1alpha1/access-policy.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
+import { createKeyedQueue } from '../../../base/keyed-queue.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { HttpDeps } from '../../deps.ts'
 import { ApiError } from '../../errors.ts'
@@ -37,15 +39,13 @@ interface Batch {
 /** The returned function resolves false if the nonce was used before. It throws `ApiError` `server_busy`, or a `KubeError`. */
 export function createNonces(deps: Deps): (use: NonceUse) => Promise<boolean> {
   const waiting = new Map<string, Batch>()
-  const lastWrite = new Map<string, Promise<unknown>>()
+  const writes = createKeyedQueue()
   const open = (fingerprint: string): Batch => {
     const uses: NonceUse[] = []
-    const write = () => {
+    const outcomes = writes.run(fingerprint, () => {
       waiting.delete(fingerprint)
       return record(deps, fingerprint, uses)
-    }
-    const outcomes = (lastWrite.get(fingerprint) ?? Promise.resolve()).then(write, write)
-    lastWrite.set(fingerprint, outcomes)
+    })
     waiting.set(fingerprint, { uses, outcomes })
     return { uses, outcomes }
   }

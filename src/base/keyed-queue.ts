@@ -1,7 +1,8 @@
 /** Runs the tasks of one key one after another, and those of different keys side by side. */
 export interface KeyedQueue {
   run<T>(key: string, task: () => Promise<T>): Promise<T>
-  isBusy(): boolean
+  /** Returns the keys that have unfinished tasks. */
+  busyKeys(): string[]
   /** Resolves when no task is left, whatever became of them. */
   idle(): Promise<void>
 }
@@ -19,7 +20,7 @@ export function createKeyedQueue(): KeyedQueue {
       result.then(forget, forget)
       return result
     },
-    isBusy: () => last.size > 0,
+    busyKeys: () => [...last.keys()],
     async idle() {
       while (last.size > 0) await Promise.allSettled(last.values())
     },

@@ -27,8 +27,8 @@ test('a failed task fails its caller only', async () => {
 test('is idle when nothing is left, also after failures', async () => {
   const queue = createKeyedQueue()
   const failed = queue.run('a', () => Promise.reject(new Error('broken')))
-  expect(queue.isBusy()).toBe(true)
+  expect(queue.busyKeys()).not.toEqual([])
   await queue.idle()
-  expect(queue.isBusy()).toBe(false)
+  expect(queue.busyKeys()).toEqual([])
   await expect(failed).rejects.toThrow('broken')
 })
