@@ -114,7 +114,7 @@ module.exports = {
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
       '^src/vkobe/syncer/',
-      ['^src/api/(?!v1alpha1/)', '^src/core/sync/', '^src/kube/', '^src/net/'],
+      ['^src/api/(?!v1alpha1/)', '^src/(core/sync|cluster-dns|kube|net)/'],
     ),
     only(
       'guest-server',
@@ -122,12 +122,13 @@ module.exports = {
       '^src/vkobe/server/',
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
+    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/cluster-dns/', ['^src/(api|kube|core/dns)/']),
     only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
       '^src/(net/|api/kubernetes-versions)',
       TOP,
     ]),
     only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/container-node/', [
-      '^src/(api|kube|pki|control-plane|simulation|workload-controllers|vkobe|backends/embedded/records)/',
+      '^src/(api|kube|pki|control-plane|workload-controllers|cluster-dns|backends/embedded/records)/',
       '^src/backends/embedded/git-version',
     ]),
     only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [

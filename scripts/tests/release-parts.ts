@@ -8,6 +8,7 @@ import { RECORD } from './times.ts'
 
 const MEMBERS = 'src/{core,controllers}/instance/**'
 const MEMBER_PODS = 'src/backend-parts/{pods,render}/**'
+const REAL_PODS = 'src/{workload-controllers,cluster-dns,core/dns,control-plane/containers}/**'
 
 /** By the name of the part's folder. A change in that folder calls for the part too. */
 export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
@@ -21,7 +22,8 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'deploy/rbac/{nodes,reboot}.yaml',
   ],
   vkobe: [
-    'src/{vkobe,backends/vkobe,core/sync,workload-controllers,control-plane/containers}/**',
+    'src/{vkobe,backends/vkobe,core/sync}/**',
+    REAL_PODS,
     'src/net/etcd*',
     'deploy/rbac/vkobe*',
     MEMBERS,
@@ -35,6 +37,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   k3s: ['src/backends/k3s/**', 'src/client/load-images.ts', 'deploy/rbac/members.yaml', MEMBERS, MEMBER_PODS],
   containers: [
     'src/{container-engine,container-node,backends/embedded/containers}/**',
+    REAL_PODS,
     'src/client/load-images.ts',
     'src/{core,cli/operator}/drill/**',
     'src/api/{kubernetes-versions,node-api}.ts',

@@ -22,6 +22,7 @@ export function createKeyedQueue(): KeyedQueue {
     },
     busyKeys: () => [...last.keys()],
     async idle() {
+      // biome-ignore lint/plugin: the queue only orders the promises of its callers, and does no I/O itself.
       while (last.size > 0) await Promise.allSettled(last.values())
     },
   }

@@ -1,19 +1,17 @@
 /** Kobe's own API server, controllers and scheduler, which run in this process. */
 
-import { randomUUID } from 'node:crypto'
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
 import { NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../backends/embedded/records/member-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type ControlPlaneOptions, renderKubeconfig, startControlPlane } from '../control-plane/index.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
-import { createNodeLifecycleController, createPodCollector } from '../simulation/node-lifecycle/controller.ts'
-import { createScheduler } from '../simulation/scheduler/controller.ts'
-import { resolveTimings } from '../simulation/timings.ts'
-import { reachService, serviceRanges } from '../vkobe/server/services.ts'
+import { reachService, serviceRanges } from '../kube/routed-services.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
 import { WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import { createNodeLifecycleController, createPodCollector } from '../workload-controllers/node-lifecycle/controller.ts'
+import { createScheduler } from '../workload-controllers/scheduler/controller.ts'
 import { runSigner } from '../workload-controllers/signer.ts'
 import type { Cluster, NodeControlPlane } from './cluster.ts'
 import { OWN_SERVICE } from './cluster.ts'
@@ -22,9 +20,6 @@ import { COMPONENT_RIGHTS, createIdentities } from './identities.ts'
 import type { JobReview } from './job-review.ts'
 import { fail, log } from './log.ts'
 import { createVolumeControllers } from './volumes.ts'
-
-/** Those of Kubernetes, because a real kubelet reports less often than a simulated one. */
-const TIMINGS = { nodeGraceMs: 50_000, orphanGraceMs: 40_000 }
 
 export async function startEmbedded(cluster: Cluster, review: JobReview): Promise<NodeControlPlane> {
   const { record, pki, services, frontProxy, control } = cluster
@@ -79,16 +74,10 @@ function createControllers(
   const clientOf = (component: string): KubeClient =>
     createKubeClient({ kubeconfig: kubeconfigOf(component), userAgent: 'kobe-controllers' })
   runSigner({ client: clientOf('signer'), log, signal }, () => cluster.pki).catch(fail)
-  const shared = {
-    ...deps,
-    checks: { strict: true, assumePresent: [] },
-    timings: resolveTimings(TIMINGS),
-    uuid: randomUUID,
-  }
-  const depsOf = (component: string): typeof shared => ({ ...shared, client: clientOf(component) })
+  const depsOf = (component: string): ManagerDeps => ({ ...deps, client: clientOf(component) })
   const creators = {
     ...WORKLOAD_CONTROLLERS,
-    scheduler: createScheduler,
+    scheduler: (own: ManagerDeps) => createScheduler(own, { strict: true }),
     nodes: createNodeLifecycleController,
     podCollector: createPodCollector,
   }

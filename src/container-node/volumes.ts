@@ -1,23 +1,23 @@
 /**
  * A volume of Kobe's provisioner is a folder of one node. It is a `local` volume that belongs to root, so that `fsGroup` matters as it does
- * on a cloud's disk. Without Kubernetes' own binder, claims are also bound here, as a strict simulation binds them.
+ * on a cloud's disk. Without Kubernetes' own binder, claims are also bound here.
  */
 
 import { mkdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type PersistentVolume, VOLUME_CLAIMS } from '../api/builtin/storage.ts'
-import { DEFAULT_CLASS_ANNOTATION } from '../simulation/initial-objects.ts'
-import { classOf, SELECTED_NODE } from '../simulation/volumes/matching.ts'
-import { type ObservedClaim, type ObservedVolume, planClaim, planVolume } from '../simulation/volumes/plan-volumes.ts'
-import { BY_NAMESPACE } from '../workload-controllers/engine/caches.ts'
+import { DEFAULT_CLASS_ANNOTATION, type PersistentVolume, VOLUME_CLAIMS } from '../api/builtin/storage.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
 import { NOTHING, only, type Plan } from '../workload-controllers/engine/plan.ts'
+import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import { createClaimController, createVolumeController } from '../workload-controllers/volumes/controllers.ts'
+import { classOf, SELECTED_NODE } from '../workload-controllers/volumes/matching.ts'
 import {
-  createPlannedController,
-  type ManagedController,
-  wakeAll,
-} from '../workload-controllers/engine/planned-controller.ts'
+  type ObservedClaim,
+  type ObservedVolume,
+  planClaim,
+  planVolume,
+} from '../workload-controllers/volumes/plan-volumes.ts'
 import type { Cluster } from './cluster.ts'
 
 const PROVISIONER = 'kobe.kunobi.ninja/host-path'
@@ -56,7 +56,6 @@ export function planRealClaim(observed: ObservedClaim, defaultNode: string): Pla
     return { actions: [], notes: [{ type: 'Warning', reason: 'ProvisioningFailed', message }] }
   }
   const volume = action.object as PersistentVolume
-  const { csi: _simulated, ...spec } = volume.spec
   const matchExpressions = [
     {
       key: 'kubernetes.io/hostname',
@@ -68,7 +67,7 @@ export function planRealClaim(observed: ObservedClaim, defaultNode: string): Pla
     // Kubernetes' controller leaves the deletion of such a volume to its provisioner.
     metadata: { ...volume.metadata, annotations: { 'pv.kubernetes.io/provisioned-by': PROVISIONER } },
     spec: {
-      ...spec,
+      ...volume.spec,
       local: { path: folderOf(volume) },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } },
       persistentVolumeReclaimPolicy: reclaimPolicy,
@@ -101,43 +100,16 @@ export function createVolumeControllers(
   deps: ManagerDeps,
   { isUpstream, control, workers }: Cluster,
 ): ManagedController[] {
-  const { claims, volumes, storageClasses, pods } = deps.caches
-  const component = 'persistentvolume-controller'
-  volumes.on(({ type, object }) => {
+  deps.caches.volumes.on(({ type, object }) => {
     const node = object.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
     const { root } = workers.find(({ name }) => name === node) ?? control
     if (isOwn(object)) keepFolder(type, object, root).catch((err: unknown) => deps.log.error({ err }, folderOf(object)))
   })
-  const binder = createPlannedController(
-    deps,
-    {
-      name: 'claim',
-      component,
-      subjects: claims,
-      observe: (claim): ObservedClaim => ({
-        claim,
-        volumes: volumes.list(),
-        classes: storageClasses.list(),
-        pods: pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? ''),
-      }),
-      plan: (observed) => (isUpstream ? planProvision : planRealClaim)(observed, (workers[0] ?? control).name),
-      dependents: [volumes],
-      sources: [wakeAll(volumes, claims, () => true), wakeAll(storageClasses, claims, () => true)],
-    },
-    [storageClasses, pods],
-  )
-  const reclaimer = createPlannedController(deps, {
-    name: 'volume',
-    component,
-    subjects: volumes,
-    observe: (volume): ObservedVolume => ({
-      volume,
-      claim: claims.get(volume.spec.claimRef?.namespace, volume.spec.claimRef?.name ?? ''),
-    }),
-    plan: isUpstream ? planReclaim : planRealVolume,
-    sources: [wakeAll(claims, volumes, ({ metadata }, { spec }) => spec.claimRef?.uid === metadata.uid)],
-  })
-  return [binder, reclaimer]
+  const plan = isUpstream ? planProvision : planRealClaim
+  return [
+    createClaimController(deps, (observed) => plan(observed, (workers[0] ?? control).name)),
+    createVolumeController(deps, isUpstream ? planReclaim : planRealVolume),
+  ]
 }
 
 async function keepFolder(event: string, volume: PersistentVolume, root: string): Promise<void> {

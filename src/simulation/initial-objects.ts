@@ -5,11 +5,11 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Node } from '../api/builtin/node.ts'
+import { DEFAULT_CLASS_ANNOTATION } from '../api/builtin/storage.ts'
 import { NODE_ANNOTATIONS } from './annotations.ts'
 import { nodeAddress, renderNodeStatus } from './kubelet/node-status.ts'
 import { type NodeSpec, renderNode } from './node-spec.ts'
 
-export const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'
 export const VOLUME_DRIVER = 'sim.kobe.kunobi.ninja'
 
 /** It has the name of kind's default class, which manifests for tests often spell out. */

@@ -12,34 +12,41 @@ import { createIfMissing } from '../kube/get-if-present.ts'
 import { objectKey } from '../kube/object-key.ts'
 import { BY_NAMESPACE } from '../workload-controllers/engine/caches.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import { type AddressOf, createLoadBalancerController } from '../workload-controllers/load-balancer/controller.ts'
 import { createManager, type ManagerOptions, WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import { createNodeLifecycleController, createPodCollector } from '../workload-controllers/node-lifecycle/controller.ts'
+import { createScheduler } from '../workload-controllers/scheduler/controller.ts'
+import { createClaimController, createVolumeController } from '../workload-controllers/volumes/controllers.ts'
 import { createAutoscalerController } from './autoscaler/controller.ts'
 import { awaitNodes } from './await-nodes.ts'
 import { catchUp } from './catch-up.ts'
 import { createLedger } from './checks/ledger.ts'
 import type { Checked } from './checks/obstacle.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
-import { createLoadBalancerController } from './load-balancer/controller.ts'
-import { createNodeLifecycleController, createPodCollector } from './node-lifecycle/controller.ts'
 import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
-import { createScheduler } from './scheduler/controller.ts'
 import { resolveTimings, type Timings } from './timings.ts'
-import { createClaimController, createVolumeController } from './volumes/controllers.ts'
+import { planSimulatedClaim } from './volumes.ts'
 
 export type { NodeSpec } from './node-spec.ts'
 export type { Timings } from './timings.ts'
 
+/** A name under `.invalid` never resolves. */
+const simulatedAddress: AddressOf = ({ metadata }) => ({
+  hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid`,
+})
+
 const CONTROLLERS = {
   ...WORKLOAD_CONTROLLERS,
-  nodelifecycle: createNodeLifecycleController,
-  podgc: createPodCollector,
-  scheduler: createScheduler,
+  nodelifecycle: (deps) => createNodeLifecycleController(deps, deps.timings.nodeGraceMs),
+  podgc: (deps) => createPodCollector(deps, deps.timings.orphanGraceMs),
+  scheduler: (deps) => createScheduler(deps, deps.checks),
   machine: createMachineController,
   kubelet: createKubelet,
-  claim: createClaimController,
+  claim: (deps) =>
+    createClaimController(deps, (claim) => planSimulatedClaim({ ...claim, strict: deps.checks?.strict })),
   volume: createVolumeController,
   autoscaler: createAutoscalerController,
-  loadbalancer: createLoadBalancerController,
+  loadbalancer: (deps) => createLoadBalancerController(deps, simulatedAddress),
 } as const satisfies Readonly<Record<string, (deps: KubeletDeps) => ManagedController>>
 
 export type WorldControllerName = keyof typeof CONTROLLERS

@@ -21,3 +21,5 @@ export const CSI_DRIVERS = storage<KubeObject & { readonly spec?: { attachRequir
   'csidrivers',
   false,
 )
+
+export const DEFAULT_CLASS_ANNOTATION = 'storageclass.kubernetes.io/is-default-class'

@@ -1,17 +1,15 @@
 /** The guest sees the host's StorageClasses that its pool allows, without their parameters. */
-import { STORAGE_CLASSES, type StorageClass } from '../../api/builtin/storage.ts'
+import { DEFAULT_CLASS_ANNOTATION, STORAGE_CLASSES, type StorageClass } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { NOTHING, type Pair, type Plan } from './plan.ts'
 import type { SyncPolicy } from './settings.ts'
 
-const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class'
-
 /** The first is the default. Of several default classes, Kubernetes uses the newest. */
 export function allowedClasses(policy: SyncPolicy, hostClasses: readonly KubeObject[]): readonly string[] {
   const defaults = hostClasses
     .map(({ metadata }) => metadata)
-    .filter(({ annotations }) => annotations?.[IS_DEFAULT] === 'true')
+    .filter(({ annotations }) => annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')
     .sort((a, b) => (b.creationTimestamp ?? '').localeCompare(a.creationTimestamp ?? ''))
   return policy.storageClasses ?? defaults.slice(0, 1).map(({ name }) => name)
 }
@@ -23,7 +21,7 @@ export function planStorageClass({ guest, host }: Pair<StorageClass>, allowed: r
   if (host === undefined || !allowed.includes(host.metadata.name)) return remove
   const { provisioner, reclaimPolicy, volumeBindingMode, allowVolumeExpansion } = host
   const { name } = host.metadata
-  const annotations = { ...guest?.metadata.annotations, [IS_DEFAULT]: String(name === allowed[0]) }
+  const annotations = { ...guest?.metadata.annotations, [DEFAULT_CLASS_ANNOTATION]: String(name === allowed[0]) }
   const fixed = { provisioner, reclaimPolicy, volumeBindingMode }
   if (guest === undefined) {
     const object = {

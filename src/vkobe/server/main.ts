@@ -13,12 +13,12 @@ import {
 import type { SyncerSettings } from '../../core/sync/settings.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import type { Log } from '../../kube/log.ts'
+import { reachService, serviceRanges } from '../../kube/routed-services.ts'
 import { createManager, WORKLOAD_CONTROLLERS } from '../../workload-controllers/manager.ts'
 import { runSigner } from '../../workload-controllers/signer.ts'
 import { SyncerError } from '../syncer/frame.ts'
 import { isExplained as isExplainedBySyncer, runSyncCommand, type SyncCommand } from '../syncer/main.ts'
 import { readSettings, readSyncerSettings } from '../syncer/read-settings.ts'
-import { reachService, serviceRanges } from './services.ts'
 
 interface ServerCommand extends SyncCommand {
   readonly serverSettingsPath: string

@@ -1,6 +1,6 @@
 /** Everything that the syncer runs. */
 import type { SyncerSettings } from '../../core/sync/settings.ts'
-import { createDnsPart } from './dns/dns.ts'
+import { createDnsPart } from './dns.ts'
 import type { CreatePart } from './frame.ts'
 import { createHostAccessPart } from './host-access.ts'
 import { createKubeletPart } from './kubelet/kubelet.ts'

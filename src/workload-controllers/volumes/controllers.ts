@@ -1,15 +1,18 @@
-/** Creates the claims of ephemeral volumes, and protects claims and volumes. */
+/** The controllers that create, bind, protect and reclaim claims and volumes. */
+
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
-import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
+import type { ObservedClaim, ObservedVolume } from './plan-volumes.ts'
+import { isExpanding, type planClaim, planVolume } from './plan-volumes.ts'
 import { claimNamesOf, type ObservedPodClaims, planEphemeralClaims } from './pod-claims.ts'
 import { type ClaimWithPods, planDeletedClaim, unprotectVolume } from './protection.ts'
 
-export const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)
+const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)
 
 export function createEphemeralVolumeController(deps: ManagerDeps): ManagedController {
   const { claims, pods } = deps.caches
@@ -53,4 +56,48 @@ export function createVolumeProtection(deps: ManagerDeps): ManagedController {
     observe: (volume) => (isDeleting(volume) && volume.status?.phase !== 'Bound' ? volume : undefined),
     plan: unprotectVolume,
   })
+}
+
+export function createClaimController(deps: ManagerDeps, plan: typeof planClaim): ManagedController {
+  const { claims, volumes, storageClasses, pods } = deps.caches
+  return createPlannedController<PersistentVolumeClaim, ObservedClaim>(
+    deps,
+    {
+      name: 'claim',
+      component: 'persistentvolume-controller',
+      subjects: claims,
+      observe(claim) {
+        if (claim.status?.phase === 'Bound' && !isDeleting(claim) && !isExpanding(claim)) return undefined
+        const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
+        return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
+      },
+      plan,
+      dependents: [volumes],
+      sources: [
+        wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound' || isExpanding(claim)),
+        wakeAll(storageClasses, claims, (_class, claim) => claim.status?.phase !== 'Bound'),
+        onChange(pods, claimKeysOf),
+      ],
+    },
+    [storageClasses, pods],
+  )
+}
+
+export function createVolumeController(deps: ManagerDeps, plan = planVolume): ManagedController {
+  const { claims, volumes } = deps.caches
+  return createPlannedController<PersistentVolume, ObservedVolume>(
+    deps,
+    {
+      name: 'volume',
+      component: 'persistentvolume-controller',
+      subjects: volumes,
+      observe(volume) {
+        const { claimRef } = volume.spec
+        return { volume, claim: claimRef && claims.get(claimRef.namespace, claimRef.name ?? '') }
+      },
+      plan,
+      sources: [wakeAll(claims, volumes, (claim, volume) => volume.spec.claimRef?.uid === claim.metadata.uid)],
+    },
+    [claims],
+  )
 }

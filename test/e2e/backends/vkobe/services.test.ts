@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { assetsDir } from '../../../../scripts/assets/kubernetes.ts'
 import { SERVICES } from '../../../../src/api/builtin/core.ts'
 import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../../../src/api/builtin/networking.ts'
-import { reverseName } from '../../../../src/core/sync/dns/addresses.ts'
+import { reverseName } from '../../../../src/core/dns/addresses.ts'
 import { KubeError } from '../../../../src/kube/errors.ts'
 import { servicesContract, untilRouted } from '../../../contract/syncer-services.ts'
 import { hostOf, REAL_HOST } from '../../../support/harness/host-under-test.ts'

@@ -1,11 +1,11 @@
 /**
- * Volumes that hold nothing. A claim gets the volume that it names, or a free one that satisfies it, or a new one. Where Kubernetes
- * would leave it Pending, a strict cluster does too. Any other gives it a free volume of its class or a new one, with a warning.
+ * A claim gets the volume that it names, or a free one that satisfies it, or a new one. Otherwise it stays Pending, and a note says why.
  * The volume is reserved first, so a pass that is cut short is continued by the next.
  */
 
 import type { Pod } from '../../api/builtin/pod.ts'
 import {
+  DEFAULT_CLASS_ANNOTATION,
   PERSISTENT_VOLUMES,
   type PersistentVolume,
   type PersistentVolumeClaim,
@@ -13,11 +13,7 @@ import {
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
 import { type Draft, isDeleting, type KubeObject } from '../../api/resource.ts'
-import { type Action, NOTHING, type Note, only, type Plan } from '../../workload-controllers/engine/plan.ts'
-import { planDeletedClaim, unprotectVolume } from '../../workload-controllers/volumes/protection.ts'
-import { annotationOf, isSet } from '../annotations.ts'
-import { wouldNotStart } from '../checks/obstacle.ts'
-import { DEFAULT_CLASS_ANNOTATION, VOLUME_DRIVER } from '../initial-objects.ts'
+import { type Action, NOTHING, type Note, only, type Plan } from '../engine/plan.ts'
 import {
   bestVolume,
   classNameOf,
@@ -28,13 +24,16 @@ import {
   sizeOf,
   waitsForConsumer,
 } from './matching.ts'
+import { planDeletedClaim, unprotectVolume } from './protection.ts'
 
 export interface ObservedClaim {
   readonly claim: PersistentVolumeClaim
   readonly volumes: readonly PersistentVolume[]
   readonly classes: readonly StorageClass[]
-  /** Default false. */
-  readonly strict?: boolean
+  /** Whether the scheduler chooses volumes. Only then can a claim wait for its first consumer. */
+  readonly strict?: boolean | undefined
+  /** The CSI driver of new volumes. Without it, the caller adds their source. */
+  readonly driver?: string
   /** The pods of the claim's namespace. */
   readonly pods: readonly Pod[]
 }
@@ -46,19 +45,15 @@ export interface ObservedVolume {
 }
 
 export function planClaim(observed: ObservedClaim): Plan {
-  const { claim, volumes, classes, pods, strict } = observed
+  const { claim, volumes, classes, pods } = observed
   if (isDeleting(claim)) return planDeletedClaim({ claim, pods })
   const reserved = volumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
   if (reserved !== undefined) return follow(claim, reserved, classes)
   if (claim.status?.phase === 'Bound') return NOTHING
-  const exact = claim.spec.volumeName ? planNamed(observed) : planUnnamed(observed)
-  const [obstacle] = exact.notes
-  if (strict || obstacle === undefined) return exact
-  const loose = planLoosely(observed)
-  return loose.actions.length === 0 ? loose : { ...loose, notes: [wouldNotStart(obstacle)] }
+  return claim.spec.volumeName ? planNamed(observed) : planUnnamed(observed)
 }
 
-const stuck = (type: Note['type'], reason: string, message: string): Plan => ({
+export const stuck = (type: Note['type'], reason: string, message: string): Plan => ({
   actions: [],
   notes: [{ type, reason, message }],
 })
@@ -83,12 +78,11 @@ function planNamed({ claim, volumes }: ObservedClaim): Plan {
     : stuck('Warning', 'VolumeMismatch', `Cannot bind to requested volume "${name}": ${why}`)
 }
 
-/** Only a strict cluster's scheduler chooses volumes, so only there does a claim wait for its first consumer. */
-function planUnnamed({ claim, volumes, classes, strict }: ObservedClaim): Plan {
+function planUnnamed({ claim, volumes, classes, strict, driver }: ObservedClaim): Plan {
   const isDelayed = strict && waitsForConsumer(claim, classes)
   const free = bestVolume(claim, isDelayed ? volumes.filter((volume) => isPromisedTo(volume, claim)) : volumes)
   if (free !== undefined) return only(reserve(free, claim))
-  if (isDelayed && annotationOf(claim, SELECTED_NODE) === undefined)
+  if (isDelayed && claim.metadata.annotations?.[SELECTED_NODE] === undefined)
     return stuck('Normal', 'WaitForFirstConsumer', 'waiting for first consumer to be created before binding')
   if (classNameOf(claim) === '')
     return (
@@ -96,22 +90,11 @@ function planUnnamed({ claim, volumes, classes, strict }: ObservedClaim): Plan {
       stuck('Normal', 'FailedBinding', 'no persistent volumes available for this claim and no storage class is set')
     )
   const problem = provisioningProblem(claim, classes)
-  return problem === undefined ? provision(claim) : stuck('Warning', 'ProvisioningFailed', problem)
+  return problem === undefined ? provision(claim, driver) : stuck('Warning', 'ProvisioningFailed', problem)
 }
 
-function planLoosely({ claim, volumes }: ObservedClaim): Plan {
-  const free = volumes.find((volume) => fits(volume, claim))
-  if (free !== undefined) return only(reserve(free, claim))
-  if (!claim.spec.volumeName && claim.spec.storageClassName !== '') return provision(claim)
-  return stuck(
-    'Normal',
-    'FailedBinding',
-    'the claim asks for an existing PersistentVolume, and none that matches is free',
-  )
-}
-
-const provision = (claim: PersistentVolumeClaim): Plan =>
-  only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
+export const provision = (claim: PersistentVolumeClaim, driver?: string): Plan =>
+  only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim, driver) })
 
 export const isExpanding = ({ spec, status }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && sizeOf(spec.resources?.requests) > sizeOf(status.capacity)
@@ -143,26 +126,18 @@ function follow(claim: PersistentVolumeClaim, volume: PersistentVolume, classes:
 function withDefaultClass(claim: PersistentVolumeClaim, classes: readonly KubeObject[]): Plan | undefined {
   const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? ''
   const [newest] = classes
-    .filter((one) => isSet(one, DEFAULT_CLASS_ANNOTATION))
+    .filter(({ metadata }) => metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true')
     .toSorted((a, b) => createdAt(b).localeCompare(createdAt(a)))
   if (newest === undefined || claim.spec?.storageClassName !== undefined) return undefined
   const spec = { ...claim.spec, storageClassName: newest.metadata.name }
   return only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec })
 }
 
-function fits(volume: PersistentVolume, { metadata, spec = {} }: PersistentVolumeClaim): boolean {
-  const { claimRef, storageClassName = '' } = volume.spec
-  if (isDeleting(volume) || claimRef?.uid) return false
-  if (spec.volumeName && spec.volumeName !== volume.metadata.name) return false
-  if (claimRef !== undefined) return claimRef.name === metadata.name && claimRef.namespace === metadata.namespace
-  return storageClassName === (spec.storageClassName ?? '')
-}
-
 function referenceTo({ metadata: { name, namespace = '', uid } }: PersistentVolumeClaim) {
   return { apiVersion: 'v1', kind: VOLUME_CLAIMS.kind, name, namespace, uid }
 }
 
-function renderVolume(claim: PersistentVolumeClaim): Draft<PersistentVolume> {
+function renderVolume(claim: PersistentVolumeClaim, driver?: string): Draft<PersistentVolume> {
   const { accessModes = [], resources, storageClassName = '', volumeMode = 'Filesystem' } = claim.spec ?? {}
   const name = `pvc-${claim.metadata.uid}`
   return {
@@ -174,7 +149,7 @@ function renderVolume(claim: PersistentVolumeClaim): Draft<PersistentVolume> {
       capacity: { ...resources?.requests },
       claimRef: referenceTo(claim),
       persistentVolumeReclaimPolicy: 'Delete',
-      csi: { driver: VOLUME_DRIVER, volumeHandle: name },
+      ...(driver && { csi: { driver, volumeHandle: name } }),
     },
   }
 }

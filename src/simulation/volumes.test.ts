@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
-import { at, meta, pod } from '../../../test/support/fixtures/workloads.ts'
-import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
-import { DEFAULT_CLASS_ANNOTATION } from '../initial-objects.ts'
-import { planClaim, planVolume } from './plan-volumes.ts'
+import { at, meta, pod } from '../../test/support/fixtures/workloads.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../api/builtin/storage.ts'
+import { DEFAULT_CLASS_ANNOTATION } from '../api/builtin/storage.ts'
+import { planVolume } from '../workload-controllers/volumes/plan-volumes.ts'
+import { planSimulatedClaim as planClaim } from './volumes.ts'
 
 const metadata = { ...meta('data'), namespace: 'default' }
 const ref = { name: 'data', namespace: 'default' }

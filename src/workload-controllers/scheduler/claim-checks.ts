@@ -9,9 +9,8 @@ import {
 } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
 import type { PlacementNode } from '../../core/placement/model.ts'
-import type { Action } from '../../workload-controllers/engine/plan.ts'
-import { controllerRef, isFinished } from '../../workload-controllers/objects/pods.ts'
-import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
+import type { Action } from '../engine/plan.ts'
+import { controllerRef, isFinished } from '../objects/pods.ts'
 import {
   bestVolume,
   canProvisionOn,
@@ -21,6 +20,7 @@ import {
   waitsForConsumer,
 } from '../volumes/matching.ts'
 import { reserve } from '../volumes/plan-volumes.ts'
+import { claimNamesOf } from '../volumes/pod-claims.ts'
 
 export interface Storage {
   /** The pod's claims, as far as they exist. */

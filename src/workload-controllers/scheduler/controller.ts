@@ -9,22 +9,18 @@ import type { KubeObject } from '../../api/resource.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../../workload-controllers/engine/caches.ts'
-import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
-import {
-  createPlannedController,
-  type ManagedController,
-  type Source,
-} from '../../workload-controllers/engine/planned-controller.ts'
-import { conditionOf, isFinished } from '../../workload-controllers/objects/pods.ts'
-import { claimNamesOf } from '../../workload-controllers/volumes/pod-claims.ts'
-import type { Checked } from '../checks/obstacle.ts'
+import { BY_NODE } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, type Source } from '../engine/planned-controller.ts'
+import { conditionOf, isFinished } from '../objects/pods.ts'
+import { claimNamesOf } from '../volumes/pod-claims.ts'
 import { deviceProblem } from './device-checks.ts'
 import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 
-export function createScheduler(deps: ManagerDeps & Checked): ManagedController {
+/** With `checks`, the scheduler reads the labels of namespaces. If they are strict, pods also wait for their volumes and devices. */
+export function createScheduler(deps: ManagerDeps, checks?: { readonly strict: boolean }): ManagedController {
   const { pods, nodes, volumes, claims, storageClasses, namespaces } = deps.caches
-  const storageCaches: Informer<KubeObject>[] = deps.checks?.strict ? [claims, storageClasses, volumes] : []
+  const storageCaches: Informer<KubeObject>[] = checks?.strict ? [claims, storageClasses, volumes] : []
   /** Pods that were bound here and that the cache does not show as bound yet, by key. */
   const assumed = new Map<string, { readonly pod: Pod; readonly node: string }>()
 
@@ -33,7 +29,7 @@ export function createScheduler(deps: ManagerDeps & Checked): ManagedController 
     if (!isPending(pod) || assumed.has(objectKey(pod))) return undefined
     const coming = [...assumed.values()].map((one) => ({ ...one.pod, spec: { ...one.pod.spec, nodeName: one.node } }))
     const facts = { pod, nodes: nodes.list(), pods: [...pods.list(), ...coming], volumes: volumes.list() }
-    if (!deps.checks?.strict) return { ...facts, namespaces: namespaces.list() }
+    if (!checks?.strict) return { ...facts, namespaces: namespaces.list() }
     const named = claimNamesOf(pod).flatMap((name) => claims.get(pod.metadata.namespace, name) ?? [])
     const storage = { claims: [...new Set(named)], classes: storageClasses.list(), volumes: facts.volumes }
     return { ...facts, namespaces: namespaces.list(), storage }
@@ -83,7 +79,7 @@ export function createScheduler(deps: ManagerDeps & Checked): ManagedController 
       name: 'scheduler',
       component: DEFAULT_SCHEDULER,
       subjects: pods,
-      observe: (pod) => (deps.checks?.strict && pod.spec.resourceClaims && isPending(pod) ? withDevices : observe)(pod),
+      observe: (pod) => (checks?.strict && pod.spec.resourceClaims && isPending(pod) ? withDevices : observe)(pod),
       plan: planBinding,
       sources: [roomChanges],
       concurrency: 1,
@@ -92,7 +88,7 @@ export function createScheduler(deps: ManagerDeps & Checked): ManagedController 
           if (action.kind === 'Bind') assumed.set(objectKey(pod), { pod, node: action.node })
       },
     },
-    [nodes, volumes, ...storageCaches, ...(deps.checks ? [namespaces] : [])],
+    [nodes, volumes, ...storageCaches, ...(checks ? [namespaces] : [])],
   )
 }
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { ServiceSpec } from '../../../api/builtin/core.ts'
-import type { EndpointSlice } from '../../../api/builtin/networking.ts'
+import type { ServiceSpec } from '../../api/builtin/core.ts'
+import type { EndpointSlice } from '../../api/builtin/networking.ts'
 import { reverseName } from './addresses.ts'
 import { answerQuestion } from './answer.ts'
 import type { Zone } from './records.ts'

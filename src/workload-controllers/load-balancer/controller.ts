@@ -1,24 +1,13 @@
 /** Gives a LoadBalancer Service the address that installers wait for. */
 
 import type { Service } from '../../api/builtin/core.ts'
-import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
-import { NOTHING, type Plan } from '../../workload-controllers/engine/plan.ts'
-import {
-  createPlannedController,
-  type ManagedController,
-} from '../../workload-controllers/engine/planned-controller.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { NOTHING, type Plan } from '../engine/plan.ts'
+import { createPlannedController, type ManagedController } from '../engine/planned-controller.ts'
 
-type AddressOf = (service: Service) => { readonly hostname: string } | { readonly ip: string }
+export type AddressOf = (service: Service) => { readonly hostname: string } | { readonly ip: string }
 
-/** A name under `.invalid` never resolves. */
-const simulatedAddress: AddressOf = ({ metadata }) => ({
-  hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid`,
-})
-
-export function createLoadBalancerController(
-  deps: ManagerDeps,
-  addressOf: AddressOf = simulatedAddress,
-): ManagedController {
+export function createLoadBalancerController(deps: ManagerDeps, addressOf: AddressOf): ManagedController {
   return createPlannedController<Service, Service>(deps, {
     name: 'loadbalancer',
     component: 'service-controller',

@@ -3,7 +3,7 @@ import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting, type KubeObject, kindsOf } from '../../api/resource.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { Note } from '../../workload-controllers/engine/plan.ts'
+import type { Note } from '../engine/plan.ts'
 
 interface Subrequest {
   readonly name: string

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, isIPv6, type Socket } from 'node:net'
 import { pipeline } from 'node:stream/promises'
-import type { Log } from '../../../kube/log.ts'
+import type { Log } from '../kube/log.ts'
 import { framed, messagesOf } from './framing.ts'
 import type { Responder } from './responder.ts'
 

@@ -1,11 +1,12 @@
-/** The guest's zone as a view of the caches, so that a name resolves as soon as its Service is seen. */
+/** A cluster's zone as a view of the caches, so that a name resolves as soon as its Service is seen. */
 
-import type { Service } from '../../../api/builtin/core.ts'
-import { type EndpointSlice, serviceNameOf } from '../../../api/builtin/networking.ts'
-import { reverseName } from '../../../core/sync/dns/addresses.ts'
-import type { Zone } from '../../../core/sync/dns/records.ts'
-import type { Informer } from '../../../kube/cache/informer.ts'
-import { keyOf } from '../../../kube/object-key.ts'
+import type { Service } from '../api/builtin/core.ts'
+import { type EndpointSlice, serviceNameOf } from '../api/builtin/networking.ts'
+import { memoize } from '../base/memoize.ts'
+import { reverseName } from '../core/dns/addresses.ts'
+import type { Zone } from '../core/dns/records.ts'
+import type { Informer } from '../kube/cache/informer.ts'
+import { keyOf } from '../kube/object-key.ts'
 
 export function zoneOf(domain: string, services: Informer<Service>, slices: Informer<EndpointSlice>): Zone {
   const reversed = (addresses: readonly string[] = []): string[] => addresses.flatMap((one) => reverseName(one) ?? [])
@@ -13,12 +14,9 @@ export function zoneOf(domain: string, services: Informer<Service>, slices: Info
   services.addIndex('reverse', ({ spec }) => reversed([spec?.clusterIP ?? '']))
   slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
   // A slice changes with each of its pods, and is rarely asked for by address. So an index would cost more than it saves.
-  const reverseNames = new WeakMap<EndpointSlice, ReadonlySet<string>>()
-  function hasAddress(slice: EndpointSlice, name: string): boolean {
-    const names = reverseNames.get(slice) ?? new Set(reversed(slice.endpoints?.flatMap(({ addresses }) => addresses)))
-    reverseNames.set(slice, names)
-    return names.has(name)
-  }
+  const reverseNames = memoize(
+    ({ endpoints }: EndpointSlice) => new Set(reversed(endpoints?.flatMap(({ addresses }) => addresses))),
+  )
   return {
     domain,
     service: (namespace, name) => services.get(namespace, name),
@@ -29,7 +27,7 @@ export function zoneOf(domain: string, services: Informer<Service>, slices: Info
         ...services.byIndex('reverse', name),
         ...slices
           .list()
-          .filter((slice) => hasAddress(slice, name))
+          .filter((slice) => reverseNames(slice).has(name))
           .flatMap((slice) => services.get(slice.metadata.namespace, serviceNameOf(slice)) ?? []),
       ]),
     ],

@@ -1,7 +1,7 @@
 /** What an embedded API server needs where cluster IPs are really routed. */
 import { isIP } from 'node:net'
-import type { Service } from '../../api/builtin/core.ts'
-import { formatTimestamp } from '../../api/timestamp.ts'
+import type { Service } from '../api/builtin/core.ts'
+import { formatTimestamp } from '../api/timestamp.ts'
 
 /** Network plugins and operators learn the Service range from this object. */
 export function serviceRanges(cidrs: readonly string[] | undefined) {
@@ -13,7 +13,7 @@ export function serviceRanges(cidrs: readonly string[] | undefined) {
   return [{ resource: 'servicecidrs.networking.k8s.io', object }]
 }
 
-/** The Service of a guest has the cluster IP of its twin, which the host routes to its pods. */
+/** Returns the address at which the API server calls a Service. kube-proxy routes it to the pods. */
 export function reachService({ port }: { readonly port: number }, service: object) {
   const { clusterIP: host = '' } = (service as Service).spec ?? {}
   if (isIP(host) === 0) throw new Error('cannot route to a Service without a cluster IP')

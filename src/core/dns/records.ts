@@ -8,8 +8,8 @@
  *   the reverse name of an address      PTR
  */
 
-import type { Service } from '../../../api/builtin/core.ts'
-import type { Endpoint, EndpointSlice } from '../../../api/builtin/networking.ts'
+import type { Service } from '../../api/builtin/core.ts'
+import type { Endpoint, EndpointSlice } from '../../api/builtin/networking.ts'
 import { reverseName, undashed } from './addresses.ts'
 
 export type DnsRecord = { readonly name: string; readonly ttl: number } & (

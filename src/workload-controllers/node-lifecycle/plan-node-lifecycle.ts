@@ -23,9 +23,9 @@ import {
   UNREACHABLE_TAINT,
   UNSCHEDULABLE_TAINT,
 } from '../../core/placement/taints.ts'
-import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
-import { withCondition } from '../../workload-controllers/objects/conditions.ts'
-import { conditionOf, isFinished, isReady } from '../../workload-controllers/objects/pods.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
+import { withCondition } from '../objects/conditions.ts'
+import { conditionOf, isFinished, isReady } from '../objects/pods.ts'
 
 export interface ObservedNode {
   readonly node: Node

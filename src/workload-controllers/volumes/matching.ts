@@ -6,7 +6,6 @@ import { isDeleting } from '../../api/resource.ts'
 import { isMet, selectorMatches } from '../../base/label-selector.ts'
 import type { PlacementNode } from '../../core/placement/model.ts'
 import { termMatches } from '../../core/placement/node-affinity.ts'
-import { annotationOf } from '../annotations.ts'
 
 /** The scheduler sets it on a claim that waits for its first consumer. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
@@ -15,7 +14,7 @@ const NO_PROVISIONER = 'kubernetes.io/no-provisioner'
 export const sizeOf = (amounts: { readonly storage?: string } = {}): number => quantityOf(amounts.storage)
 
 export const classNameOf = (object: PersistentVolume | PersistentVolumeClaim): string =>
-  annotationOf(object, 'volume.beta.kubernetes.io/storage-class') ?? object.spec.storageClassName ?? ''
+  object.metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? object.spec.storageClassName ?? ''
 
 export const classOf = (claim: PersistentVolumeClaim, classes: readonly StorageClass[]): StorageClass | undefined =>
   classes.find(({ metadata }) => metadata.name === classNameOf(claim))

@@ -11,9 +11,9 @@ import { checkFor, DEFAULT_SCHEDULER, describeRejections } from '../../core/plac
 import { addQuantities } from '../../core/placement/requests.ts'
 import { freeOn, type Host, Snapshot, type SnapshotFacts } from '../../core/placement/snapshot.ts'
 import { isTolerated } from '../../core/placement/taints.ts'
-import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
-import { withCondition } from '../../workload-controllers/objects/conditions.ts'
-import { conditionOf, controllerRef } from '../../workload-controllers/objects/pods.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
+import { withCondition } from '../objects/conditions.ts'
+import { conditionOf, controllerRef } from '../objects/pods.ts'
 import { claimsProblem, exclusiveClaimConflict, NO_VOLUME, type Storage, volumeWrites } from './claim-checks.ts'
 import type { DeviceProblem } from './device-checks.ts'
 

@@ -5,16 +5,13 @@ import type { Node } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../../workload-controllers/engine/caches.ts'
-import {
-  createPlannedController,
-  type ManagedController,
-  onChange,
-} from '../../workload-controllers/engine/planned-controller.ts'
-import type { KubeletDeps } from '../kubelet/controllers.ts'
+import { BY_NODE } from '../engine/caches.ts'
+import type { ManagerDeps } from '../engine/deps.ts'
+import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
 import { type ObservedNode, planNodeLifecycle } from './plan-node-lifecycle.ts'
 
-export function createNodeLifecycleController(deps: KubeletDeps): ManagedController {
+/** The default grace periods in this file are those of Kubernetes. */
+export function createNodeLifecycleController(deps: ManagerDeps, graceMs = 50_000): ManagedController {
   const { nodes, nodeLeases, pods } = deps.caches
   /** When a renewal was last seen, by this process's clock: a lease of before a restart says nothing about now. */
   const heard = new Map<string, { readonly renewTime: string; readonly at: number }>()
@@ -37,7 +34,7 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
       subjects: nodes,
       observe(node) {
         const name = node.metadata.name
-        return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs: deps.timings.nodeGraceMs }
+        return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs }
       },
       plan: planNodeLifecycle,
       dependents: [pods],
@@ -55,11 +52,10 @@ export function createNodeLifecycleController(deps: KubeletDeps): ManagedControl
 interface ObservedOrphan {
   readonly pod: Pod
   readonly since: number
-  readonly graceMs: number
 }
 
 /** Removes pods whose Node has been deleted [k8s pod GC]. */
-export function createPodCollector(deps: KubeletDeps): ManagedController {
+export function createPodCollector(deps: ManagerDeps, graceMs = 40_000): ManagedController {
   const { nodes, pods } = deps.caches
   /** First seen without a node, by key. */
   const orphans = new Map<string, number>()
@@ -74,7 +70,7 @@ export function createPodCollector(deps: KubeletDeps): ManagedController {
     }
     const since = orphans.get(key) ?? deps.clock.now()
     orphans.set(key, since)
-    return { pod, since, graceMs: deps.timings.orphanGraceMs }
+    return { pod, since }
   }
 
   return createPlannedController<Pod, ObservedOrphan>(
@@ -84,7 +80,7 @@ export function createPodCollector(deps: KubeletDeps): ManagedController {
       component: 'pod-garbage-collector',
       subjects: pods,
       observe,
-      plan({ pod, since, graceMs }, now) {
+      plan({ pod, since }, now) {
         const left = since + graceMs - now
         if (left > 0) return { actions: [], notes: [], requeueAfterMs: left }
         return { actions: [{ kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }], notes: [] }

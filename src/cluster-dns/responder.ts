@@ -1,8 +1,8 @@
 /** Turns the bytes of a query into the bytes of its response. */
 import packet, { type Answer, type DecodedPacket, type OptAnswer, type Question } from 'dns-packet'
-import { answerQuestion } from '../../../core/sync/dns/answer.ts'
-import { isWithin, type Zone } from '../../../core/sync/dns/records.ts'
-import type { Log } from '../../../kube/log.ts'
+import { answerQuestion } from '../core/dns/answer.ts'
+import { isWithin, type Zone } from '../core/dns/records.ts'
+import type { Log } from '../kube/log.ts'
 import { askUpstream, type HostDns } from './upstream.ts'
 
 /** Resolves with undefined for what is no query. */
