@@ -47,12 +47,12 @@ export interface KubeObject extends DraftObject {
 export type Draft<T extends KubeObject> = { [K in keyof T]: K extends 'metadata' ? ObjectMeta : T[K] } & DraftObject
 
 /** The address of a kind. `T` ties the address to the TypeScript type of its objects. */
-export interface ResourceType<T extends KubeObject = KubeObject> {
+export interface ResourceType<T extends KubeObject = KubeObject, Kind extends string = string> {
   /** API group; empty for the core group. */
   readonly group: string
   readonly version: string
   readonly plural: string
-  readonly kind: string
+  readonly kind: Kind
   readonly namespaced: boolean
   /** Never set: carries the type only. */
   readonly object?: T
@@ -61,13 +61,11 @@ export interface ResourceType<T extends KubeObject = KubeObject> {
 /** Returns a function that declares the kinds of one API group. */
 export const kindsOf =
   (group: string, version = 'v1') =>
-  <T extends KubeObject>(kind: string, plural: string, namespaced = true): ResourceType<T> => ({
-    group,
-    version,
-    plural,
-    kind,
-    namespaced,
-  })
+  <T extends KubeObject, Kind extends string = string>(
+    kind: Kind,
+    plural: string,
+    namespaced = true,
+  ): ResourceType<T, Kind> => ({ group, version, plural, kind, namespaced })
 
 /** `v1` or `group/version`, as it stands in an object's `apiVersion`. */
 export function apiVersionOf(type: ResourceType): string {

@@ -36,7 +36,7 @@ const folderOf = ({ metadata }: PersistentVolume): string => `/var/lib/volumes/$
 const isOwn = (volume: PersistentVolume): boolean => volume.spec.local?.path === folderOf(volume)
 
 /** `defaultNode` gets the volumes that do not wait for a pod. */
-export function planRealClaim(observed: ObservedClaim, defaultNode: string): Plan {
+export function planRealClaim(observed: ObservedClaim, defaultNode: string): Plan<'PersistentVolume'> {
   const { claim, classes } = observed
   const plan = planClaim({ ...observed, strict: true })
   const [action] = plan.actions
@@ -76,14 +76,14 @@ export function planRealClaim(observed: ObservedClaim, defaultNode: string): Pla
   return only({ ...action, object })
 }
 
-export function planRealVolume(observed: ObservedVolume): Plan {
+export function planRealVolume(observed: ObservedVolume): Plan<'PersistentVolume'> {
   const plan = planVolume(observed)
   const isForOthers = plan.actions[0]?.kind === 'Delete' && !isOwn(observed.volume)
   return isForOthers ? { ...NOTHING, status: { ...observed.volume.status, phase: 'Released' } } : plan
 }
 
 /** Kubernetes' binder names the provisioner once it has found no free volume. */
-function planProvision(observed: ObservedClaim, defaultNode: string): Plan {
+function planProvision(observed: ObservedClaim, defaultNode: string): Plan<'PersistentVolume'> {
   const { metadata, spec } = observed.claim
   const hasVolume = spec.volumeName || observed.volumes.some((volume) => volume.spec.claimRef?.uid === metadata.uid)
   if (hasVolume || metadata.deletionTimestamp || metadata.annotations?.[WANTED_PROVISIONER] !== PROVISIONER)
@@ -91,7 +91,7 @@ function planProvision(observed: ObservedClaim, defaultNode: string): Plan {
   return planRealClaim({ ...observed, volumes: [] }, defaultNode)
 }
 
-function planReclaim(observed: ObservedVolume): Plan {
+function planReclaim(observed: ObservedVolume): Plan<'PersistentVolume'> {
   const [action] = planRealVolume(observed).actions
   return action?.kind === 'Delete' && observed.volume.status?.phase === 'Released' ? only(action) : NOTHING
 }

@@ -13,7 +13,7 @@ import {
 import { wouldNotStart } from './checks/obstacle.ts'
 import { VOLUME_DRIVER } from './initial-objects.ts'
 
-export function planSimulatedClaim(observed: ObservedClaim): Plan {
+export function planSimulatedClaim(observed: ObservedClaim): Plan<'PersistentVolume'> {
   const exact = planClaim({ ...observed, driver: VOLUME_DRIVER })
   const [obstacle] = exact.notes
   if (observed.strict || obstacle === undefined) return exact
@@ -21,7 +21,7 @@ export function planSimulatedClaim(observed: ObservedClaim): Plan {
   return loose.actions.length === 0 ? loose : { ...loose, notes: [wouldNotStart(obstacle)] }
 }
 
-function planLoosely({ claim, volumes }: ObservedClaim): Plan {
+function planLoosely({ claim, volumes }: ObservedClaim): Plan<'PersistentVolume'> {
   const free = volumes.find((volume) => fits(volume, claim))
   if (free !== undefined) return only(reserve(free, claim))
   if (!claim.spec.volumeName && claim.spec.storageClassName !== '') return provision(claim, VOLUME_DRIVER)

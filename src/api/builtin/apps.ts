@@ -12,12 +12,15 @@ export type ControllerRevision = k8s.ControllerRevision
 const apps = kindsOf('apps')
 
 export const DEPLOYMENTS = apps<Deployment>('Deployment', 'deployments')
-export const REPLICA_SETS = apps<ReplicaSet>('ReplicaSet', 'replicasets')
+export const REPLICA_SETS = apps<ReplicaSet, 'ReplicaSet'>('ReplicaSet', 'replicasets')
 export const REPLICATION_CONTROLLERS = kindsOf('')<ReplicationController>(
   'ReplicationController',
   'replicationcontrollers',
 )
 export const STATEFUL_SETS = apps<StatefulSet>('StatefulSet', 'statefulsets')
 export const DAEMON_SETS = apps<DaemonSet>('DaemonSet', 'daemonsets')
-export const CONTROLLER_REVISIONS = apps<ControllerRevision>('ControllerRevision', 'controllerrevisions')
+export const CONTROLLER_REVISIONS = apps<ControllerRevision, 'ControllerRevision'>(
+  'ControllerRevision',
+  'controllerrevisions',
+)
 export const AUTOSCALERS = kindsOf('autoscaling')('HorizontalPodAutoscaler', 'horizontalpodautoscalers')

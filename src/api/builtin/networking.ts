@@ -6,7 +6,10 @@ export type EndpointPort = k8s.EndpointPort
 export type EndpointSlice = k8s.EndpointSlice
 export type Ingress = k8s.Ingress
 
-export const ENDPOINT_SLICES = kindsOf('discovery.k8s.io')<EndpointSlice>('EndpointSlice', 'endpointslices')
+export const ENDPOINT_SLICES = kindsOf('discovery.k8s.io')<EndpointSlice, 'EndpointSlice'>(
+  'EndpointSlice',
+  'endpointslices',
+)
 export const INGRESSES = kindsOf('networking.k8s.io')<Ingress>('Ingress', 'ingresses')
 export const INGRESS_CLASSES = kindsOf('networking.k8s.io')('IngressClass', 'ingressclasses', false)
 export const NETWORK_POLICIES = kindsOf('networking.k8s.io')<KubeObject & { readonly spec?: object }>(

@@ -43,7 +43,7 @@ export const containerStatusesOf = ({ status }: Pick<TrimmedPod, 'status'>): Par
 export const isFinished = ({ status }: TrimmedPod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed'
 
-export const PODS = kindsOf('')<Pod>('Pod', 'pods')
+export const PODS = kindsOf('')<Pod, 'Pod'>('Pod', 'pods')
 
 export const PRIORITY_CLASSES = kindsOf('scheduling.k8s.io')('PriorityClass', 'priorityclasses', false)
 export const RUNTIME_CLASSES = kindsOf('node.k8s.io')('RuntimeClass', 'runtimeclasses', false)

@@ -11,8 +11,15 @@ export type StorageClass = k8s.StorageClass
 const core = kindsOf('')
 const storage = kindsOf('storage.k8s.io')
 
-export const VOLUME_CLAIMS = core<PersistentVolumeClaim>('PersistentVolumeClaim', 'persistentvolumeclaims')
-export const PERSISTENT_VOLUMES = core<PersistentVolume>('PersistentVolume', 'persistentvolumes', false)
+export const VOLUME_CLAIMS = core<PersistentVolumeClaim, 'PersistentVolumeClaim'>(
+  'PersistentVolumeClaim',
+  'persistentvolumeclaims',
+)
+export const PERSISTENT_VOLUMES = core<PersistentVolume, 'PersistentVolume'>(
+  'PersistentVolume',
+  'persistentvolumes',
+  false,
+)
 export const STORAGE_CLASSES = storage<StorageClass>('StorageClass', 'storageclasses', false)
 export const VOLUME_ATTACHMENTS = storage<VolumeAttachment>('VolumeAttachment', 'volumeattachments', false)
 export const CSI_NODES = storage<CsiNode>('CSINode', 'csinodes', false)

@@ -1,6 +1,5 @@
 /** Tells the owner of a HorizontalPodAutoscaler why it has no effect: simulated pods have no metrics. */
 
-import type { KubeObject } from '../../api/resource.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import { NOTHING } from '../../workload-controllers/engine/plan.ts'
 import {
@@ -12,7 +11,7 @@ const message =
   'this cluster has simulated nodes and no metrics, so the autoscaler never changes the number of replicas'
 
 export function createAutoscalerController(deps: ManagerDeps): ManagedController {
-  return createPlannedController<KubeObject, KubeObject>(deps, {
+  return createPlannedController(deps, {
     name: 'autoscaler',
     component: 'horizontal-pod-autoscaler',
     subjects: deps.caches.autoscalers,

@@ -1,7 +1,6 @@
 /** The simulated kubelet, for all simulated nodes at once: one controller of machines, one of their pods. */
 
 import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
-import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -19,7 +18,7 @@ import type { Checked, Obstacle } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
 import { stageKey, stageOf } from './container-stage.ts'
 import { nodeAddress } from './node-status.ts'
-import { isSimulated, isWorking, machineOf, type ObservedMachine, planNode } from './plan-node.ts'
+import { isSimulated, isWorking, machineOf, planNode } from './plan-node.ts'
 import { type ObservedPod, planPod } from './plan-pod.ts'
 
 export interface KubeletDeps extends ManagerDeps, Checked {
@@ -30,7 +29,7 @@ export interface KubeletDeps extends ManagerDeps, Checked {
 
 export function createMachineController(deps: KubeletDeps): ManagedController {
   const { nodes, nodeLeases, pods } = deps.caches
-  return createPlannedController<Node, ObservedMachine>(deps, {
+  return createPlannedController(deps, {
     name: 'machine',
     component: 'kubelet',
     subjects: nodes,
@@ -46,7 +45,7 @@ export function createMachineController(deps: KubeletDeps): ManagedController {
       }
     },
     plan: planNode,
-    dependents: [nodeLeases, pods],
+    createsOrDeletes: { Lease: nodeLeases, Pod: pods },
     sources: [
       onChange(pods, ({ metadata, spec }) =>
         metadata.deletionTimestamp === undefined ? [] : [spec.nodeName ?? ''].filter(Boolean),
@@ -111,34 +110,32 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
     return { ...observed, obstacles: await obstacles, reported, recheckMs }
   }
 
-  return createPlannedController<Pod, ObservedPod>(
-    deps,
-    {
-      name: 'kubelet',
-      component: 'kubelet',
-      subjects: pods,
-      observe,
-      plan: planPod,
-      done({ pod }, { notes: [note], requeueAfterMs }) {
-        if (note !== undefined && requeueAfterMs !== undefined)
-          held.set(objectKey(pod), { uid: pod.metadata.uid, message: note.message })
-      },
-      sources: [
-        (controller) =>
-          nodes.on(({ object, old }) => {
-            const couldStartPods = old !== undefined && isWorking(old) && !isSet(old, NODE_ANNOTATIONS.noImage)
-            if (!isWorking(object) || couldStartPods) return
-            for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
-          }),
-      ],
-      concurrency: 8,
-      forget(key) {
-        stages.delete(key)
-        held.delete(key)
-      },
+  return createPlannedController(deps, {
+    name: 'kubelet',
+    component: 'kubelet',
+    subjects: pods,
+    observe,
+    plan: planPod,
+    createsOrDeletes: { Pod: pods },
+    done({ pod }, { notes: [note], requeueAfterMs }) {
+      if (note !== undefined && requeueAfterMs !== undefined)
+        held.set(objectKey(pod), { uid: pod.metadata.uid, message: note.message })
     },
-    checks ? [nodes, claims, serviceAccounts] : [nodes],
-  )
+    sources: [
+      (controller) =>
+        nodes.on(({ object, old }) => {
+          const couldStartPods = old !== undefined && isWorking(old) && !isSet(old, NODE_ANNOTATIONS.noImage)
+          if (!isWorking(object) || couldStartPods) return
+          for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
+        }),
+    ],
+    concurrency: 8,
+    forget(key) {
+      stages.delete(key)
+      held.delete(key)
+    },
+    reads: checks ? [nodes, claims, serviceAccounts] : [nodes],
+  })
 }
 
 /** Only a strict kubelet rejects a new pod. */

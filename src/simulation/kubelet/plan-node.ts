@@ -57,7 +57,7 @@ function isPoweredOn(node: Node): boolean {
   return annotationOf(node, NODE_ANNOTATIONS.power) !== 'off'
 }
 
-export function planNode(observed: ObservedMachine, now: number): Plan {
+export function planNode(observed: ObservedMachine, now: number): Plan<'Lease' | 'Pod'> {
   const { node } = observed
   if (isDeleting(node)) return { actions: [], notes: [] }
   const machine = machineOf(node)
@@ -81,7 +81,7 @@ function startBooting(observed: ObservedMachine, now: number): Plan {
 }
 
 /** The boot ID first: a crash between the two writes makes it boot once more, never run under the old ID. */
-function boot(observed: ObservedMachine, reason: string, now: number): Plan {
+function boot(observed: ObservedMachine, reason: string, now: number): Plan<'Lease'> {
   const { node, freshBootId, timings } = observed
   const status = renderNodeStatus(node, { bootId: freshBootId, ready: readyAfterBoot(observed) }, now)
   const message =
@@ -109,7 +109,7 @@ function readiness({ node }: ObservedMachine): Boot['ready'] {
   return annotationOf(node, NODE_ANNOTATIONS.neverReady) === 'true' ? 'never' : 'ready'
 }
 
-function keepRunning(observed: ObservedMachine, since: number, now: number): Plan {
+function keepRunning(observed: ObservedMachine, since: number, now: number): Plan<'Lease' | 'Pod'> {
   const { node, timings, freshBootId } = observed
   const left = since + readyDelay(observed) - now
   const bootId = node.status?.nodeInfo?.['bootID'] || freshBootId
@@ -142,7 +142,10 @@ function setMachine(node: Node, state: MachineState, now: number): Action {
   return { kind: 'Patch', type: NODES, object: node, metadata: { annotations } }
 }
 
-function renewLease({ node, lease, timings }: ObservedMachine, now: number): { actions: Action[]; nextInMs: number } {
+function renewLease(
+  { node, lease, timings }: ObservedMachine,
+  now: number,
+): { actions: Action<'Lease'>[]; nextInMs: number } {
   if (lease === undefined) {
     return {
       actions: [{ kind: 'Create', type: LEASES, object: renderLease(node, now) }],
@@ -153,11 +156,11 @@ function renewLease({ node, lease, timings }: ObservedMachine, now: number): { a
   const left = renewedAt + timings.leaseRenewMs - now
   // The clock went back, or the time is not ours: renew rather than wait for ever.
   if (left > 0 && renewedAt <= now) return { actions: [], nextInMs: left }
-  const action: Action = { kind: 'Patch', type: LEASES, object: lease, spec: renewedSpec(lease, node, now) }
+  const action: Action<'Lease'> = { kind: 'Patch', type: LEASES, object: lease, spec: renewedSpec(lease, node, now) }
   return { actions: [action], nextInMs: timings.leaseRenewMs }
 }
 
-function missingMirrors({ node, pods }: ObservedMachine): Action[] {
+function missingMirrors({ node, pods }: ObservedMachine): Action<'Pod'>[] {
   const present = new Set<string | undefined>(pods.map(({ metadata }) => metadata.name))
   const mirrors = staticPodNames(node).map((name) => renderMirrorPod(node, name))
   const missing = mirrors.filter(({ metadata }) => !present.has(metadata.name))

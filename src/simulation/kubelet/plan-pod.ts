@@ -17,7 +17,7 @@ import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { backoffMs } from '../../base/backoff.ts'
 import { earliest } from '../../base/earliest.ts'
-import type { Action, Note, Plan } from '../../workload-controllers/engine/plan.ts'
+import { type Action, NOTHING, type Note, type Plan } from '../../workload-controllers/engine/plan.ts'
 import { isFinished, isReady } from '../../workload-controllers/objects/pods.ts'
 import { type Obstacle, passingNote } from '../checks/obstacle.ts'
 import type { Timings } from '../timings.ts'
@@ -50,9 +50,7 @@ interface Situation extends ObservedPod {
   readonly now: number
 }
 
-const NOTHING: Plan = { actions: [], notes: [] }
-
-export function planPod(observed: ObservedPod, now: number): Plan {
+export function planPod(observed: ObservedPod, now: number): Plan<'Pod'> {
   const { pod, timings, bootedAt } = observed
   const situation: Situation = { ...observed, script: scriptOf(pod, timings, observed.strict), now }
   if (pod.metadata.deletionTimestamp !== undefined) return planEnd(situation)
@@ -251,14 +249,14 @@ function restartDelayMs({ pod, timings }: Situation): number {
   return backoffMs(restarts(pod), { baseMs, maxMs: baseMs * LONGEST_BACKOFF })
 }
 
-function planEnd(situation: Situation): Plan {
+function planEnd(situation: Situation): Plan<'Pod'> {
   const { pod, script, since, now } = situation
   const { deletionTimestamp = '', deletionGracePeriodSeconds = 0, finalizers = [] } = pod.metadata
   const deadline = parseTimestamp(deletionTimestamp) ?? now
   const stopped = script.ignoreTermination ? deadline : Math.min(since + script.stopDelayMs, deadline)
   const left = isFinished(pod) || deletionGracePeriodSeconds === 0 ? 0 : stopped - now
   if (left > 0) return { actions: [], notes: [], requeueAfterMs: left }
-  const remove: Action = { kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }
+  const remove: Action<'Pod'> = { kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }
   const held = finalizers.length > 0
   return {
     // A finalizer keeps the object: it is to show that nothing runs any more.

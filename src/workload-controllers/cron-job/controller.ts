@@ -1,21 +1,20 @@
 /** The CronJob controller. */
 
-import type { CronJob } from '../../api/builtin/batch.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
-import { type ObservedCronJob, planCronJob } from './plan-cron-job.ts'
+import { planCronJob } from './plan-cron-job.ts'
 
 export function createCronJobController(deps: ManagerDeps): ManagedController {
   const { cronJobs, jobs } = deps.caches
-  return createPlannedController<CronJob, ObservedCronJob>(deps, {
+  return createPlannedController(deps, {
     name: 'cronjob',
     component: 'cronjob-controller',
     subjects: cronJobs,
     observe: (cronJob) => ({ cronJob, jobs: jobs.byIndex(BY_CONTROLLER, cronJob.metadata.uid) }),
     plan: planCronJob,
-    dependents: [jobs],
+    createsOrDeletes: { Job: jobs },
     sources: [onChange(jobs, ownerKeys('CronJob'))],
   })
 }

@@ -21,7 +21,7 @@ export interface ObservedCronJob {
 const LONGEST_WAIT_MS = 3_600_000
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 
-export function planCronJob(observed: ObservedCronJob, now: number): Plan {
+export function planCronJob(observed: ObservedCronJob, now: number): Plan<'Job'> {
   const { cronJob, jobs } = observed
   const { suspend, successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec
   const run = suspend || isDeleting(cronJob) ? NOTHING : planRun(observed, now)
@@ -73,11 +73,11 @@ function whatHappened({ cronJob, jobs }: ObservedCronJob): Note[] {
   })
 }
 
-const deleteJob = (object: Job): Action => ({ kind: 'Delete', type: JOBS, object })
+const deleteJob = (object: Job): Action<'Job'> => ({ kind: 'Delete', type: JOBS, object })
 const normal = (reason: string, message: string): Note => ({ type: 'Normal', reason, message })
 const onlyNote = (note: Note): Plan => ({ actions: [], notes: [note] })
 
-function planRun(observed: ObservedCronJob, now: number): Plan {
+function planRun(observed: ObservedCronJob, now: number): Plan<'Job'> {
   const { metadata, spec, status } = observed.cronJob
   let runs: ReturnType<typeof runsOf>
   try {
@@ -89,7 +89,7 @@ function planRun(observed: ObservedCronJob, now: number): Plan {
   return { ...(runs.due === undefined ? NOTHING : startRun(observed, runs.due, now)), requeueAfterMs }
 }
 
-function startRun(observed: ObservedCronJob, due: number, now: number): Plan {
+function startRun(observed: ObservedCronJob, due: number, now: number): Plan<'Job'> {
   const { cronJob, jobs } = observed
   const { concurrencyPolicy, startingDeadlineSeconds = Number.POSITIVE_INFINITY } = cronJob.spec
   const object = renderJob(cronJob, due)

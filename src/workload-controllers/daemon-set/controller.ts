@@ -9,7 +9,7 @@ import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange, type Source } from '../engine/planned-controller.ts'
-import { nodeOf, type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts'
+import { nodeOf, planDaemonSet } from './plan-daemon-set.ts'
 
 const BACKOFF = { baseMs: 1000, maxMs: 900_000 }
 
@@ -38,31 +38,27 @@ export function createDaemonSetController(deps: ManagerDeps): ManagedController 
       for (const daemonSet of daemonSets.list()) controller.enqueue(objectKey(daemonSet))
     })
 
-  return createPlannedController<DaemonSet, ObservedDaemonSet>(
-    deps,
-    {
-      name: 'daemonset',
-      component: 'daemonset-controller',
-      subjects: daemonSets,
-      observe: (daemonSet) => ({
-        daemonSet,
-        nodes: nodes.list(),
-        pods: pods.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
-        revisions: revisions.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
-        backoffMs: (node) =>
-          Math.max(0, (failures.get(objectKey(daemonSet))?.get(node)?.until ?? 0) - deps.clock.now()),
-      }),
-      plan: planDaemonSet,
-      done({ daemonSet, pods: owned }, { actions }) {
-        const isDeleted = (pod: Pod) => actions.some((action) => action.kind === 'Delete' && action.object === pod)
-        for (const pod of owned.filter((one) => one.status?.phase === 'Failed').filter(isDeleted))
-          noteFailure(daemonSet, nodeOf(pod))
-      },
-      forget: (key) => failures.delete(key),
-      dependents: [pods, revisions],
-      adopts: { caches: [pods, revisions], claim: ({ spec }) => ({ selector: spec.selector }) },
-      sources: [onChange(pods, ownerKeys('DaemonSet')), onChange(revisions, ownerKeys('DaemonSet')), nodeChanges],
+  return createPlannedController(deps, {
+    name: 'daemonset',
+    component: 'daemonset-controller',
+    subjects: daemonSets,
+    observe: (daemonSet) => ({
+      daemonSet,
+      nodes: nodes.list(),
+      pods: pods.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
+      revisions: revisions.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
+      backoffMs: (node) => Math.max(0, (failures.get(objectKey(daemonSet))?.get(node)?.until ?? 0) - deps.clock.now()),
+    }),
+    plan: planDaemonSet,
+    done({ daemonSet, pods: owned }, { actions }) {
+      const isDeleted = (pod: Pod) => actions.some((action) => action.kind === 'Delete' && action.object === pod)
+      for (const pod of owned.filter((one) => one.status?.phase === 'Failed').filter(isDeleted))
+        noteFailure(daemonSet, nodeOf(pod))
     },
-    [nodes],
-  )
+    forget: (key) => failures.delete(key),
+    createsOrDeletes: { Pod: pods, ControllerRevision: revisions },
+    adopts: { caches: [pods, revisions], claim: ({ spec }) => ({ selector: spec.selector }) },
+    sources: [onChange(pods, ownerKeys('DaemonSet')), onChange(revisions, ownerKeys('DaemonSet')), nodeChanges],
+    reads: [nodes],
+  })
 }

@@ -36,7 +36,7 @@ interface NodeView {
   readonly pods: readonly Pod[]
 }
 
-export function planDaemonSet(observed: ObservedDaemonSet, now: number): Plan {
+export function planDaemonSet(observed: ObservedDaemonSet, now: number): Plan<'ControllerRevision' | 'Pod'> {
   const { daemonSet, revisions } = observed
   if (isDeleting(daemonSet)) return { actions: [], notes: [] }
   const revision = planRevision({ type: DAEMON_SETS, object: daemonSet, revisions })
@@ -130,7 +130,7 @@ const generationsOf = (pods: readonly Pod[], { hash }: Update) => ({
   updated: pods.find((pod) => isActive(pod) && isUpdated(pod, hash)),
 })
 
-function createOn(daemonSet: DaemonSet, node: string, hash: string): Action {
+function createOn(daemonSet: DaemonSet, node: string, hash: string): Action<'Pod'> {
   return { kind: 'Create', type: PODS, object: renderDaemonPod(daemonSet, node, hash) }
 }
 

@@ -1,33 +1,30 @@
 /** The Deployment controller: what it watches and gathers for its planner. */
 
-import type { Deployment, ReplicaSet } from '../../api/builtin/apps.ts'
+import type { ReplicaSet } from '../../api/builtin/apps.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
 import { isFinished } from '../objects/pods.ts'
-import { type ObservedDeployment, planDeployment } from './plan-deployment.ts'
+import { planDeployment } from './plan-deployment.ts'
 
 export function createDeploymentController(deps: ManagerDeps): ManagedController {
   const { deployments, replicaSets, pods } = deps.caches
-  return createPlannedController<Deployment, ObservedDeployment>(
-    deps,
-    {
-      name: 'deployment',
-      component: 'deployment-controller',
-      subjects: deployments,
-      observe(deployment) {
-        const owned = replicaSets.byIndex(BY_CONTROLLER, deployment.metadata.uid)
-        return { deployment, replicaSets: owned, oldPodsLeft: (current) => countPods(owned, current) }
-      },
-      plan: planDeployment,
-      dependents: [replicaSets],
-      adopts: { caches: [replicaSets], claim: ({ spec }) => ({ selector: spec.selector }) },
-      sources: [onChange(replicaSets, ownerKeys('Deployment')), onChange(pods, deploymentOf)],
+  return createPlannedController(deps, {
+    name: 'deployment',
+    component: 'deployment-controller',
+    subjects: deployments,
+    observe(deployment) {
+      const owned = replicaSets.byIndex(BY_CONTROLLER, deployment.metadata.uid)
+      return { deployment, replicaSets: owned, oldPodsLeft: (current) => countPods(owned, current) }
     },
-    [pods],
-  )
+    plan: planDeployment,
+    createsOrDeletes: { ReplicaSet: replicaSets },
+    adopts: { caches: [replicaSets], claim: ({ spec }) => ({ selector: spec.selector }) },
+    sources: [onChange(replicaSets, ownerKeys('Deployment')), onChange(pods, deploymentOf)],
+    reads: [pods],
+  })
 
   function countPods(owned: readonly ReplicaSet[], current: ReplicaSet | undefined): number {
     const old = owned.filter((one) => one !== current)

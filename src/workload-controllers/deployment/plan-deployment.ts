@@ -28,7 +28,7 @@ export interface ObservedDeployment {
   readonly oldPodsLeft: (current: ReplicaSet | undefined) => number
 }
 
-export function planDeployment(observed: ObservedDeployment, now: number): Plan {
+export function planDeployment(observed: ObservedDeployment, now: number): Plan<'ReplicaSet'> {
   const { deployment } = observed
   if (isDeleting(deployment)) return { actions: [], notes: [] }
   const replicaSets = observed.replicaSets.filter((one) => !isDeleting(one)).toSorted(byAge)
@@ -73,7 +73,7 @@ function createCurrent(
   { deployment, oldPodsLeft }: ObservedDeployment,
   old: readonly ReplicaSet[],
   revision: string,
-): { actions: Action[]; notes: Note[] } {
+): { actions: Action<'ReplicaSet'>[]; notes: Note[] } {
   const { spec, metadata } = deployment
   const mustWait = spec.strategy?.type === 'Recreate' && sumOf(old, specReplicas) + oldPodsLeft(undefined) > 0
   if (spec.paused || mustWait) return NONE
@@ -148,7 +148,7 @@ function markDeployment(deployment: Deployment, revision: string | undefined): A
   return [{ kind: 'Patch', type: DEPLOYMENTS, object: deployment, metadata: { annotations }, subresource: 'status' }]
 }
 
-function cleanUp({ spec }: Deployment, old: readonly ReplicaSet[], isComplete: boolean): Action[] {
+function cleanUp({ spec }: Deployment, old: readonly ReplicaSet[], isComplete: boolean): Action<'ReplicaSet'>[] {
   if (!isComplete && !spec.paused) return []
   const surplus = old.toSorted(byRevision).slice(0, Math.max(0, old.length - (spec.revisionHistoryLimit ?? 10)))
   const oldest = surplus.filter((one) => specReplicas(one) === 0 && (one.status?.replicas ?? 0) === 0)

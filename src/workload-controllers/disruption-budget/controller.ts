@@ -40,18 +40,15 @@ export function createDisruptionBudgetController(deps: ManagerDeps): ManagedCont
       })
   }
 
-  return createPlannedController<DisruptionBudget, ObservedBudget>(
-    deps,
-    {
-      name: 'disruptionbudget',
-      component: 'controllermanager',
-      subjects: budgets,
-      observe,
-      plan: planDisruptionBudget,
-      sources: [onChange(pods, budgetsOf), ...Object.values(scaled).map(sizeChanges)],
-    },
-    [pods, ...Object.values(scaled)],
-  )
+  return createPlannedController(deps, {
+    name: 'disruptionbudget',
+    component: 'controllermanager',
+    subjects: budgets,
+    observe,
+    plan: planDisruptionBudget,
+    sources: [onChange(pods, budgetsOf), ...Object.values(scaled).map(sizeChanges)],
+    reads: [pods, ...Object.values(scaled)],
+  })
 }
 
 function covers({ spec }: DisruptionBudget, { metadata }: Readonly<Pod>): boolean {

@@ -18,7 +18,7 @@ export interface ObservedMirror {
 
 const MANAGER = 'endpointslicemirroring-controller.k8s.io'
 
-export function planMirror({ endpoints, service, slices }: ObservedMirror): Plan {
+export function planMirror({ endpoints, service, slices }: ObservedMirror): Plan<'EndpointSlice'> {
   const { labels } = endpoints.metadata
   const isSkipped = labels?.['endpointslice.kubernetes.io/skip-mirror'] === 'true' || isDeleting(endpoints)
   const wanted = isSkipped || service === undefined || service.spec?.selector !== undefined ? [] : contentsOf(endpoints)

@@ -24,7 +24,7 @@ const LARGEST = 1000
 export const selectsPods = (service: Service): boolean =>
   !isDeleting(service) && service.spec?.selector !== undefined && service.spec.type !== 'ExternalName'
 
-export function planEndpointSlices({ service, pods, slices, zoneOf }: ObservedService): Plan {
+export function planEndpointSlices({ service, pods, slices, zoneOf }: ObservedService): Plan<'EndpointSlice'> {
   if (!selectsPods(service)) return { actions: [], notes: [] }
   const byPorts = Map.groupBy(backendsOf(service, pods), ({ ports }) => JSON.stringify(ports))
   const groups = [...byPorts.values()].flatMap((group) => [

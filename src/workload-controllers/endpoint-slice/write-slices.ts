@@ -14,7 +14,11 @@ interface Owner {
   readonly labels: Readonly<Record<string, string>> | undefined
 }
 
-export function writeSlices(owner: Owner, slices: readonly EndpointSlice[], wanted: readonly Content[]): Action[] {
+export function writeSlices(
+  owner: Owner,
+  slices: readonly EndpointSlice[],
+  wanted: readonly Content[],
+): Action<'EndpointSlice'>[] {
   const type = ENDPOINT_SLICES
   const { name, namespace = '' } = owner.object.metadata
   const labels = {
@@ -28,7 +32,7 @@ export function writeSlices(owner: Owner, slices: readonly EndpointSlice[], want
     return at < 0 ? undefined : unused.splice(at, 1)[0]
   }
   const missing = wanted.filter((content) => !take((slice) => holds(slice, content, labels)))
-  const writes = missing.map((content): Action => {
+  const writes = missing.map((content): Action<'EndpointSlice'> => {
     const slice = take(({ addressType }) => addressType === content.addressType)
     if (slice)
       return { kind: 'Replace', type, object: { ...slice, ...content, metadata: { ...slice.metadata, labels } } }
@@ -39,7 +43,7 @@ export function writeSlices(owner: Owner, slices: readonly EndpointSlice[], want
       object: { metadata: { generateName: `${name}-`, namespace, labels, ownerReferences }, ...content },
     }
   })
-  return [...writes, ...unused.map((object): Action => ({ kind: 'Delete', type, object }))]
+  return [...writes, ...unused.map((object): Action<'EndpointSlice'> => ({ kind: 'Delete', type, object }))]
 }
 
 /** An empty list may come back from the server as null. */

@@ -1,29 +1,25 @@
 /** The Endpoints controller. */
 
-import type { Service } from '../../api/builtin/core.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { podsOf, servicesOf } from '../endpoint-slice/selection.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
-import { type ObservedEndpoints, planEndpoints } from './plan-endpoints.ts'
+import { planEndpoints } from './plan-endpoints.ts'
 
 export function createEndpointsController(deps: ManagerDeps): ManagedController {
   const { services, endpoints, pods } = deps.caches
-  return createPlannedController<Service, ObservedEndpoints>(
-    deps,
-    {
-      name: 'endpoints',
-      component: 'endpoint-controller',
-      subjects: services,
-      observe: (service) => ({
-        service,
-        pods: podsOf(deps.caches, service),
-        endpoints: endpoints.get(service.metadata.namespace, service.metadata.name),
-      }),
-      plan: planEndpoints,
-      dependents: [endpoints],
-      sources: [onChange(pods, (pod) => servicesOf(deps.caches, pod)), onChange(endpoints, (one) => [objectKey(one)])],
-    },
-    [pods],
-  )
+  return createPlannedController(deps, {
+    name: 'endpoints',
+    component: 'endpoint-controller',
+    subjects: services,
+    observe: (service) => ({
+      service,
+      pods: podsOf(deps.caches, service),
+      endpoints: endpoints.get(service.metadata.namespace, service.metadata.name),
+    }),
+    plan: planEndpoints,
+    createsOrDeletes: { Endpoints: endpoints },
+    sources: [onChange(pods, (pod) => servicesOf(deps.caches, pod)), onChange(endpoints, (one) => [objectKey(one)])],
+    reads: [pods],
+  })
 }

@@ -17,7 +17,7 @@ export interface ObservedEndpoints {
   readonly endpoints: Endpoints | undefined
 }
 
-export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): Plan {
+export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): Plan<'Endpoints'> {
   const { metadata } = service
   if (!selectsPods(service)) return NOTHING
   const subsets = subsetsOf(service, pods)

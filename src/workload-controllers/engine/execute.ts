@@ -18,7 +18,7 @@ export interface Execution {
   readonly write: Writer
 }
 
-export async function executeActions(execution: Execution, actions: readonly Action[]): Promise<void> {
+export async function executeActions(execution: Execution, actions: readonly Action<string>[]): Promise<void> {
   for (const action of actions) {
     if (action.kind === 'Create') await createOne(execution, action)
     else if (action.kind === 'Delete') await deleteOne(execution, action)

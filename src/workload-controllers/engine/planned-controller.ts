@@ -27,16 +27,18 @@ import { withinPodLimit } from './pod-limit.ts'
 /** Subscribes a controller to a trigger. Returns the function that unsubscribes. */
 export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) => () => void
 
-interface PlannedControllerOptions<T extends KubeObject, Observed> {
+interface PlannedControllerOptions<T extends KubeObject, Observed, K extends string> {
   readonly name: string
   /** Who reports its events, such as `deployment-controller`. */
   readonly component: string
   readonly subjects: Informer<T>
   /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
   readonly observe: (subject: T) => Observed | undefined | Promise<Observed | undefined>
-  readonly plan: (observed: Observed, now: number) => Plan
-  /** Kinds that it creates or deletes. */
-  readonly dependents?: readonly Informer<KubeObject>[]
+  readonly plan: (observed: Observed, now: number) => Plan<NoInfer<K>>
+  /** The caches of the kinds that the plan may create or delete. Without its cache, a write could not be awaited. */
+  readonly createsOrDeletes?: Readonly<Record<K, Informer<KubeObject>>>
+  /** Other caches that have to sync before the first pass. */
+  readonly reads?: readonly Informer<KubeObject>[]
   /** The kinds that it adopts and releases by their labels. */
   readonly adopts?: Adoption<T>
   /** What wakes it besides its subjects. */
@@ -46,7 +48,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
   /** The subject has gone. */
   readonly forget?: (key: string) => void
   /** Called when the actions of a plan are done. */
-  readonly done?: (observed: Observed, plan: Plan) => void
+  readonly done?: (observed: Observed, plan: Plan<string>) => void
 }
 
 interface Adoption<T> {
@@ -60,13 +62,12 @@ export interface ManagedController {
   readonly needs: readonly Informer<KubeObject>[]
 }
 
-export function createPlannedController<T extends KubeObject, Observed>(
+export function createPlannedController<T extends KubeObject, Observed, K extends string = never>(
   deps: ManagerDeps,
-  options: PlannedControllerOptions<T, Observed>,
-  alsoNeeds: readonly Informer<KubeObject>[] = [],
+  options: PlannedControllerOptions<T, Observed, K>,
 ): ManagedController {
-  const { name, subjects, dependents = [], sources = [], concurrency = 2 } = options
-  const caches = Object.fromEntries([...dependents, subjects].map((cache) => [cache.type.kind, cache]))
+  const { name, subjects, reads = [], sources = [], concurrency = 2 } = options
+  const caches: Readonly<Record<string, Informer<KubeObject>>> = options.createsOrDeletes ?? {}
   const expectations = createExpectations({ caches, clock: deps.clock })
   const recorder = deps.recorder(options.component)
   const controller = createController(
@@ -83,12 +84,12 @@ export function createPlannedController<T extends KubeObject, Observed>(
       },
     },
   )
-  return { controller, needs: [subjects, ...dependents, ...alsoNeeds] }
+  return { controller, needs: [subjects, ...Object.values(caches), ...reads] }
 }
 
 interface Pass<T extends KubeObject, Observed> {
   readonly deps: ManagerDeps
-  readonly options: PlannedControllerOptions<T, Observed>
+  readonly options: PlannedControllerOptions<T, Observed, string>
   readonly expectations: Expectations
   readonly recorder: EventRecorder
 }
@@ -129,7 +130,7 @@ async function pass<T extends KubeObject, Observed>(
   return { requeueAfterMs: earliest(plan.requeueAfterMs, expectations.waitMs(key)) }
 }
 
-type Adopter<T extends KubeObject> = Pick<PlannedControllerOptions<T, unknown>, 'subjects' | 'adopts'>
+type Adopter<T extends KubeObject> = Pick<PlannedControllerOptions<T, unknown, never>, 'subjects' | 'adopts'>
 
 function adoptionsBy<T extends KubeObject>({ subjects, adopts }: Adopter<T>, owner: T): Action[] {
   if (adopts === undefined) return []
@@ -149,7 +150,7 @@ function orphanSources<T extends KubeObject>({ subjects, adopts }: Adopter<T>): 
   return adopts.caches.map((cache) => onChange(cache, claimants))
 }
 
-function failureReason(actions: readonly Action[]): string {
+function failureReason(actions: readonly Action<string>[]): string {
   if (actions.some(({ kind }) => kind === 'Bind')) return 'FailedScheduling'
   return actions.some(({ kind }) => kind === 'Create') ? 'FailedCreate' : 'FailedUpdate'
 }

@@ -34,7 +34,7 @@ const isOurs = ({ spec: { managedBy = OWN_NAME } }: Job): boolean => managedBy =
 export const endedCondition = (job: Job): CoreCondition | undefined => trueCondition(job, 'Complete', 'Failed')
 export const isRunning = (job: Job): boolean => isOurs(job) && !isDeleting(job) && endedCondition(job) === undefined
 
-export function planJob({ job, pods }: ObservedJob, now: number): Plan {
+export function planJob({ job, pods }: ObservedJob, now: number): Plan<'Job' | 'Pod'> {
   if (!isRunning(job)) return planExpiry(job, now)
   const progress = progressOf(job, pods, now)
   const verdict = trueCondition(job, 'SuccessCriteriaMet', 'FailureTarget') ?? verdictOf(progress)
@@ -47,7 +47,7 @@ export function planReleasedPod({ pod, job }: { readonly pod: Pod; readonly job:
   return job !== undefined && (isRunning(job) || !isOurs(job)) ? NOTHING : { actions: untrack(pod), notes: [] }
 }
 
-function planExpiry(job: Job, now: number): Plan {
+function planExpiry(job: Job, now: number): Plan<'Job'> {
   const { ttlSecondsAfterFinished: ttl } = job.spec
   const endedAt = parseTimestamp(endedCondition(job)?.lastTransitionTime)
   if (ttl === undefined || endedAt === undefined || isDeleting(job)) return NOTHING
@@ -57,7 +57,7 @@ function planExpiry(job: Job, now: number): Plan {
     : { actions: [{ kind: 'Delete', type: JOBS, object: job }], notes: [] }
 }
 
-function runJob(progress: Progress): Plan {
+function runJob(progress: Progress): Plan<'Pod'> {
   const { job, pods, toReplace, now } = progress
   const { actions, requeueAfterMs } = planPods(progress)
   const countable = pods.filter((pod) => toReplace.get(indexOf(pod)) !== pod)
@@ -85,9 +85,9 @@ function suspension({ job, now }: Progress): object {
 }
 
 /** The verdict is stored before a pod is deleted, because that pod may be the only evidence for it. */
-function windDown(progress: Progress, verdict: CoreCondition): Plan {
+function windDown(progress: Progress, verdict: CoreCondition): Plan<'Pod'> {
   const { job, pods, active, now } = progress
-  const stop = (object: Pod): Action[] =>
+  const stop = (object: Pod): Action<'Pod'>[] =>
     verdict.type === 'FailureTarget' ? [{ kind: 'Delete', type: PODS, object }] : stopPod(object)
   return {
     actions: trueCondition(job, verdict.type) ? [...untrackListed(job, pods), ...active.flatMap(stop)] : [],

@@ -11,10 +11,10 @@ import { COMPLETION_INDEX, formatRanges, indexOf, isIndexed, isInRange, openInde
 import type { Progress } from './progress.ts'
 import { TRACKING_FINALIZER, untrack } from './tracking.ts'
 
-type Steps = Pick<Plan, 'actions' | 'requeueAfterMs'>
+type Steps = Pick<Plan<'Pod'>, 'actions' | 'requeueAfterMs'>
 
 /** A pod that its own Job stops has not failed. */
-export const stopPod = (object: Pod): Action[] => [...untrack(object), { kind: 'Delete', type: PODS, object }]
+export const stopPod = (object: Pod): Action<'Pod'>[] => [...untrack(object), { kind: 'Delete', type: PODS, object }]
 
 export function planPods(progress: Progress): Steps {
   const { job, pods, now } = progress
@@ -59,7 +59,7 @@ function startIndexes(progress: Progress, occupants: readonly Pod[], count: numb
   }
 }
 
-function createPod(job: Job, parts?: ReturnType<typeof indexedParts>): Action {
+function createPod(job: Job, parts?: ReturnType<typeof indexedParts>): Action<'Pod'> {
   const { name, namespace } = job.metadata
   const owner = ownerReferenceTo(JOBS, job)
   const pod = podFromTemplate({ template: job.spec.template, owner, namespace, generateName: `${name}-`, ...parts })

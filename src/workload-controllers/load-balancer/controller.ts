@@ -8,7 +8,7 @@ import { createPlannedController, type ManagedController } from '../engine/plann
 export type AddressOf = (service: Service) => { readonly hostname: string } | { readonly ip: string }
 
 export function createLoadBalancerController(deps: ManagerDeps, addressOf: AddressOf): ManagedController {
-  return createPlannedController<Service, Service>(deps, {
+  return createPlannedController(deps, {
     name: 'loadbalancer',
     component: 'service-controller',
     subjects: deps.caches.services,

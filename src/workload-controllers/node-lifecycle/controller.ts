@@ -1,14 +1,13 @@
 /** Watches over nodes: those that fall silent, and pods whose node does not exist any more. */
 
 import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
-import type { Node } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
-import { type ObservedNode, planNodeLifecycle } from './plan-node-lifecycle.ts'
+import { planNodeLifecycle } from './plan-node-lifecycle.ts'
 
 /** The default grace periods in this file are those of Kubernetes. */
 export function createNodeLifecycleController(deps: ManagerDeps, graceMs = 50_000): ManagedController {
@@ -26,27 +25,24 @@ export function createNodeLifecycleController(deps: ManagerDeps, graceMs = 50_00
     return at
   }
 
-  return createPlannedController<Node, ObservedNode>(
-    deps,
-    {
-      name: 'nodelifecycle',
-      component: 'node-controller',
-      subjects: nodes,
-      observe(node) {
-        const name = node.metadata.name
-        return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs }
-      },
-      plan: planNodeLifecycle,
-      dependents: [pods],
-      sources: [
-        onChange(nodeLeases, ({ metadata }) => [metadata.name]),
-        // A new pod on a node in trouble: its tolerations decide how long it stays.
-        onChange(pods, ({ spec }) => (spec.nodeName === undefined ? [] : [spec.nodeName])),
-      ],
-      forget: (name) => heard.delete(name),
+  return createPlannedController(deps, {
+    name: 'nodelifecycle',
+    component: 'node-controller',
+    subjects: nodes,
+    observe(node) {
+      const name = node.metadata.name
+      return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs }
     },
-    [nodeLeases],
-  )
+    plan: planNodeLifecycle,
+    createsOrDeletes: { Pod: pods },
+    sources: [
+      onChange(nodeLeases, ({ metadata }) => [metadata.name]),
+      // A new pod on a node in trouble: its tolerations decide how long it stays.
+      onChange(pods, ({ spec }) => (spec.nodeName === undefined ? [] : [spec.nodeName])),
+    ],
+    forget: (name) => heard.delete(name),
+    reads: [nodeLeases],
+  })
 }
 
 interface ObservedOrphan {
@@ -73,27 +69,25 @@ export function createPodCollector(deps: ManagerDeps, graceMs = 40_000): Managed
     return { pod, since }
   }
 
-  return createPlannedController<Pod, ObservedOrphan>(
-    deps,
-    {
-      name: 'podgc',
-      component: 'pod-garbage-collector',
-      subjects: pods,
-      observe,
-      plan({ pod, since }, now) {
-        const left = since + graceMs - now
-        if (left > 0) return { actions: [], notes: [], requeueAfterMs: left }
-        return { actions: [{ kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }], notes: [] }
-      },
-      sources: [
-        (controller) =>
-          nodes.on(({ type, object }) => {
-            if (type !== 'DELETED') return
-            for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
-          }),
-      ],
-      forget: (key) => orphans.delete(key),
+  return createPlannedController(deps, {
+    name: 'podgc',
+    component: 'pod-garbage-collector',
+    subjects: pods,
+    observe,
+    createsOrDeletes: { Pod: pods },
+    plan({ pod, since }, now) {
+      const left = since + graceMs - now
+      if (left > 0) return { actions: [], notes: [], requeueAfterMs: left }
+      return { actions: [{ kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }], notes: [] }
     },
-    [nodes],
-  )
+    sources: [
+      (controller) =>
+        nodes.on(({ type, object }) => {
+          if (type !== 'DELETED') return
+          for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
+        }),
+    ],
+    forget: (key) => orphans.delete(key),
+    reads: [nodes],
+  })
 }

@@ -36,7 +36,7 @@ export interface ObservedNode {
   readonly graceMs: number
 }
 
-export function planNodeLifecycle({ node, pods, heardAt, graceMs }: ObservedNode, now: number): Plan {
+export function planNodeLifecycle({ node, pods, heardAt, graceMs }: ObservedNode, now: number): Plan<'Pod'> {
   const silentInMs = heardAt + graceMs - now
   const lost = silentInMs <= 0 && conditionOf(node.status?.conditions, 'Ready')?.status !== 'Unknown'
   const conditions = lost ? unknownConditions(node, now) : (node.status?.conditions ?? [])
@@ -50,7 +50,7 @@ export function planNodeLifecycle({ node, pods, heardAt, graceMs }: ObservedNode
       ...(lost ? [markUnknown(node, conditions)] : []),
       ...retaint(node, taints),
       ...unready.map((pod) => markUnready(pod, now)),
-      ...evictions.going.map((object): Action => ({ kind: 'Delete', type: PODS, object })),
+      ...evictions.going.map((object): Action<'Pod'> => ({ kind: 'Delete', type: PODS, object })),
     ],
     notes: [
       ...(lost ? [notReadyNote(node)] : []),

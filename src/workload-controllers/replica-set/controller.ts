@@ -7,7 +7,7 @@ import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
-import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts'
+import { planReplicaSet } from './plan-replica-set.ts'
 
 export function createReplicaSetController(deps: ManagerDeps): ManagedController {
   return keepReplicas(deps, deps.caches.replicaSets, 'replicaset-controller', ({ spec }) => spec.selector)
@@ -27,13 +27,13 @@ function keepReplicas<T extends ReplicaSet | ReplicationController>(
 ): ManagedController {
   const { pods } = deps.caches
   const { type } = subjects
-  return createPlannedController<T, ObservedReplicaSet>(deps, {
+  return createPlannedController(deps, {
     name: type.kind.toLowerCase(),
     component,
     subjects,
     observe: (replicaSet) => ({ type, replicaSet, pods: pods.byIndex(BY_CONTROLLER, replicaSet.metadata.uid) }),
     plan: planReplicaSet,
-    dependents: [pods],
+    createsOrDeletes: { Pod: pods },
     adopts: { caches: [pods], claim: (subject) => ({ selector: selectorOf(subject) }) },
     sources: [onChange(pods, ownerKeys(type.kind))],
   })

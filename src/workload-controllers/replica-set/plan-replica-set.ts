@@ -26,7 +26,10 @@ export interface ObservedReplicaSet {
   readonly pods: readonly Pod[]
 }
 
-export function planReplicaSet({ type = REPLICA_SETS, replicaSet, pods }: ObservedReplicaSet, now: number): Plan {
+export function planReplicaSet(
+  { type = REPLICA_SETS, replicaSet, pods }: ObservedReplicaSet,
+  now: number,
+): Plan<'Pod'> {
   const active = pods.filter(isActive)
   const missing = (replicaSet.spec.replicas ?? 1) - active.length
   const { actions, notes } = isDeleting(replicaSet)
@@ -74,17 +77,17 @@ function addPods(
   type: ResourceType,
   replicaSet: ReplicaSet | ReplicationController,
   count: number,
-): { actions: Action[]; notes: Note[] } {
+): { actions: Action<'Pod'>[]; notes: Note[] } {
   const { name, namespace } = replicaSet.metadata
   const owner = ownerReferenceTo(type, replicaSet)
   const { template } = replicaSet.spec
   const object = podFromTemplate({ template, owner, namespace, generateName: `${name}-` })
-  const actions: Action[] = Array.from({ length: count }, () => ({ kind: 'Create', type: PODS, object }))
+  const actions: Action<'Pod'>[] = Array.from({ length: count }, () => ({ kind: 'Create', type: PODS, object }))
   const message = `Created ${count} ${count === 1 ? 'pod' : 'pods'}`
   return { actions, notes: count === 0 ? [] : [{ type: 'Normal', reason: 'SuccessfulCreate', message }] }
 }
 
-function removePods(active: readonly Pod[], count: number): { actions: Action[]; notes: Note[] } {
+function removePods(active: readonly Pod[], count: number): { actions: Action<'Pod'>[]; notes: Note[] } {
   const going = active.toSorted(byDisposability(active)).slice(0, count)
   return {
     actions: going.map((object) => ({ kind: 'Delete', type: PODS, object })),

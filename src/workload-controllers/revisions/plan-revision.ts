@@ -18,7 +18,7 @@ export const REVISION_HASH_LABEL = 'controller-revision-hash'
 interface RevisionPlan {
   readonly name: string
   readonly hash: string
-  readonly actions: readonly Action[]
+  readonly actions: readonly Action<'ControllerRevision'>[]
 }
 
 interface Owner {
@@ -93,7 +93,7 @@ export function surplusRevisions(
   revisions: readonly ControllerRevision[],
   inUse: ReadonlySet<string>,
   limit: number,
-): Action[] {
+): Action<'ControllerRevision'>[] {
   const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name))
   const surplus = idle.toSorted((a, b) => a.revision - b.revision).slice(0, Math.max(0, idle.length - limit))
   return surplus.map((object) => ({ kind: 'Delete', type: CONTROLLER_REVISIONS, object }))

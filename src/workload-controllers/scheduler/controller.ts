@@ -73,23 +73,19 @@ export function createScheduler(deps: ManagerDeps, checks?: { readonly strict: b
     }
   }
 
-  return createPlannedController<Pod, ObservedPending>(
-    deps,
-    {
-      name: 'scheduler',
-      component: DEFAULT_SCHEDULER,
-      subjects: pods,
-      observe: (pod) => (checks?.strict && pod.spec.resourceClaims && isPending(pod) ? withDevices : observe)(pod),
-      plan: planBinding,
-      sources: [roomChanges],
-      concurrency: 1,
-      done({ pod }, { actions }) {
-        for (const action of actions)
-          if (action.kind === 'Bind') assumed.set(objectKey(pod), { pod, node: action.node })
-      },
+  return createPlannedController(deps, {
+    name: 'scheduler',
+    component: DEFAULT_SCHEDULER,
+    subjects: pods,
+    observe: (pod) => (checks?.strict && pod.spec.resourceClaims && isPending(pod) ? withDevices : observe)(pod),
+    plan: planBinding,
+    sources: [roomChanges],
+    concurrency: 1,
+    done({ pod }, { actions }) {
+      for (const action of actions) if (action.kind === 'Bind') assumed.set(objectKey(pod), { pod, node: action.node })
     },
-    [nodes, volumes, ...storageCaches, ...(checks ? [namespaces] : [])],
-  )
+    reads: [nodes, volumes, ...storageCaches, ...(checks ? [namespaces] : [])],
+  })
 }
 
 function whatCounts({ metadata, spec, status }: Readonly<Node>): object {

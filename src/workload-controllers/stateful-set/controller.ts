@@ -6,14 +6,14 @@ import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
-import { type ObservedStatefulSet, planStatefulSet } from './plan-stateful-set.ts'
+import { planStatefulSet } from './plan-stateful-set.ts'
 
 const mayOwn = ({ metadata: claim }: KubeObject, { metadata }: StatefulSet): boolean =>
   claim.namespace === metadata.namespace && claim.name.includes(`-${metadata.name}-`)
 
 export function createStatefulSetController(deps: ManagerDeps): ManagedController {
   const { statefulSets, pods, revisions, claims } = deps.caches
-  return createPlannedController<StatefulSet, ObservedStatefulSet>(deps, {
+  return createPlannedController(deps, {
     name: 'statefulset',
     component: 'statefulset-controller',
     subjects: statefulSets,
@@ -28,7 +28,7 @@ export function createStatefulSetController(deps: ManagerDeps): ManagedControlle
       }
     },
     plan: planStatefulSet,
-    dependents: [pods, revisions, claims],
+    createsOrDeletes: { Pod: pods, ControllerRevision: revisions, PersistentVolumeClaim: claims },
     adopts: {
       caches: [pods, revisions],
       claim: ({ metadata, spec }) => ({

@@ -14,7 +14,10 @@ interface ObservedClaims {
   readonly claims: readonly PersistentVolumeClaim[]
 }
 
-export function createMissingClaims({ statefulSet, claims }: ObservedClaims, ordinal: number): Action[] {
+export function createMissingClaims(
+  { statefulSet, claims }: ObservedClaims,
+  ordinal: number,
+): Action<'PersistentVolumeClaim'>[] {
   return renderClaims(statefulSet, ordinal)
     .filter(({ metadata }) => !claims.some((claim) => claim.metadata.name === metadata.name))
     .map((object) => ({ kind: 'Create', type: VOLUME_CLAIMS, object }))
@@ -28,14 +31,14 @@ export function hasDoomedClaim({ statefulSet, claims }: ObservedClaims, ordinal:
 }
 
 /** A pod that waits gets a deleted claim again. The retention policy works through owner references. */
-export function planClaimsOf(observed: ObservedClaims, pod: Pod): Action[] {
+export function planClaimsOf(observed: ObservedClaims, pod: Pod): Action<'PersistentVolumeClaim'>[] {
   const { statefulSet, claims } = observed
   const names = renderClaims(statefulSet, ordinalOf(pod)).map(({ metadata }) => metadata.name)
   const isOurs = ({ uid, kind, name }: OwnerReference): boolean =>
     uid === statefulSet.metadata.uid || (kind === PODS.kind && name === pod.metadata.name)
   const patches = claims
     .filter((claim) => names.includes(claim.metadata.name) && [controllerRef(claim) ?? []].flat().every(isOurs))
-    .flatMap((object): Action[] => {
+    .flatMap((object): Action<'PersistentVolumeClaim'>[] => {
       const { ownerReferences: before = [] } = object.metadata
       const ownerReferences = [...before.filter((owner) => !isOurs(owner)), ...ownersFor(statefulSet, pod)]
       if (isDeepStrictEqual(before, ownerReferences)) return []

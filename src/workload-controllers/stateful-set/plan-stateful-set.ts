@@ -35,7 +35,10 @@ interface Situation extends ObservedStatefulSet {
   readonly isHealthy: (pod: Pod | undefined) => boolean
 }
 
-export function planStatefulSet(observed: ObservedStatefulSet, now: number): Plan {
+export function planStatefulSet(
+  observed: ObservedStatefulSet,
+  now: number,
+): Plan<'ControllerRevision' | 'PersistentVolumeClaim' | 'Pod'> {
   const { statefulSet, pods, revisions } = observed
   if (isDeleting(statefulSet)) return { actions: [], notes: [] }
   const revision = planRevision({ type: STATEFUL_SETS, object: statefulSet, revisions })
@@ -77,7 +80,7 @@ function revisionOf({ metadata }: Pod): string {
 const liveOf = (pods: readonly Pod[]): Pod[] => pods.filter((pod) => !isDeleting(pod))
 
 /** OrderedReady: the first step only. Parallel: all of them, updates still one by one. */
-function podSteps(situation: Situation): Action[] {
+function podSteps(situation: Situation): Action<'PersistentVolumeClaim' | 'Pod'>[] {
   const parallel = situation.statefulSet.spec.podManagementPolicy === 'Parallel'
   const wanted = wantedSteps(situation, parallel)
   if (!parallel && wanted.blocked) return wanted.actions
@@ -87,13 +90,13 @@ function podSteps(situation: Situation): Action[] {
 }
 
 interface Steps {
-  readonly actions: Action[]
+  readonly actions: Action<'PersistentVolumeClaim' | 'Pod'>[]
   /** Something has to be done, or waited for, before the next kind of step. */
   readonly blocked: boolean
 }
 
 function wantedSteps(situation: Situation, parallel: boolean): Steps {
-  const actions: Action[] = []
+  const actions: Action<'PersistentVolumeClaim' | 'Pod'>[] = []
   let blocked = false
   for (let ordinal = situation.first; ordinal < situation.first + situation.replicas; ordinal++) {
     const pod = situation.byOrdinal.get(ordinal)
@@ -104,12 +107,16 @@ function wantedSteps(situation: Situation, parallel: boolean): Steps {
   return { actions, blocked }
 }
 
-function stepFor(situation: Situation, ordinal: number, pod: Pod | undefined): Action[] {
+function stepFor(
+  situation: Situation,
+  ordinal: number,
+  pod: Pod | undefined,
+): Action<'PersistentVolumeClaim' | 'Pod'>[] {
   if (pod === undefined) return hasDoomedClaim(situation, ordinal) ? [] : createSteps(situation, ordinal)
   return isFinished(pod) && !isDeleting(pod) ? [{ kind: 'Delete', type: PODS, object: pod }] : []
 }
 
-function createSteps(situation: Situation, ordinal: number): Action[] {
+function createSteps(situation: Situation, ordinal: number): Action<'PersistentVolumeClaim' | 'Pod'>[] {
   const { statefulSet, revisions, updateRevision, currentRevision } = situation
   const revision = isKeptBack(situation, ordinal) ? currentRevision : updateRevision
   const former = revisions.find(({ metadata }) => metadata.name === revision)
@@ -139,7 +146,14 @@ function condemnedSteps({ byOrdinal, first, replicas, isHealthy }: Situation, pa
 }
 
 /** Updates one pod at a time, from the highest ordinal down. */
-function updateSteps({ statefulSet, byOrdinal, first, replicas, updateRevision, isHealthy }: Situation): Action[] {
+function updateSteps({
+  statefulSet,
+  byOrdinal,
+  first,
+  replicas,
+  updateRevision,
+  isHealthy,
+}: Situation): Action<'Pod'>[] {
   const { type = 'RollingUpdate', rollingUpdate } = statefulSet.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return []
   for (let ordinal = first + replicas - 1; ordinal >= first + (rollingUpdate?.partition ?? 0); ordinal--) {
@@ -181,7 +195,7 @@ function ignoredFields({ metadata, spec, status }: StatefulSet): Note[] {
   return [{ type: 'Warning', reason: 'FieldsIgnored', message }]
 }
 
-function noteOf({ metadata }: StatefulSet, action: Action): Note[] {
+function noteOf({ metadata }: StatefulSet, action: Action<string>): Note[] {
   if (action.kind !== 'Create' && action.kind !== 'Delete') return []
   const verb = action.kind === 'Create' ? 'create' : 'delete'
   const reason = action.kind === 'Create' ? 'SuccessfulCreate' : 'SuccessfulDelete'

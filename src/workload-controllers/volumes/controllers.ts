@@ -1,28 +1,26 @@
 /** The controllers that create, bind, protect and reclaim claims and volumes. */
 
 import type { Pod } from '../../api/builtin/pod.ts'
-import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
-import type { ObservedClaim, ObservedVolume } from './plan-volumes.ts'
 import { isExpanding, type planClaim, planVolume } from './plan-volumes.ts'
-import { claimNamesOf, type ObservedPodClaims, planEphemeralClaims } from './pod-claims.ts'
-import { type ClaimWithPods, planDeletedClaim, unprotectVolume } from './protection.ts'
+import { claimNamesOf, planEphemeralClaims } from './pod-claims.ts'
+import { planDeletedClaim, unprotectVolume } from './protection.ts'
 
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`)
 
 export function createEphemeralVolumeController(deps: ManagerDeps): ManagedController {
   const { claims, pods } = deps.caches
-  return createPlannedController<Pod, ObservedPodClaims>(deps, {
+  return createPlannedController(deps, {
     name: 'ephemeralvolume',
     component: 'ephemeral-volume-controller',
     subjects: pods,
     observe: (pod) => ({ pod, claimNamed: (name) => claims.get(pod.metadata.namespace, name) }),
     plan: planEphemeralClaims,
-    dependents: [claims],
+    createsOrDeletes: { PersistentVolumeClaim: claims },
     // By name, so that a pod also learns when the claim of its predecessor has gone.
     sources: [onChange(claims, ownerKeys('Pod'))],
   })
@@ -33,23 +31,20 @@ export function createClaimProtection(deps: ManagerDeps): ManagedController {
   const { claims, pods } = deps.caches
   const scheduledIn = (namespace = ''): Pod[] =>
     pods.byIndex(BY_NAMESPACE, namespace).filter(({ spec }) => spec.nodeName)
-  return createPlannedController<PersistentVolumeClaim, ClaimWithPods>(
-    deps,
-    {
-      name: 'claimprotection',
-      component: 'pvc-protection-controller',
-      subjects: claims,
-      observe: (claim) => (isDeleting(claim) ? { claim, pods: scheduledIn(claim.metadata.namespace) } : undefined),
-      plan: planDeletedClaim,
-      sources: [onChange(pods, claimKeysOf)],
-    },
-    [pods],
-  )
+  return createPlannedController(deps, {
+    name: 'claimprotection',
+    component: 'pvc-protection-controller',
+    subjects: claims,
+    observe: (claim) => (isDeleting(claim) ? { claim, pods: scheduledIn(claim.metadata.namespace) } : undefined),
+    plan: planDeletedClaim,
+    sources: [onChange(pods, claimKeysOf)],
+    reads: [pods],
+  })
 }
 
 /** For volumes whose phase somebody else sets. */
 export function createVolumeProtection(deps: ManagerDeps): ManagedController {
-  return createPlannedController<PersistentVolume, PersistentVolume>(deps, {
+  return createPlannedController(deps, {
     name: 'volumeprotection',
     component: 'pv-protection-controller',
     subjects: deps.caches.volumes,
@@ -60,44 +55,39 @@ export function createVolumeProtection(deps: ManagerDeps): ManagedController {
 
 export function createClaimController(deps: ManagerDeps, plan: typeof planClaim): ManagedController {
   const { claims, volumes, storageClasses, pods } = deps.caches
-  return createPlannedController<PersistentVolumeClaim, ObservedClaim>(
-    deps,
-    {
-      name: 'claim',
-      component: 'persistentvolume-controller',
-      subjects: claims,
-      observe(claim) {
-        if (claim.status?.phase === 'Bound' && !isDeleting(claim) && !isExpanding(claim)) return undefined
-        const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
-        return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
-      },
-      plan,
-      dependents: [volumes],
-      sources: [
-        wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound' || isExpanding(claim)),
-        wakeAll(storageClasses, claims, (_class, claim) => claim.status?.phase !== 'Bound'),
-        onChange(pods, claimKeysOf),
-      ],
+  return createPlannedController(deps, {
+    name: 'claim',
+    component: 'persistentvolume-controller',
+    subjects: claims,
+    observe(claim) {
+      if (claim.status?.phase === 'Bound' && !isDeleting(claim) && !isExpanding(claim)) return undefined
+      const near = pods.byIndex(BY_NAMESPACE, claim.metadata.namespace ?? '')
+      return { claim, volumes: volumes.list(), classes: storageClasses.list(), pods: near }
     },
-    [storageClasses, pods],
-  )
+    plan,
+    createsOrDeletes: { PersistentVolume: volumes },
+    sources: [
+      wakeAll(volumes, claims, (_volume, claim) => claim.status?.phase !== 'Bound' || isExpanding(claim)),
+      wakeAll(storageClasses, claims, (_class, claim) => claim.status?.phase !== 'Bound'),
+      onChange(pods, claimKeysOf),
+    ],
+    reads: [storageClasses, pods],
+  })
 }
 
 export function createVolumeController(deps: ManagerDeps, plan = planVolume): ManagedController {
   const { claims, volumes } = deps.caches
-  return createPlannedController<PersistentVolume, ObservedVolume>(
-    deps,
-    {
-      name: 'volume',
-      component: 'persistentvolume-controller',
-      subjects: volumes,
-      observe(volume) {
-        const { claimRef } = volume.spec
-        return { volume, claim: claimRef && claims.get(claimRef.namespace, claimRef.name ?? '') }
-      },
-      plan,
-      sources: [wakeAll(claims, volumes, (claim, volume) => volume.spec.claimRef?.uid === claim.metadata.uid)],
+  return createPlannedController(deps, {
+    name: 'volume',
+    component: 'persistentvolume-controller',
+    subjects: volumes,
+    observe(volume) {
+      const { claimRef } = volume.spec
+      return { volume, claim: claimRef && claims.get(claimRef.namespace, claimRef.name ?? '') }
     },
-    [claims],
-  )
+    plan,
+    createsOrDeletes: { PersistentVolume: volumes },
+    sources: [wakeAll(claims, volumes, (claim, volume) => volume.spec.claimRef?.uid === claim.metadata.uid)],
+    reads: [claims],
+  })
 }

@@ -44,7 +44,7 @@ export interface ObservedVolume {
   readonly claim: PersistentVolumeClaim | undefined
 }
 
-export function planClaim(observed: ObservedClaim): Plan {
+export function planClaim(observed: ObservedClaim): Plan<'PersistentVolume'> {
   const { claim, volumes, classes, pods } = observed
   if (isDeleting(claim)) return planDeletedClaim({ claim, pods })
   const reserved = volumes.find(({ spec }) => spec.claimRef?.uid === claim.metadata.uid)
@@ -78,7 +78,7 @@ function planNamed({ claim, volumes }: ObservedClaim): Plan {
     : stuck('Warning', 'VolumeMismatch', `Cannot bind to requested volume "${name}": ${why}`)
 }
 
-function planUnnamed({ claim, volumes, classes, strict, driver }: ObservedClaim): Plan {
+function planUnnamed({ claim, volumes, classes, strict, driver }: ObservedClaim): Plan<'PersistentVolume'> {
   const isDelayed = strict && waitsForConsumer(claim, classes)
   const free = bestVolume(claim, isDelayed ? volumes.filter((volume) => isPromisedTo(volume, claim)) : volumes)
   if (free !== undefined) return only(reserve(free, claim))
@@ -93,7 +93,7 @@ function planUnnamed({ claim, volumes, classes, strict, driver }: ObservedClaim)
   return problem === undefined ? provision(claim, driver) : stuck('Warning', 'ProvisioningFailed', problem)
 }
 
-export const provision = (claim: PersistentVolumeClaim, driver?: string): Plan =>
+export const provision = (claim: PersistentVolumeClaim, driver?: string): Plan<'PersistentVolume'> =>
   only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim, driver) })
 
 export const isExpanding = ({ spec, status }: PersistentVolumeClaim): boolean =>
@@ -154,9 +154,9 @@ function renderVolume(claim: PersistentVolumeClaim, driver?: string): Draft<Pers
   }
 }
 
-export function planVolume({ volume, claim }: ObservedVolume): Plan {
+export function planVolume({ volume, claim }: ObservedVolume): Plan<'PersistentVolume'> {
   const { claimRef, persistentVolumeReclaimPolicy } = volume.spec
-  const inPhase = (phase: string): Plan => ({ ...NOTHING, status: { ...volume.status, phase } })
+  const inPhase = (phase: string): Plan<'PersistentVolume'> => ({ ...NOTHING, status: { ...volume.status, phase } })
   if (claimRef?.uid && claimRef.uid === claim?.metadata.uid) return inPhase('Bound')
   const unbound = inPhase(claimRef?.uid ? 'Released' : 'Available')
   if (isDeleting(volume)) return { ...unbound, actions: unprotectVolume(volume).actions }

@@ -19,9 +19,9 @@ export function claimNamesOf(pod: Pod): string[] {
 }
 
 /** The pod owns these claims, so they are deleted with it. */
-export function planEphemeralClaims({ pod, claimNamed }: ObservedPodClaims): Plan {
+export function planEphemeralClaims({ pod, claimNamed }: ObservedPodClaims): Plan<'PersistentVolumeClaim'> {
   const volumes = isActive(pod) ? (pod.spec.volumes ?? []) : []
-  const actions = volumes.flatMap((volume): Action[] => {
+  const actions = volumes.flatMap((volume): Action<'PersistentVolumeClaim'>[] => {
     const template = volume.ephemeral?.volumeClaimTemplate
     const name = ephemeralName(pod, volume)
     if (template === undefined || claimNamed(name) !== undefined) return []
