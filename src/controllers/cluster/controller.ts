@@ -20,6 +20,7 @@ import { createNotePublisher } from '../note-publisher.ts'
 import { reconcileFinalizer } from './finalizer.ts'
 import { forgetOrphans, trimHistory } from './history.ts'
 import { keepHooks } from './hooks.ts'
+import { marksOf } from './node-mark.ts'
 import { capabilitiesOf, observeCluster } from './observe-cluster.ts'
 import { clusterKeys, operationsOf } from './operations-of.ts'
 import { createStatusThrottle } from './status-throttle.ts'
@@ -113,7 +114,8 @@ async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObs
     { ...seen.facts, cluster, capabilities: capabilitiesOf(seen), freezes: [] },
     now,
   )
-  for (const write of writes) if (seen.session) await patchNode(seen.session, write, changeOf(cluster, write, now))
+  for (const write of writes)
+    if (seen.session) await patchNode(seen.session, write, changeOf(marksOf(cluster), write, now))
   if (damage?.length === cluster.status?.damage?.length) return false
   await writeStatus(
     deps.client,

@@ -23,6 +23,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { recordEvent } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox } from '../notifications/outbox-store.ts'
 import { hooksOf, removeHooks } from './hooks.ts'
+import { marksOf } from './node-mark.ts'
 import type { ObservedCluster } from './observe-cluster.ts'
 import { changeOf, patchNode } from './write-node.ts'
 
@@ -82,7 +83,7 @@ async function cleanUp(
   const writes = cleanUpNodes(observed)
   try {
     if (session !== undefined && writes.length > 0) {
-      for (const write of writes) await patchNode(session, write, changeOf(cluster, write, deps.clock.now()))
+      for (const write of writes) await patchNode(session, write, changeOf(marksOf(cluster), write, deps.clock.now()))
       return { message: `releasing ${plural(writes.length, 'node')}` }
     }
     await link?.provider.footprint?.(target)?.remove()

@@ -5,7 +5,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import type { Machine } from '../../providers/provider.ts'
 import { groupMembers } from './members.ts'
-import { markAnnotation } from './node-mark.ts'
+import { marksOf } from './node-mark.ts'
 
 const cluster = (provider: ManagedClusterInput['spec']['provider'] = { type: 'simulated' }) =>
   withManagedClusterDefaults({
@@ -136,7 +136,7 @@ describe('members of a cluster', () => {
   })
 
   test('the mark of a run has CloudStack’s own name with CloudStack', () => {
-    const named = (provider: ManagedClusterInput['spec']['provider']) => markAnnotation(cluster(provider))
+    const named = (provider: ManagedClusterInput['spec']['provider']) => marksOf(cluster(provider)).mark
     expect(named({ type: 'simulated' })).toBe('kobe.kunobi.ninja/rollout-boot-id')
     expect(named({ type: 'cloudstack' })).toBe('cloudstack.apache.org/rollout-boot-id')
   })

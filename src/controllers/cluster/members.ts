@@ -16,7 +16,7 @@ import { fits } from '../../core/nodes/state/run-facts.ts'
 import { suspicionOf } from '../../core/nodes/state/suspect.ts'
 import { comparisonOf } from '../../core/nodes/state/version.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { cordonAnnotation, foreignOwnerOf, isInMaintenance, markAnnotation, markOwnerOf } from './node-mark.ts'
+import { foreignOwnerOf, isInMaintenance, markOwnerOf, marksOf } from './node-mark.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 
@@ -150,7 +150,7 @@ const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 
 /** The facts of a node that nobody works on, as nearly all of a large cluster are. */
-const idleFacts = memoize((node: Node): NodeFacts => {
+export const idleFacts = memoize((node: Node): NodeFacts => {
   const { metadata, status } = node
   const { nodeInfo = {} } = status ?? {}
   return omitUndefined({
@@ -194,10 +194,10 @@ function ownership(
   now: number,
 ): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun' | 'markRestartId'> {
   const annotations = foreignOwnerOf(node, cluster, now) === undefined ? node.metadata.annotations : undefined
-  const cordonedBy = annotations?.[cordonAnnotation(cluster)] === undefined ? 'foreign' : 'ours'
+  const cordonedBy = annotations?.[marksOf(cluster).cordon] === undefined ? 'foreign' : 'ours'
   // Our annotation on a schedulable node means nothing: someone uncordoned it.
   const cordon = node.spec?.unschedulable ? cordonedBy : 'none'
-  const mark = annotations?.[markAnnotation(cluster)]
+  const mark = annotations?.[marksOf(cluster).mark]
   if (mark === undefined) return { cordon }
   const owner = markOwnerOf(node)
   return {

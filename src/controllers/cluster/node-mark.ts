@@ -1,10 +1,12 @@
 /** The mark that an operation puts on a Node before it cordons it, and the annotation that names the mark's owner. */
+
 import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { memoize } from '../../base/memoize.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
-import { isMaintenanceOwner, runsCommands } from '../../core/nodes/state/command.ts'
+import { isMaintenanceOwner, MAINTENANCE_OWNER, runsCommands } from '../../core/nodes/state/command.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import { restartIdOf } from '../../core/nodes/state/restart.ts'
 import { momentOf, nodeTimeoutMs } from '../../core/nodes/state/run-facts.ts'
@@ -21,14 +23,20 @@ interface MarkOwner {
   readonly restartId?: string | undefined
 }
 
-/** CloudStack has its own name for the mark. */
-export function markAnnotation({ spec }: ManagedCluster): string {
-  if (runsCommands({ spec })) return Annotation.maintenanceBootId
-  return spec.provider.type === 'cloudstack' ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
+/** The annotations that record a mark and a cordon, and the key of the ManagedCluster that owns them. */
+export type Marks = Readonly<Record<'mark' | 'cordon' | 'owner', string>>
+
+export const RUN_MARKS = {
+  mark: Annotation.maintenanceBootId,
+  cordon: Annotation.maintenanceCordon,
+  owner: MAINTENANCE_OWNER,
 }
 
-export const cordonAnnotation = (cluster: ManagedCluster): string =>
-  runsCommands(cluster) ? Annotation.maintenanceCordon : Annotation.cordonedBy
+export const marksOf = memoize((cluster: ManagedCluster): Marks => {
+  const isCloudStack = cluster.spec.provider.type === 'cloudstack'
+  const mark = isCloudStack ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
+  return runsCommands(cluster) ? RUN_MARKS : { mark, cordon: Annotation.cordonedBy, owner: objectKey(cluster) }
+})
 
 export const isInMaintenance = ({ metadata }: Node, cluster: ManagedCluster): boolean =>
   !runsCommands(cluster) && metadata.annotations?.[Annotation.maintenanceBootId] !== undefined
@@ -44,7 +52,7 @@ export function renderMark(observed: NodesObserved, bootId: string): Record<stri
     // A reboot does not prove that a command has run.
     restartId: runsCommands(cluster) ? undefined : restartIdOf({ observed }),
   }
-  return { [markAnnotation(cluster)]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
+  return { [marksOf(cluster).mark]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
 }
 
 /** Returns undefined if there is no mark, or its owner cannot be read. Such a mark counts as this cluster's own. */

@@ -23,7 +23,7 @@ import { applyTrigger } from '../../kube/triggers.ts'
 import { patchStatus } from '../../kube/write-status.ts'
 import { holdCluster } from '../cluster/finalizer.ts'
 import { forgetHistory } from '../cluster/history.ts'
-import { renderMark } from '../cluster/node-mark.ts'
+import { marksOf, renderMark } from '../cluster/node-mark.ts'
 import { requestScope } from '../cluster/provider/machine-requests.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { changeOf, patchNode } from '../cluster/write-node.ts'
@@ -205,7 +205,11 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
     case 'SuspectNode':
       // If someone uncordoned the node during the drain, pods that arrived since then must not count as having returned.
       if (action.kind === 'CordonNode') executor.drains.forget(action.node)
-      return await patchNode(sessionOf(view), action, changeOf(observed.cluster, action, executor.deps.clock.now()))
+      return await patchNode(
+        sessionOf(view),
+        action,
+        changeOf(marksOf(observed.cluster), action, executor.deps.clock.now()),
+      )
     case 'EvictPod':
       return await executor.drains.evict({ ...observed, session: sessionOf(view) }, action.pod)
     case 'RestartDeployment':

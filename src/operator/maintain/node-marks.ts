@@ -1,26 +1,23 @@
 /** What a run reads and writes on Nodes outside of its operation: the mark that keeps operators away, and the final cleanup. */
+
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
-import { Annotation, Label } from '../../api/v1alpha1/labels.ts'
-import { markOwnerOf } from '../../controllers/cluster/node-mark.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
+import { idleFacts } from '../../controllers/cluster/members.ts'
+import { markOwnerOf, RUN_MARKS } from '../../controllers/cluster/node-mark.ts'
 import { trimNode } from '../../controllers/cluster/trim.ts'
-import { currentBootId } from '../../core/maintain/node-changes.ts'
-import { isFinished, type RunRecord } from '../../core/maintain/record.ts'
-import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
-import type { Guard } from '../../core/nodes/state/action.ts'
+import { changeOf, type NodeChange, patchNode } from '../../controllers/cluster/write-node.ts'
+import { planRelease, type RunEnd } from '../../core/maintain/plan-release.ts'
+import type { RunRecord } from '../../core/maintain/record.ts'
+import { hasRotationTaint } from '../../core/nodes/neighbours/node-labels.ts'
 import { isMaintenanceOwner, MAINTENANCE_OWNER } from '../../core/nodes/state/command.ts'
 import { momentOf } from '../../core/nodes/state/run-facts.ts'
-import { suspicionOf } from '../../core/nodes/state/suspect.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
 
 export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
-
-const has = ({ metadata }: Node, annotation: string): boolean => metadata.annotations?.[annotation] !== undefined
-
-const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === Label.rotation) === true
 
 /** Until when the node is marked by that side; 0 if it is not. */
 function markedUntil(node: Node, by: 'run' | 'operator'): number {
@@ -33,16 +30,20 @@ const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
 
 /** Between two batches, an operator's rollout has no owner mark, but its taints and annotations are still there. */
 export const hasTraces = (node: Node): boolean =>
-  isTainted(node) ||
-  has(node, Annotation.scaleDownDisabledBy) ||
-  has(node, Annotation.maintenanceCordon) ||
-  has(node, Annotation.maintenanceBootId)
+  hasRotationTaint(idleFacts(node)) ||
+  [Annotation.scaleDownDisabledBy, RUN_MARKS.cordon, RUN_MARKS.mark].some(
+    (key) => node.metadata.annotations?.[key] !== undefined,
+  )
 
-async function patch(client: KubeClient, node: Node, metadata: object, spec: object = {}): Promise<void> {
-  const { name, uid, resourceVersion } = node.metadata
-  const body = { metadata: { uid, resourceVersion, ...metadata }, spec }
-  await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
-}
+const patch = (client: KubeClient, { metadata }: Node, change: NodeChange): Promise<unknown> =>
+  ignoreNotFound(patchNode({ client }, { resourceVersion: '', ...metadata, node: metadata.name }, change))
+
+const mergeChanges = (changes: readonly NodeChange[]): NodeChange =>
+  changes.reduce((all, { labels, annotations, spec }) => ({
+    labels: { ...all.labels, ...labels },
+    annotations: { ...all.annotations, ...annotations },
+    spec: { ...all.spec, ...spec },
+  }))
 
 /**
  * Keeps an owner mark on a node outside of the batch, so that operators also stay away between batches. It outlasts any command that
@@ -76,61 +77,12 @@ export async function reopenNodes(client: KubeClient, names: readonly string[]):
   for (const name of names) await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
 }
 
-/** Without a record, nothing is known of the node's command. */
-export function staysCordoned(node: Node, record: RunRecord | undefined): boolean {
-  if (!node.spec?.unschedulable) return false
-  if (record === undefined) return has(node, Annotation.maintenanceCordon)
-  const command = record.commands.get(node.metadata.name)
-  return command !== undefined && !isFinished(command)
-}
-
-interface Cleanup {
-  readonly record: RunRecord | undefined
-  /** The run will not be resumed. */
-  readonly isFinal: boolean
-  readonly now: number
-}
-
-/** A node whose DaemonSets did not come back stays out of the load balancers until the run that caused it is over. */
-function guardsToRemove(node: Node, { record, isFinal }: Cleanup): Guard[] {
-  const staysOut = has(node, Annotation.excludedFor) && !(isFinal && record?.commands.has(node.metadata.name))
-  return [
-    ...(has(node, Annotation.excludedAt) && !staysOut ? (['loadBalancers'] as const) : []),
-    ...(has(node, Annotation.scaleDownDisabledBy) ? (['scaleDown'] as const) : []),
-    ...(has(node, Annotation.karpenterGuardBy) ? (['karpenter'] as const) : []),
-  ]
-}
-
-function annotationChanges(node: Node, { record, isFinal }: Cleanup): Record<string, string | null> {
-  const keepsMark = !isFinal && staysCordoned(node, record)
-  const removed = [
-    ...(keepsMark ? [] : [Annotation.maintenanceBootId, Annotation.maintenanceCordon]),
-    ...(isFinal && suspicionOf(node, MAINTENANCE_OWNER) ? [Annotation.suspectedBy] : []),
-    ...(markedUntil(node, 'run') > 0 ? [Annotation.rolloutOwner] : []),
-    ...(node.metadata.annotations?.[Annotation.restartId] === record?.id ? [Annotation.restartId] : []),
-  ].filter((key) => has(node, key))
-  // A node that somebody else had cordoned has no mark yet, and operators must leave it out too.
-  const needsMark = keepsMark && !has(node, Annotation.maintenanceBootId)
-  return {
-    ...Object.fromEntries(removed.map((key) => [key, null])),
-    ...(needsMark && { [Annotation.maintenanceBootId]: currentBootId(node) }),
-  }
-}
-
-/** Takes off what the run has set, and uncordons the nodes that no command has touched. @throws KubeError */
-export async function cleanUpNodes(client: KubeClient, nodes: readonly Node[], cleanup: Cleanup): Promise<void> {
-  // Operators set the same taints and guards, and remove them all when they finish.
-  const isAlone = !isOperatorAtWork(nodes, cleanup.now)
+/** Sends one write for each node, so that a crash leaves no node half released. @throws KubeError */
+export async function releaseNodes(client: KubeClient, nodes: readonly Node[], end: RunEnd): Promise<void> {
+  const isAlone = !isOperatorAtWork(nodes, end.now)
   for (const node of nodes) {
-    const changes = annotationChanges(node, cleanup)
-    const remove = isAlone ? guardsToRemove(node, cleanup) : []
-    const uncordons = has(node, Annotation.maintenanceCordon) && !staysCordoned(node, cleanup.record)
-    const spec = {
-      ...(uncordons && { unschedulable: null }),
-      ...(isAlone && isTainted(node) && { taints: node.spec?.taints?.filter(({ key }) => key !== Label.rotation) }),
-    }
-    if (Object.keys(changes).length + remove.length + Object.keys(spec).length === 0) continue
-    const { labels, annotations } = renderGuards({ remove }, cleanup.now)
-    await patch(client, node, { labels, annotations: { ...annotations, ...changes } }, spec)
+    const writes = planRelease({ node, facts: idleFacts(node), isOwner: markedUntil(node, 'run') > 0, isAlone }, end)
+    if (writes.length > 0)
+      await patch(client, node, mergeChanges(writes.map((one) => changeOf(RUN_MARKS, one, end.now))))
   }
 }

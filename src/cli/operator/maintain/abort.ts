@@ -3,7 +3,7 @@ import { CONFIG_MAPS } from '../../../api/builtin/core.ts'
 import { withFinishedNodes } from '../../../core/maintain/command-stage.ts'
 import { deleteExact } from '../../../kube/delete-exact.ts'
 import { leaderClient } from '../../../kube/election/leader-client.ts'
-import { cleanUpNodes, hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
+import { hasTraces, listNodes, releaseNodes } from '../../../operator/maintain/node-marks.ts'
 import type { StoredRun } from '../../../operator/maintain/run-store.ts'
 import { EXIT, type ExitCode } from '../../user-error.ts'
 import { cordonedNodes, isText, printCordoned, requireConsent, type Session, withRetries } from './session.ts'
@@ -24,7 +24,7 @@ export async function abortRun(session: Session, stored: StoredRun | undefined):
   if (aborted) {
     await requireConsent(session, `Give up the run in ${cluster.context}, and forget which nodes are done?`)
     await withRetries(session, async () => {
-      await cleanUpNodes(client, await listNodes(client), { record, isFinal: true, now: Date.now() })
+      await releaseNodes(client, await listNodes(client), { record, isFinal: true, now: Date.now() })
       if (stored !== undefined)
         await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
     })

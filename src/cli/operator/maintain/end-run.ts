@@ -8,10 +8,11 @@ import { someOf } from '../../../base/some-of.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
 import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun, nodeChanges } from '../../../core/maintain/node-changes.ts'
+import { staysCordoned } from '../../../core/maintain/plan-release.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../core/maintain/record.ts'
 import { leaderClient } from '../../../kube/election/leader-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
-import { cleanUpNodes, listNodes, staysCordoned } from '../../../operator/maintain/node-marks.ts'
+import { listNodes, releaseNodes } from '../../../operator/maintain/node-marks.ts'
 import { interruptCode } from '../../interrupt.ts'
 import { causeText } from '../../live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
@@ -63,7 +64,7 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunR
   const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined
   const isUnfinished = nodes.some((node) => staysCordoned(node, record) || isSuspectOfRun(node))
   const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
-  await cleanUpNodes(client, nodes, { record, isFinal, now: Date.now() })
+  await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })
   if (isFinal) await store.remove()
   const changes = nodeChanges(record, nodes)
   const suspects = ended?.result?.suspects ?? nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)

@@ -1,12 +1,13 @@
 /** What starting, resuming and aborting a run have in common. */
+
 import type { Node } from '../../../api/builtin/node.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { describeOutcome, mayStillRun } from '../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
+import { staysCordoned } from '../../../core/maintain/plan-release.ts'
 import { isFinished, type RunRecord } from '../../../core/maintain/record.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
-import { staysCordoned } from '../../../operator/maintain/node-marks.ts'
 import type { RunLock } from '../../../operator/maintain/run-lock.ts'
 import { confirm } from '../../choose.ts'
 import type { CommandContext } from '../../define-command.ts'

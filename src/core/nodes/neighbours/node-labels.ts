@@ -58,7 +58,8 @@ export const taintOnly = (facts: RunFacts, names: ReadonlySet<string>): NodeActi
     return hasRotationTaint(node) ? undefined : taintNode(node, true)
   })
 
-const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
+export const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean =>
+  taints.some(({ key }) => key === Label.rotation)
 
 function forNodes(
   facts: RunFacts,

@@ -119,6 +119,9 @@ export type NodeAction =
       readonly uncordon: boolean
       readonly restartId?: string
       readonly sameBoot?: true
+      /** Leaves the node marked with this boot ID, and its cordon recorded, for a run that can be resumed. */
+      readonly keepMark?: string
+      readonly keepOwner?: boolean
     } & OfNode &
       GuardChange)
 
