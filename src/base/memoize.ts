@@ -21,3 +21,13 @@ export function memoize<Key extends object, Result extends object | string | boo
   }
   return resultOf
 }
+
+/** Computes the result once for each pair of arguments, and keeps it for as long as the first one lives. */
+export function memoizePair<Owner extends object, Key, Result>(compute: (owner: Owner, key: Key) => Result) {
+  const resultsOf = memoize((_owner: Owner) => new Map<Key, Result>())
+  return (owner: Owner, key: Key): Result => {
+    const results = resultsOf(owner)
+    if (!results.has(key)) results.set(key, compute(owner, key))
+    return results.get(key) as Result
+  }
+}

@@ -78,9 +78,9 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
     ['a displaced pod pauses its own batch', 'batches/preflight', ' || mayBeOwnDoing(facts, type)', '', 'nodes-pinned'],
     [
       "a pod behind somebody else's cordon holds the next batch",
-      'availability/evicted-pods',
-      'uncordoned.size > 0 &&',
-      'false &&',
+      'availability/pod-state',
+      'uncordoned.size > 0 ?',
+      'false ?',
       'nodes-pinned-cordoned-allowed',
     ],
   ]),

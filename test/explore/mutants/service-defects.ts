@@ -5,7 +5,6 @@ import { breaking } from './pods-and-data-defects.ts'
 const RECOVERY = 'availability/recovery'
 const HEALTH = 'availability/workload-health'
 const SETS = 'availability/pod-sets'
-const KEPT = 'availability/kept-pods'
 const DAEMONS = 'availability/daemons'
 const DAMAGE = 'availability/damage'
 
@@ -47,16 +46,16 @@ export const SERVICE_DEFECTS: readonly PlantedDefect[] = [
     ],
     [
       'a batch takes all nodes that a workload fits',
-      KEPT,
+      'availability/blocking-pods',
       'return isAtRisk ?',
       'return false ?',
       'nodes-web-pair-full',
     ],
-    ['a pinned pod is waited for', HEALTH, '|| waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
+    ['a pinned pod is waited for', HEALTH, '&& !waitsForBatch(facts, pod)', '', 'nodes-web-pinned'],
     ['the wait counts as drain time', 'run/drain-overrides', 'momentOf(successorsReadyAt, 0)', '0', 'nodes-web-slow'],
     [
       'the new pod is not started first',
-      KEPT,
+      'availability/index',
       '= awaitingRestart(facts, workload)',
       '= undefined',
       'nodes-web-first-unready',

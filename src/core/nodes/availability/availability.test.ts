@@ -3,6 +3,7 @@ import { T0 } from '../../../../test/support/fixtures/builders.ts'
 import { aMember, type HeldOptions, heldNodes, upToDate } from '../../../../test/support/fixtures/node-builders.ts'
 import {
   boundVolume,
+  localVolume,
   type PodInput,
   placementNode,
   placementPod,
@@ -23,7 +24,8 @@ import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
 import { recordFromTotals } from './gap-totals.ts'
-import { keptPods } from './kept-pods.ts'
+import { keptPods } from './index.ts'
+import { podState } from './pod-state.ts'
 import { recoveryProblem } from './recovery.ts'
 import { optedInWorkloads, whyNotFirst } from './start-first.ts'
 
@@ -264,7 +266,7 @@ describe('starting the new pod first', () => {
   })
 })
 
-describe('after a recovery', () => {
+describe('the state of a pod', () => {
   const ago = (seconds: number) => formatTimestamp(T0 - seconds * 1000)
   const aged = (seconds: number, one: TrimmedPod) => ({
     ...one,
@@ -280,15 +282,51 @@ describe('after a recovery', () => {
   })
   const second = pod('b', 'w2')
 
-  test.each([
-    ['a young successor holds nothing', aged(100, starting(second)), undefined],
-    ['nor does one without a node yet', aged(1, pod('b')), undefined],
-    ['nor a slow one from after the batch', aged(150, starting(second)), undefined],
-    ['a slow one from before its end holds', aged(250, starting(second)), 'PodsNotReady'],
-    ['so does one that fails', aged(10, crashing(second)), 'PodsFailing'],
-    ['and an earlier pod that is not Ready any more', aged(700, starting(second)), 'PodsNotReady'],
-  ])('%s', (_title, other, reason) => {
-    expect(recoveryProblem(factsOf([pod('a', 'w3'), other], {}, recovered()))?.reason).toBe(reason)
+  const withMeta = (metadata: object) => ({ ...second, metadata: { ...second.metadata, ...metadata } })
+  const gated = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] }
+  const hard = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'DoNotSchedule' }
+  const spread = pod('b', undefined, {
+    ...pinned('w3'),
+    topologySpreadConstraints: [
+      { ...hard, labelSelector: { matchLabels: { app: 'web-1' } }, nodeAffinityPolicy: 'Ignore' },
+    ],
+  })
+  const rotation = { batch: ['w1', 'w2'], lock, operation: { strategy: 'Replace' as const } }
+  const discarding = { lock, operation: { ...rotation.operation, overrides: { discardVolumes: ['pv'] } } }
+  const cordoned = { nodes: NAMES.map((name) => placementNode(name, { unschedulable: true })) }
+  const volumes = [localVolume('pv', 'w9', 'data')]
+
+  test.for<[state: string, nextBatch: string, TrimmedPod, HeldOptions?, object?]>([
+    ['Ready', 'starts', second],
+    ['Terminating', 'PodsNotReady', withMeta({ deletionTimestamp: ago(0) })],
+    ['Finished', 'PodsNotReady', starting(second, { phase: 'Failed' })],
+    ['NodeDown', 'PodsNotReady', pod('b', 'w1')],
+    ['Gated', 'PodsNotReady', starting(pod('b'), gated)],
+    ['Pending displaced', 'PodsPending', starting(pod('b'))],
+    ['Unschedulable displaced', 'PodsPending', pod('b')],
+    ['Unschedulable', 'PodsNotReady', pod('b'), { lock: { ...lock, evicted: [{ uid: 'web-1', pending: 1 }] } }],
+    ['Unschedulable displaced ForeignCordon', 'starts', pod('b'), { lock }, cordoned],
+    ['Unschedulable displaced NodeRemoval', 'starts', spread, rotation],
+    [
+      'Unschedulable displaced VolumeDiscarded',
+      'starts',
+      pod('b', undefined, { claim: 'data' }),
+      discarding,
+      { volumes },
+    ],
+    ['Unschedulable displaced Churn', 'starts', aged(1, pod('b')), recovered()],
+    ['Starting', 'PodsNotReady', aged(100, starting(second))],
+    ['Starting Churn', 'starts', aged(100, starting(second)), recovered()],
+    ['NotReady Churn', 'starts', aged(150, starting(second)), recovered()],
+    ['NotReady', 'PodsNotReady', aged(250, starting(second)), recovered()],
+    ['NotReady', 'PodsNotReady', aged(700, starting(second)), recovered()],
+    ['Failing', 'PodsFailing', aged(10, crashing(second)), recovered()],
+  ])('%s; the next batch: %s (%#)', ([state, nextBatch, subject, options = { lock }, objects = {}]) => {
+    const members = NAMES.map((name) => aMember(name, { node: { ready: name !== 'w1' } }))
+    const facts = factsOf([pod('a', 'w3'), subject], objects, options, members)
+    const { kind, isDisplaced, excuse } = podState(facts, subject)
+    expect([kind, isDisplaced && 'displaced', excuse].filter(Boolean).join(' ')).toBe(state)
+    expect(recoveryProblem(facts)?.reason ?? 'starts').toBe(nextBatch)
   })
 
   test.each([

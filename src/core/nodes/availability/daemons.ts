@@ -12,19 +12,27 @@ import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
-import { belongsToNode, podName, podsByController } from '../../drain/pod.ts'
+import { belongsToNode, podName } from '../../drain/pod.ts'
 import { daemonRunsOn } from '../../placement/daemons.ts'
 import { nodeOf, restartedNode } from '../../placement/future-nodes.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { isServing, momentOf } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
-import { isLive, isNodeDown, isReadyPod, nameWithKind, nodeNameOf, podsOn, REVISION_HASH } from './workloads.ts'
+import {
+  isLive,
+  isNodeDown,
+  isReadyPod,
+  nameWithKind,
+  nodeNameOf,
+  podsOfController,
+  podsOn,
+  REVISION_HASH,
+} from './workloads.ts'
 
 /** Nodes of earlier batches whose daemons are still watched. */
 const KEPT_NODES = 50
@@ -153,7 +161,7 @@ export function daemonsProblem(
   facts: RunFacts,
   concerns = (node: string): boolean => !facts.entries.has(node),
 ): Problem | undefined {
-  if (overridesOf(facts.observed).allowPendingPods) return undefined
+  if (!facts.requires.readyPods) return undefined
   const lost = lostDaemons(facts, concerns).map(({ set, node }) => {
     const [pod] = podsOfSet(podsOn(facts, node.name), set)
     const why =
@@ -173,15 +181,14 @@ const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.la
  */
 export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, string> => {
   const { observed, lock, now } = facts
-  const { scheduling } = observed
-  if (scheduling === undefined || lock.type === 'Scale' || overridesOf(observed).allowPendingPods) return new Map()
+  if (lock.type === 'Scale' || !facts.requires.readyPods) return new Map()
   const isUpdating = ({ spec, status }: DaemonSet): boolean =>
     (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0) &&
     (spec?.updateStrategy?.type !== 'OnDelete' || isReplace(observed))
   const doomed = awaitedDaemonSets(facts)
     .filter(isUpdating)
     .flatMap((set) => {
-      const pods = podsByController(scheduling.pods).get(set.metadata.uid)?.filter(isLive) ?? []
+      const pods = podsOfController(facts, set.metadata.uid).filter(isLive)
       const revisionOf = (pod: TrimmedPod | undefined): string | undefined => pod?.metadata.labels?.[REVISION_HASH]
       const newest = revisionOf(pods.toSorted((a, b) => generationOfPod(b) - generationOfPod(a))[0])
       const updated = pods.filter((pod) => revisionOf(pod) === newest)
@@ -193,9 +200,6 @@ export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, 
       const why = `would be replaced by a revision of ${nameWithKind('DaemonSet', set)} that fails (${cause}): repair it, or roll it back`
       return pods.filter((pod) => isReadyPod(facts, pod)).map((pod) => [pod, why] as const)
     })
-  return new Map(
-    doomed.filter(([pod]) =>
-      [facts.byName.get(nodeNameOf(pod)) ?? []].flat().some((member) => !isRolledBack(facts, member)),
-    ),
-  )
+  const isUpdated = (member: ClusterNode | undefined): boolean => member !== undefined && !isRolledBack(facts, member)
+  return new Map(doomed.filter(([pod]) => isUpdated(facts.byName.get(nodeNameOf(pod)))))
 })

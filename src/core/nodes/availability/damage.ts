@@ -14,7 +14,7 @@ import type { ClusterNode } from '../model.ts'
 import { runsCommands } from '../state/command.ts'
 import { notInService } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
-import { howToAccept, isAcceptedByAnnotation, overridesOf } from '../state/overrides.ts'
+import { howToAccept, isAcceptedByAnnotation } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -22,8 +22,8 @@ import { differs } from '../state/run-facts.ts'
 import { bounded, merged } from '../state/stored-lists.ts'
 import { blamedNodes, isSuspect } from '../state/suspect.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from './daemons.ts'
-import { isGivenUp } from './evicted-pods.ts'
 import { lacksNode } from './pod-health.ts'
+import { podState } from './pod-state.ts'
 import { optsIn } from './start-first.ts'
 import {
   describeMissingPrimary,
@@ -60,7 +60,7 @@ function describeDamage(
   if (workload === undefined || isNewRevision(revision, workload.revision)) return undefined
   const health = workloadHealth(facts, workload)
   const isExcused = (pod: TrimmedPod): boolean =>
-    (overridesOf(facts.observed).allowNoRoom === true && lacksNode(pod)) || isGivenUp(facts, pod)
+    (!facts.requires.room && lacksNode(pod)) || podState(facts, pod).excuse === 'VolumeDiscarded'
   if (shortfall(health, ready, isExcused) > 0) return describeShortage(facts, health, ready)
   const service = serviceWithoutPrimary(facts, workload, primaryOf)
   return service && describeMissingPrimary(workload, service)
@@ -69,29 +69,24 @@ function describeDamage(
 /** The records of earlier operations that still apply. */
 export const remainingDamage = memoize((facts: RunFacts): Damage[] => {
   const { cluster, scheduling } = facts.observed
-  const { acceptDamage, allowPendingPods } = overridesOf(facts.observed)
   const isUnknown = scheduling === undefined || unreadableWorkloads(facts) !== undefined
-  return (acceptDamage || allowPendingPods ? [] : (cluster.status?.damage ?? [])).filter(
+  return (facts.requires.repair ? (cluster.status?.damage ?? []) : []).filter(
     (one) => !isAcceptedByAnnotation(cluster, one) && (isUnknown || describeDamage(facts, one) !== undefined),
   )
 })
 
-function damageTo(facts: RunFacts, { workload, baseline: ready, broken }: WorkloadHealth): Damage {
+function damageTo(facts: RunFacts, { workload, baseline: ready, unreadyOnNodes }: WorkloadHealth): Damage {
   const { uid, name } = workload
   const { owner, services, primaryOf, revision } = workloadRecords(facts.lock).get(uid) ?? {}
-  const changed = broken.flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? [])
+  const failingOn = [...new Set(unreadyOnNodes.flatMap((pod) => facts.byName.get(nodeNameOf(pod)) ?? []))]
+    .filter((member) => !isWork(facts, member) || blamedNodes(facts.lock).includes(member.name))
+    .map((member) => member.name)
   return omitUndefined<Damage>({
     ...{ uid, name, ready, owner, services, primaryOf },
     // Starting the new pod first is a revision that the operation has made itself.
     revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
     since: facts.lock.startedAt,
-    failingOn: bounded([
-      ...new Set(
-        changed
-          .filter((member) => !isWork(facts, member) || blamedNodes(facts.lock).includes(member.name))
-          .map((member) => member.name),
-      ),
-    ]),
+    failingOn: bounded(failingOn),
   })
 }
 
@@ -108,15 +103,13 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
   )
   const damage: Damage[] = [
     ...disturbedWorkloads(facts).flatMap((health) => (health.shortage ? damageTo(facts, health) : [])),
-    ...[...daemons].map(([set, lost]) => {
-      const identity = { uid: set.metadata.uid, name: nameWithKind('DaemonSet', set) }
-      return {
-        ...identity,
-        revision: generationOf(set),
-        since: lock.startedAt,
-        nodes: lost.map(({ node }) => node.name),
-      }
-    }),
+    ...[...daemons].map(([set, lost]) => ({
+      uid: set.metadata.uid,
+      name: nameWithKind('DaemonSet', set),
+      revision: generationOf(set),
+      since: lock.startedAt,
+      nodes: lost.map(({ node }) => node.name),
+    })),
   ]
   // An earlier record comes last and wins, because this operation may have started from the lower number.
   return bounded(merged(damage, earlier))

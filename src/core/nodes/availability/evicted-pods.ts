@@ -1,5 +1,5 @@
 /**
- * Evicted pods that have no node or fail on it, whatever owns them. Their successors are recognized by their controller, which is stored
+ * Tracks evicted pods, whatever owns them. Their successors are recognized by their controller, which is stored
  * in the claim before the eviction, so an operator that takes over knows them too.
  */
 
@@ -10,17 +10,13 @@ import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { podFilter, podName, podsByController } from '../../drain/pod.ts'
+import { podFilter } from '../../drain/pod.ts'
 import { priorityOf } from '../../placement/find-place.ts'
-import type { SchedulingFacts } from '../../placement/model.ts'
-import { judgePod } from '../../placement/pending-pods.ts'
 import { isPlaceholder } from '../../placement/preemption.ts'
-import { podsGivenUp } from '../limits/local-data.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { momentOf } from '../state/run-facts.ts'
-import { isReplace } from '../state/strategy.ts'
-import { createdAt, failureOf, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
-import { findWorkload, isLive, isRevised, nodeNameOf, podsOn } from './workloads.ts'
+import { createdAt, hasCrashedBefore, isFlapping, isUnready, lacksNode } from './pod-health.ts'
+import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController, podsOn } from './workloads.ts'
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
@@ -39,9 +35,8 @@ export const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly 
 export const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
 
-const placedCount = ({ observed: { scheduling } }: RunFacts, uid: string): number =>
-  (scheduling && podsByController(scheduling.pods).get(uid))?.filter((pod) => isLive(pod) && !lacksNode(pod)).length ??
-  0
+const placedCount = (facts: RunFacts, uid: string): number =>
+  podsOfController(facts, uid).filter((pod) => isLive(pod) && !lacksNode(pod)).length
 
 function belongsToRevised(facts: RunFacts, uid: string): boolean {
   const workload = findWorkload(facts, uid)
@@ -69,8 +64,8 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
 }
 
 /**
- * The pods that have lacked a node only since the eviction. They are `displaced` up to the number that had one, and the rest is `surplus`.
- * Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs.
+ * Returns the pods that have lacked a node only since the eviction. As many as the controller has lost are `displaced`. Any further ones come
+ * from a scale-up, and are `surplus`. Pods are counted, because an older pod may take the place that a successor needs.
  */
 const podsWithoutNode = memoize((facts: RunFacts): { displaced: TrimmedPod[]; surplus: TrimmedPod[] }[] => {
   const { evicted = [] } = facts.lock
@@ -102,59 +97,6 @@ export function isEvicting(facts: RunFacts): boolean {
     (pod) => isDeleting(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerOf(pod)?.uid),
   )
 }
-
-/** Nothing that the operation does would give such a pod a node. */
-function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: ReadonlySet<string>, pod: TrimmedPod): boolean {
-  return (
-    uncordoned.size > 0 &&
-    judgePod(scheduling, pod).verdict === 'DoesNotFit' &&
-    judgePod(scheduling, pod, { uncordoned }).verdict === 'Fits'
-  )
-}
-
-const givenUp = memoize(podsGivenUp)
-
-/** Whether the operation discards the pod's volume. */
-export const isGivenUp = ({ observed }: RunFacts, pod: TrimmedPod): boolean => givenUp(observed).has(podName(pod))
-
-/** The successors that fail on their nodes. What was broken before does not count. */
-export function failingPods(facts: RunFacts): TrimmedPod[] {
-  const { evicted = [] } = facts.lock
-  if (evicted.length === 0) return []
-  const failing = byController(
-    facts,
-    (pod) => isUnready(pod, facts.now) && failureOf(pod, facts.now) !== undefined && !isGivenUp(facts, pod),
-  )
-  return evicted.flatMap(({ uid, pending = 0, unready = 0 }) => (failing.get(uid) ?? []).slice(pending + unready))
-}
-
-/**
- * The displaced pods that the operation does not wait for: those that it gave up, those behind somebody else's cordon, and those
- * that find a node only once the machines of the running batch are gone.
- */
-export const excusedPods = memoize((facts: RunFacts): ReadonlySet<TrimmedPod> => {
-  const { scheduling } = facts.observed
-  const displaced = displacedPods(facts)
-  if (scheduling === undefined || displaced.length === 0) return new Set()
-  const removes = facts.batch !== undefined && (facts.lock.type === 'Scale' || isReplace(facts.observed))
-  const later = removes ? withoutNodes(scheduling, [...facts.entries.keys()]) : undefined
-  const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
-  const foreign = new Set(cordoned.filter((name) => facts.byName.get(name)?.node?.cordon !== 'ours'))
-  const isExcused = (pod: TrimmedPod): boolean =>
-    isGivenUp(facts, pod) ||
-    isBehindForeignCordon(scheduling, foreign, pod) ||
-    (later !== undefined && waitsForRemoval(scheduling, later, pod))
-  return new Set(displaced.filter(isExcused))
-})
-
-const withoutNodes = (scheduling: SchedulingFacts, names: readonly string[]): SchedulingFacts => ({
-  ...scheduling,
-  nodes: scheduling.nodes.filter(({ metadata }) => !names.includes(metadata.name)),
-})
-
-/** An empty, cordoned node still counts as a domain of a spread constraint. */
-const waitsForRemoval = (now: SchedulingFacts, later: SchedulingFacts, pod: TrimmedPod): boolean =>
-  judgePod(now, pod).verdict === 'DoesNotFit' && judgePod(later, pod).verdict === 'Fits'
 
 /** The preempted pods that are not stored yet, and whose node has gone to a successor of an evicted pod. They count as evicted. */
 export function newVictims(facts: RunFacts): TrimmedPod[] {

@@ -4,10 +4,10 @@ import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { lastingClaimsOf } from '../../drain/pod.ts'
-import { podsByService, servicesOf } from '../../drain/services.ts'
+import { servicesOf } from '../../drain/services.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { workloadHealth } from './workload-health.ts'
-import { isEndpoint, isLive, type Workload, workloadOfPod } from './workloads.ts'
+import { isEndpoint, isLive, podsOfService, type Workload, workloadOfPod } from './workloads.ts'
 
 const NODE_KEYS: ReadonlySet<string> = new Set(['kubernetes.io/hostname', 'metadata.name'])
 
@@ -56,7 +56,7 @@ export function primaryServices(facts: RunFacts, pod: TrimmedPod): Service[] {
     )
     if (role.length === 0 || namesMember(service, pod) || role.some(([, value]) => OF_REPLICAS.test(value)))
       return false
-    return podsByService(scheduling).get(service)?.filter(isEndpoint).length === 1
+    return podsOfService(facts, service).filter(isEndpoint).length === 1
   })
 }
 

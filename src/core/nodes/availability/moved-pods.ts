@@ -8,7 +8,6 @@ import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { controllerKey, podName } from '../../drain/pod.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { Problem } from '../state/problem.ts'
 import { named } from '../state/problem.ts'
 import { completedRestart, isRestart } from '../state/restart.ts'
@@ -24,8 +23,7 @@ export const changesInPlace = ({ lock, observed }: RunFacts): boolean =>
   lock.type === 'Upgrade' || (lock.type === 'Rollout' && !isReplace(observed))
 
 /** Whether the operation checks that the nodes which it changes can run pods. */
-export const checksChange = (facts: RunFacts): boolean =>
-  changesInPlace(facts) && !overridesOf(facts.observed).allowPendingPods
+export const checksChange = (facts: RunFacts): boolean => changesInPlace(facts) && facts.requires.readyPods
 
 /** It includes the nodes that earlier operations have given the same change. */
 export const changedNodes = memoize((facts: RunFacts): ReadonlySet<string> => {

@@ -1,4 +1,4 @@
-/** Whether a pod works, is still starting, or fails. */
+/** Reads a pod's own status. `pod-state.ts` combines that with what the operation has done. */
 
 import { type ContainerStatus, containerStatusesOf, isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
@@ -51,13 +51,13 @@ export const isUnready = (pod: TrimmedPod, now: number): boolean =>
   (!hasReadyCondition(pod) || containerStatusesOf(pod).some((container) => isRecovering(container, now)))
 
 /** How long the successor of a pod that somebody else deleted may take to become Ready. */
-const TURNOVER_MS = 120_000
+const MAX_START_MS = 120_000
 
 export const createdAt = ({ metadata }: TrimmedPod): number => parseTimestamp(metadata.creationTimestamp) ?? 0
 
 /** For a pod that is not Ready: whether it is new, and has not failed. */
 export const isStarting = (pod: TrimmedPod, now: number): boolean =>
-  now - createdAt(pod) < TURNOVER_MS && failureOf(pod, now) === undefined
+  now - createdAt(pod) < MAX_START_MS && failureOf(pod, now) === undefined
 
 /** For a pod that is terminating: whether its successor can still be expected in time. */
-export const isStoppingInTime = (pod: TrimmedPod, now: number): boolean => !isOverdue(pod, now - TURNOVER_MS)
+export const isStoppingInTime = (pod: TrimmedPod, now: number): boolean => !isOverdue(pod, now - MAX_START_MS)

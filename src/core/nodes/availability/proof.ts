@@ -15,8 +15,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
-import { podName, podsByController, toleratesCordon } from '../../drain/pod.ts'
-import { schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { podName, toleratesCordon } from '../../drain/pod.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import { isRestart } from '../state/restart.ts'
@@ -34,10 +33,11 @@ import {
   unreadyOnChangedNodes,
 } from './moved-pods.ts'
 import { lacksNode } from './pod-health.ts'
-import { creationRefusal } from './refusals.ts'
+import { podState } from './pod-state.ts'
+import { creationRefusal } from './refusals/refusals.ts'
 import type { WorkloadHealth } from './workload-health.ts'
 import { disturbedWorkloads, healthOfPod, waitsForBatch, workloadHealth } from './workload-health.ts'
-import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf } from './workloads.ts'
+import { findWorkload, isLive, isReadyPod, leavingNodes, nodeNameOf, podsOfController } from './workloads.ts'
 
 /** The default soak takes this share of the time of a batch, so it never makes a rollout much slower. */
 const SOAK_SHARE = 0.1
@@ -72,10 +72,9 @@ export const nodesAwaitingProof = (facts: RunFacts): ClusterNode[] =>
 /** A pod that tolerates the cordon may have returned before the change, so it does not show that a new pod can start. */
 function readyOnChangedNodes(facts: RunFacts): TrimmedPod[] {
   const nodes = provingNodes(facts)
-  const { scheduling } = facts.observed
-  if (scheduling === undefined || nodes.size === 0) return []
+  if (nodes.size === 0) return []
   return [...movedControllers(facts).keys()]
-    .flatMap((uid) => podsByController(scheduling.pods).get(uid) ?? [])
+    .flatMap((uid) => podsOfController(facts, uid))
     .filter(
       (pod) => nodes.has(nodeNameOf(pod)) && isReadyPod(facts, pod) && needsNewPlace(pod) && !toleratesCordon(pod),
     )
@@ -172,13 +171,11 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
 export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
   const mayAwaitPredecessor = (pod: TrimmedPod): boolean => {
     const health = healthOfPod(facts, pod)
-    return health !== undefined && health.workload.uid === facts.batch?.trial?.workload && health.stopping.length > 0
+    return health !== undefined && health.workload.uid === facts.batch?.trial?.workload && health.terminating.length > 0
   }
+  const unschedulable = displacedPods(facts).filter((pod) => podState(facts, pod).kind === 'Unschedulable')
   return (
-    facts.batch !== undefined &&
-    displacedPods(facts).some(
-      (pod) => schedulingFailureOf(pod) && !mayAwaitPredecessor(pod) && waitsForBatch(facts, pod),
-    )
+    facts.batch !== undefined && unschedulable.some((pod) => !mayAwaitPredecessor(pod) && waitsForBatch(facts, pod))
   )
 })
 
@@ -192,10 +189,11 @@ export function pendingTrial(facts: RunFacts): TrimmedPod | undefined {
 /** Waits until the scheduler has shown whether these workloads' successors land on a changed node. */
 function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]): Problem | undefined {
   const open = workloads.find(
-    ({ workload, owed, stopping, uncreated, unready }) =>
-      owed + stopping.length > 0 &&
+    ({ workload, awaitedSuccessors, terminating, uncreated, unready }) =>
+      awaitedSuccessors + terminating.length > 0 &&
       !creationRefusal(facts, workload) &&
-      (uncreated > 0 || unready.some((pod) => lacksNode(pod) && (stopping.length > 0 || !schedulingFailureOf(pod)))),
+      (uncreated > 0 ||
+        unready.some((pod) => (terminating.length > 0 ? lacksNode(pod) : podState(facts, pod).kind === 'Pending'))),
   )
   const message = `a pod of ${open?.workload.name} moves first, to show that a changed node runs pods`
   return open && { reason: NodeReason.PodsNotReady, message }

@@ -28,8 +28,8 @@ import { openBudgetsWith } from './closed-budgets.ts'
 import { daemonsWith } from './daemons.ts'
 import { controllerRecords, newVictims } from './evicted-pods.ts'
 import { gapTotals } from './gap-totals.ts'
+import { awaitsSuccessors } from './index.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
-import { awaitsSuccessors } from './kept-pods.ts'
 import { primaryServices } from './members.ts'
 import { changesInPlace } from './moved-pods.ts'
 import { isFlapping } from './pod-health.ts'
@@ -132,8 +132,7 @@ function leavingPrimaries(facts: RunFacts, { pods }: Workload, known: readonly s
 }
 
 const isShared = (facts: RunFacts, scheduling: SchedulingFacts, service: Service): boolean =>
-  workloadsBehind(facts, scheduling, service).length > 1 ||
-  podWebhooks(scheduling).some((one) => one.service === service)
+  workloadsBehind(facts, service).length > 1 || podWebhooks(scheduling).some((one) => one.service === service)
 
 function identityOf(facts: RunFacts, workload: Workload): Pick<WorkloadRecord, 'owner' | 'services'> {
   const { scheduling } = facts.observed
@@ -164,10 +163,8 @@ function baselines(facts: RunFacts) {
 
 /** Undefined unless a successor has just preempted pods. */
 function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } | undefined {
-  const {
-    lock,
-    observed: { scheduling },
-  } = facts
+  const { lock } = facts
+  const { scheduling } = facts.observed
   const victims = newVictims(facts)
   if (scheduling === undefined || victims.length === 0) return undefined
   const byWorkload = Map.groupBy(

@@ -7,18 +7,18 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { TimedProblem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { daemonsProblem } from './daemons.ts'
-import { displacedPods, excusedPods, failingPods } from './evicted-pods.ts'
+import { byController, displacedPods } from './evicted-pods.ts'
 import { failingOnChangedNodes } from './moved-pods.ts'
 import { failureOf } from './pod-health.ts'
+import { podState } from './pod-state.ts'
 import { describeShortage, disturbedWorkloads, healthOfPod, type WorkloadHealth } from './workload-health.ts'
 import { nodeNameOf, unreadableWorkloads } from './workloads.ts'
 
 export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedProblem | undefined {
-  if (overridesOf(facts.observed).allowPendingPods) return undefined
+  if (!facts.requires.readyPods) return undefined
   return (
     unreadableWorkloads(facts) ??
     (acceptsNoRoom ? undefined : pendingProblem(facts)) ??
@@ -31,21 +31,28 @@ export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedPr
 
 /** Checked before the operation ends or terminates a drained machine. With `allowNoRoom`, pods without a node are expected then. */
 export const strandedProblem = (facts: RunFacts): TimedProblem | undefined =>
-  recoveryProblem(facts, overridesOf(facts.observed).allowNoRoom)
+  recoveryProblem(facts, !facts.requires.room)
 
 export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
-  const pods = displacedPods(facts).filter(
-    (pod) => !excusedPods(facts).has(pod) && !healthOfPod(facts, pod)?.turnover.includes(pod),
-  )
+  const pods = displacedPods(facts).filter((pod) => podState(facts, pod).excuse === undefined)
   if (pods.length === 0) return undefined
   const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
   const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
   return { reason: NodeReason.PodsPending, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 
-/** A bad node image often shows only in pods that are scheduled and then crash. A workload that has its baseline is owed nothing. */
+/** A bad node image often shows only in pods that are scheduled and then crash. Such pods do not matter while their workload has its baseline. */
 function failingProblem(facts: RunFacts): TimedProblem | undefined {
-  const pods = failingPods(facts).filter((pod) => {
+  if (facts.lock.evicted === undefined) return undefined
+  const failing = byController(facts, (pod) => {
+    const { kind, excuse } = podState(facts, pod)
+    return kind === 'Failing' && excuse === undefined
+  })
+  // As many pods as were not Ready before the eviction may fail now.
+  const added = facts.lock.evicted.flatMap(
+    ({ uid, pending = 0, unready = 0 }) => failing.get(uid)?.slice(pending + unready) ?? [],
+  )
+  const pods = added.filter((pod) => {
     const health = healthOfPod(facts, pod)
     return health === undefined || health.workload.optsOut || health.shortage !== undefined
   })

@@ -6,11 +6,11 @@
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { podName } from '../../drain/pod.ts'
-import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { isPinnedToItsNode } from '../../placement/successor-fits.ts'
 import type { RunFacts } from '../state/run-facts.ts'
-import { failureOf, isFlapping, isStarting, lacksNode } from './pod-health.ts'
-import { creationRefusal } from './refusals.ts'
+import { isFlapping } from './pod-health.ts'
+import { podState } from './pod-state.ts'
+import { creationRefusal } from './refusals/refusals.ts'
 import type { WorkloadHealth } from './workload-health.ts'
 import { isNodeDown, nodeNameOf, workloadRecords } from './workloads.ts'
 
@@ -21,21 +21,19 @@ export interface Sickness {
   readonly why: string
 }
 
-const unreadyOnReadyNodes = (facts: RunFacts, { broken }: WorkloadHealth): TrimmedPod[] =>
-  broken.filter((pod) => !isNodeDown(facts, nodeNameOf(pod)))
+const unreadyOnReadyNodes = (facts: RunFacts, { unreadyOnNodes }: WorkloadHealth): TrimmedPod[] =>
+  unreadyOnNodes.filter((pod) => !isNodeDown(facts, nodeNameOf(pod)))
 
 /** Whether a pod has failed to become Ready. The operation stores that, because the pod's successor looks like any starting pod. */
 export function hasSickPod(facts: RunFacts, health: WorkloadHealth): boolean {
   const { workload, ready } = health
   if (workloadRecords(facts.lock).get(workload.uid)?.sick && ready.length < workload.wanted) return true
-  return unreadyOnReadyNodes(facts, health).some((pod) => !isStarting(pod, facts.now))
+  return unreadyOnReadyNodes(facts, health).some((pod) => podState(facts, pod).kind !== 'Starting')
 }
 
-function arePinnedTogether(
-  { observed: { scheduling } }: RunFacts,
-  last: TrimmedPod,
-  others: readonly TrimmedPod[],
-): boolean {
+/** Pods that can all run on only one node have a gap in any case, and the node's restart may repair them. */
+function arePinnedTogether(facts: RunFacts, last: TrimmedPod, others: readonly TrimmedPod[]): boolean {
+  const { scheduling } = facts.observed
   const home = nodeNameOf(last)
   if (scheduling === undefined || others.some((pod) => ![home, ''].includes(nodeNameOf(pod)))) return false
   return isPinnedToItsNode(scheduling, last)
@@ -43,8 +41,7 @@ function arePinnedTogether(
 
 /** Whether a pod is between its predecessor's eviction and its own node. */
 const isRecreating = (facts: RunFacts, { workload, uncreated, unready }: WorkloadHealth): boolean =>
-  (uncreated > 0 && !creationRefusal(facts, workload)) ||
-  unready.some((pod) => lacksNode(pod) && !schedulingFailureOf(pod))
+  (uncreated > 0 && !creationRefusal(facts, workload)) || unready.some((pod) => podState(facts, pod).kind === 'Pending')
 
 export function sicknessOf(facts: RunFacts, health: WorkloadHealth): Sickness | undefined {
   const { workload, ready, unready, mayBlock } = health
@@ -58,12 +55,12 @@ export function sicknessOf(facts: RunFacts, health: WorkloadHealth): Sickness | 
   const override = '--allow-pending-pods also lets it go, but turns off the check that changed nodes run pods'
   return {
     mayPass: !hasFailed,
-    why: `is the last Ready pod of ${workload.name}, and ${describeSick(sick, facts.now)}: repair that, or ${optOut} (${override})`,
+    why: `is the last Ready pod of ${workload.name}, and ${describeSick(facts, sick)}: repair that, or ${optOut} (${override})`,
   }
 }
 
-function describeSick(pod: TrimmedPod | undefined, now: number): string {
+function describeSick(facts: RunFacts, pod: TrimmedPod | undefined): string {
   if (pod === undefined) return 'another pod is being recreated'
-  const failure = failureOf(pod, now)
-  return `${podName(pod)} ${failure === undefined ? 'is not Ready' : `fails with ${failure}`}`
+  const state = podState(facts, pod)
+  return `${podName(pod)} ${state.kind === 'Failing' ? `fails with ${state.message}` : 'is not Ready'}`
 }

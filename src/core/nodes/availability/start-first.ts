@@ -19,11 +19,10 @@ import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
-import { fullQuota } from './quotas.ts'
-import { creationRefusal } from './refusals.ts'
+import { fullQuota } from './refusals/quotas.ts'
+import { creationRefusal } from './refusals/refusals.ts'
 import { causeOfShortage, workloadHealth } from './workload-health.ts'
 import type { Workload } from './workloads.ts'
 import {
@@ -124,7 +123,7 @@ function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: Sta
 
 /** The pods that a rolling update has to replace, because the drain leaves them alone. Undefined if the ordinary drain applies. */
 export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod[] | undefined {
-  if (!optsIn(facts, workload) || isGivenUp(facts, workload)) return undefined
+  if (!optsIn(facts, workload) || skipsRestart(facts, workload)) return undefined
   const nodes = leavingNodes(facts)
   const { ready } = workloadHealth(facts, workload)
   const pods = ready.filter((pod) => nodes.has(nodeNameOf(pod)))
@@ -136,8 +135,8 @@ export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod
 }
 
 /** With `allowPendingPods`, the drain does not wait for a new pod that is refused, has no node or fails. */
-const isGivenUp = (facts: RunFacts, workload: Workload): boolean =>
-  overridesOf(facts.observed).allowPendingPods === true &&
+const skipsRestart = (facts: RunFacts, workload: Workload): boolean =>
+  !facts.requires.readyPods &&
   (creationRefusal(facts, workload) !== undefined ||
     causeOfShortage(facts, workload).reason !== NodeReason.PodsNotReady)
 

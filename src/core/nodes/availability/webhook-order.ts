@@ -14,10 +14,9 @@ import { toleratesCordon } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { placeAdditionalPod } from '../../placement/place-pods.ts'
 import { placementRequest } from '../limits/room.ts'
-import { overridesOf } from '../state/overrides.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { type PodSet, serviceSet } from './pod-sets.ts'
-import { creationRefusal } from './refusals.ts'
+import { creationRefusal } from './refusals/refusals.ts'
 import { startsFirst } from './start-first.ts'
 import { podWebhooks, selectsPod } from './webhooks.ts'
 import { disturbedWorkloads, healthOfPod } from './workload-health.ts'
@@ -32,11 +31,11 @@ interface WebhookOrder {
 
 export const webhookOrder = memoize((facts: RunFacts): WebhookOrder => {
   const { scheduling } = facts.observed
-  if (scheduling === undefined || overridesOf(facts.observed).allowPendingPods) return { kept: [], first: [], last: [] }
+  if (scheduling === undefined || !facts.requires.readyPods) return { kept: [], first: [], last: [] }
   const hooks = [...Map.groupBy(podWebhooks(scheduling), ({ service }) => service)]
     .flatMap(([service, own]) => {
       if (service === undefined) return []
-      const set = serviceSet(facts, scheduling, service)
+      const set = serviceSet(facts, service)
       const turn = turnOf(facts, scheduling, set)
       const selects = (pod: TrimmedPod): boolean =>
         own.some(({ webhook }) => selectsPod(scheduling, webhook, pod.metadata))
@@ -71,10 +70,10 @@ export const webhookOrder = memoize((facts: RunFacts): WebhookOrder => {
 function turnOf(
   facts: RunFacts,
   scheduling: SchedulingFacts,
-  { ready, owed, coming, floor }: PodSet,
+  { ready, awaitedSuccessors, expected, floor }: PodSet,
 ): 'moving' | 'first' | 'last' | undefined {
   const [pod] = ready
-  if (pod === undefined) return owed > 0 ? 'moving' : undefined
+  if (pod === undefined) return awaitedSuccessors > 0 ? 'moving' : undefined
   const isEvicted = (one: TrimmedPod): boolean =>
     leavingNodes(facts).has(nodeNameOf(one)) &&
     needsNewPlace(one) &&
@@ -83,11 +82,12 @@ function turnOf(
   if (floor !== undefined || !ready.every(isEvicted)) return undefined
   const request = placementRequest(facts, [...leavingNodes(facts).values()])
   if (placeAdditionalPod(scheduling, pod, request).verdict === 'DoesNotFit') return 'last'
-  return ready.length + coming === 1 ? 'first' : undefined
+  return ready.length + expected === 1 ? 'first' : undefined
 }
 
 /** A StatefulSet or an operator creates a successor only after its predecessor is gone. */
 const isCreating = (facts: RunFacts): boolean =>
   disturbedWorkloads(facts).some(
-    ({ workload, owed, uncreated }) => owed > 0 && uncreated > 0 && !creationRefusal(facts, workload),
+    ({ workload, awaitedSuccessors, uncreated }) =>
+      awaitedSuccessors > 0 && uncreated > 0 && !creationRefusal(facts, workload),
   )

@@ -7,29 +7,27 @@ import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { memoize } from '../../../base/memoize.ts'
+import { memoizePair } from '../../../base/memoize.ts'
 import { plural } from '../../../base/plural.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
-import { podsByService } from '../../drain/services.ts'
-import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
-import { overridesOf } from '../state/overrides.ts'
+import { judgePod } from '../../placement/pending-pods.ts'
 import type { Problem } from '../state/problem.ts'
 import { drainStart, momentOf, type RunFacts } from '../state/run-facts.ts'
-import { displacedPods, excusedPods, isGivenUp } from './evicted-pods.ts'
-import { createdAt, failureOf, isStarting, isStoppingInTime, isUnready } from './pod-health.ts'
-import { creationRefusal } from './refusals.ts'
+import { isStarting, isStoppingInTime } from './pod-health.ts'
+import { podState } from './pod-state.ts'
+import { creationRefusal } from './refusals/refusals.ts'
 import {
   findWorkload,
   isEndpoint,
   isLive,
   isNodeDown,
-  isReadyPod,
   isRevised,
   leavingNodes,
   nameWithKind,
   nodeNameOf,
+  podsOfService,
   type Workload,
   workloadOfPod,
   workloadRecords,
@@ -38,60 +36,50 @@ import {
 interface PodsByState {
   readonly workload: Workload
   readonly ready: readonly TrimmedPod[]
-  /** How many of those have stayed Ready for `minReadySeconds`, which load balancers often need to add them. */
+  /** How many Ready pods have stayed Ready for `minReadySeconds`, which load balancers often need to add them. */
   readonly available: number
-  /** Pods that are starting, fail or have no node. */
+  /** Pods in any state but Ready, Terminating and Finished. */
   readonly unready: readonly TrimmedPod[]
-  /** Those of them that have a node. */
-  readonly broken: readonly TrimmedPod[]
-  readonly stopping: readonly TrimmedPod[]
-  /** How many of the pods that it wants do not exist. */
+  /** Pods that are Starting, NotReady or Failing. */
+  readonly unreadyOnNodes: readonly TrimmedPod[]
+  readonly terminating: readonly TrimmedPod[]
+  /** How many pods the workload wants but has not created. */
   readonly uncreated: number
-  /** How many of those only wait for their predecessors to stop. */
-  readonly due: number
 }
 
 export interface WorkloadHealth extends PodsByState {
-  /** How many Ready pods the operation has to give back to it. */
+  /** How many pods were Ready before the evictions. That many must be Ready again. */
   readonly baseline: number
-  /** Successors of pods that somebody else deleted, which hold nothing. */
-  readonly turnover: readonly TrimmedPod[]
   /** A Service whose primary the operation has evicted, and for which no member has taken over yet. */
   readonly withoutPrimary: Service | undefined
-  /** Set while it lacks a primary, or is below its baseline for a reason that holds the operation. */
+  /** Set while the workload lacks a primary, or is below its baseline without an excuse. The next batch waits for that. */
   readonly shortage: Shortage | undefined
-  /** Evicted pods whose successors can become Ready while the batch is cordoned. */
-  readonly owed: number
-  /** The same, together with the pods that are about to become Ready for any other reason. A drain waits only for these. */
-  readonly coming: number
-  /** Whether its pods may block a node: it has not opted out, and the operation has no override. */
+  /** How many evicted pods lack a Ready successor, and could get one while the batch is cordoned. A Failing successor counts. */
+  readonly awaitedSuccessors: number
+  /** How many more Ready pods a drain can wait for: the awaited successors, and pods that start for any other reason. */
+  readonly expected: number
+  /** Whether the workload's pods may block a node. An opt-out or `allowPendingPods` turns this off. */
   readonly mayBlock: boolean
 }
 
 interface Shortage {
   /** Nothing is wrong except that pods have no node. */
   readonly isForRoom: boolean
-  /** When it began to hold the operation, in epoch milliseconds; 0 for one that an eviction caused. */
+  /** When the shortage began, in epoch milliseconds. It is 0 if an eviction caused it. */
   readonly since: number
 }
 
-const healthIn = memoize((facts: RunFacts) =>
-  memoize((workload: Workload): WorkloadHealth => {
-    const pods = podsByState(facts, workload)
-    const record = isRevised(facts, workload) ? undefined : workloadRecords(facts.lock).get(workload.uid)
-    const [baseline, withoutPrimary] = [record?.ready ?? 0, serviceWithoutPrimary(facts, workload, record?.primaryOf)]
-    const [turnover, owed] = [turnoverOf(facts, pods), owedTo(facts, pods, baseline)]
-    return {
-      ...pods,
-      ...{ baseline, turnover, owed, withoutPrimary },
-      shortage: withoutPrimary ? { isForRoom: false, since: 0 } : shortageOf(facts, pods, baseline, turnover),
-      coming: Math.max(owed, startingCount(facts, pods)),
-      mayBlock: !workload.optsOut && !overridesOf(facts.observed).allowPendingPods,
-    }
-  }),
-)
-
-export const workloadHealth = (facts: RunFacts, workload: Workload): WorkloadHealth => healthIn(facts)(workload)
+export const workloadHealth = memoizePair((facts: RunFacts, workload: Workload): WorkloadHealth => {
+  const pods = podsByState(facts, workload)
+  const record = isRevised(facts, workload) ? undefined : workloadRecords(facts.lock).get(workload.uid)
+  const baseline = record?.ready ?? 0
+  const withoutPrimary = serviceWithoutPrimary(facts, workload, record?.primaryOf)
+  const awaitedSuccessors = countAwaitedSuccessors(facts, pods, baseline)
+  const expected = Math.max(awaitedSuccessors, countStarting(facts, pods))
+  const shortage = withoutPrimary ? { isForRoom: false, since: 0 } : shortageOf(facts, pods, baseline)
+  const mayBlock = !workload.optsOut && facts.requires.readyPods
+  return { ...pods, baseline, withoutPrimary, awaitedSuccessors, expected, shortage, mayBlock }
+})
 
 export function healthOfPod(facts: RunFacts, pod: TrimmedPod): WorkloadHealth | undefined {
   const workload = workloadOfPod(facts, pod)
@@ -100,22 +88,27 @@ export function healthOfPod(facts: RunFacts, pod: TrimmedPod): WorkloadHealth | 
 
 /** The workloads that the operation has evicted from, and that still exist. */
 export const disturbedWorkloads = (facts: RunFacts): WorkloadHealth[] =>
-  (facts.lock.workloads ?? []).flatMap(({ uid }) => findWorkload(facts, uid) ?? []).map(healthIn(facts))
+  (facts.lock.workloads ?? [])
+    .flatMap(({ uid }) => findWorkload(facts, uid) ?? [])
+    .map((one) => workloadHealth(facts, one))
 
 function podsByState(facts: RunFacts, workload: Workload): PodsByState {
   const { pods, wanted, object } = workload
-  const live = pods.filter(isLive)
-  const { ready = [], unready = [] } = Object.groupBy(live, (pod) => (isReadyPod(facts, pod) ? 'ready' : 'unready'))
-  const [stopping, uncreated] = [pods.filter(isDeleting), Math.max(0, wanted - live.length)]
-  return {
-    ...{ workload, ready, unready, stopping, uncreated },
-    available: object?.spec.minReadySeconds
-      ? Math.min(ready.length, object.status?.availableReplicas ?? 0)
-      : ready.length,
-    broken: unready.filter((pod) => isUnready(pod, facts.now)),
-    due: Math.min(uncreated, stopping.filter((pod) => isStoppingInTime(pod, facts.now)).length),
-  }
+  const { ready = [], unready = [] } = Object.groupBy(pods.filter(isLive), (pod) =>
+    podState(facts, pod).kind === 'Ready' ? 'ready' : 'unready',
+  )
+  const reported = object?.spec.minReadySeconds ? (object.status?.availableReplicas ?? 0) : ready.length
+  const available = Math.min(ready.length, reported)
+  const unreadyOnNodes = unready.filter((pod) =>
+    ['Starting', 'NotReady', 'Failing'].includes(podState(facts, pod).kind),
+  )
+  const uncreated = Math.max(0, wanted - ready.length - unready.length)
+  return { workload, ready, available, unready, unreadyOnNodes, uncreated, terminating: pods.filter(isDeleting) }
 }
+
+/** Counts the pods that will be created as soon as their predecessors have stopped. */
+const countReplacing = ({ uncreated, terminating }: PodsByState, now: number): number =>
+  Math.min(uncreated, terminating.filter((pod) => isStoppingInTime(pod, now)).length)
 
 /** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
 export function shortfall(
@@ -133,80 +126,55 @@ export function shortfall(
 
 /** All members can be Ready while nothing promotes one, for example because their operator is down. */
 export function serviceWithoutPrimary(
-  { observed: { scheduling } }: RunFacts,
+  facts: RunFacts,
   { optsOut, wanted }: Workload,
   uids: readonly string[] | undefined,
 ): Service | undefined {
   if (uids === undefined || optsOut || wanted === 0) return undefined
-  return scheduling?.services?.find(
-    (service) => uids.includes(service.metadata.uid) && !podsByService(scheduling).get(service)?.some(isEndpoint),
+  return facts.observed.scheduling?.services?.find(
+    (service) => uids.includes(service.metadata.uid) && !podsOfService(facts, service).some(isEndpoint),
   )
 }
 
-function turnoverOf({ lock, batch, now }: RunFacts, { workload, ready, unready }: PodsByState): TrimmedPod[] {
-  const record = workloadRecords(lock).get(workload.uid)
-  if (record === undefined || unready.length === 0) return []
-  const recoveredAt = momentOf(record.recovered ? (record.recoveredAt ?? lock.recoveriesAt) : undefined, NEVER)
-  const batchEndedAt = batch === undefined ? momentOf(lock.lastBatchAt, NEVER) : NEVER
-  // A large workload may never be whole. A ReplicaSet creates successors at once, so one Ready pod from after the batch shows that they exist.
-  const proofs = workload.kind === 'Deployment' || workload.kind === 'ReplicaSet' ? ready.map(createdAt) : []
-  const settledAt = proofs.reduce((first, at) => (at > batchEndedAt ? Math.min(first, at) : first), recoveredAt)
-  const isOnlySlow = (pod: TrimmedPod): boolean =>
-    createdAt(pod) > batchEndedAt && !failureOf(pod, now) && !schedulingFailureOf(pod)
-  return unready.filter((pod) => createdAt(pod) > settledAt && (isStarting(pod, now) || isOnlySlow(pod)))
-}
-
-const NEVER = Number.POSITIVE_INFINITY
-
-function shortageOf(
-  facts: RunFacts,
-  pods: PodsByState,
-  baseline: number,
-  turnover: readonly TrimmedPod[],
-): Shortage | undefined {
+function shortageOf(facts: RunFacts, pods: PodsByState, baseline: number): Shortage | undefined {
   const { recovered, shortSince } = workloadRecords(facts.lock).get(pods.workload.uid) ?? {}
-  const isExcused = (pod: TrimmedPod): boolean =>
-    turnover.includes(pod) || excusedPods(facts).has(pod) || isGivenUp(facts, pod)
-  // Turnover also has a time before the successor exists, and one in which it is Ready but not yet available.
-  const changing = pods.due + pods.ready.length - pods.available
-  if (shortfall(pods, baseline, isExcused) <= (recovered && !creationRefusal(facts, pods.workload) ? changing : 0))
-    return undefined
-  return {
-    isForRoom: shortfall(pods, baseline, (pod) => isExcused(pod) || displacedPods(facts).includes(pod)) === 0,
-    since: recovered ? momentOf(shortSince, facts.now) : 0,
-  }
+  const isExcused = (pod: TrimmedPod): boolean => podState(facts, pod).excuse !== undefined
+  // Churn also has a time before the successor exists, and one in which it is Ready but not yet available.
+  const churning = countReplacing(pods, facts.now) + pods.ready.length - pods.available
+  const tolerated = recovered && !creationRefusal(facts, pods.workload) ? churning : 0
+  if (shortfall(pods, baseline, isExcused) <= tolerated) return undefined
+  const isForRoom = shortfall(pods, baseline, (pod) => isExcused(pod) || !!podState(facts, pod).isDisplaced) === 0
+  return { isForRoom, since: recovered ? momentOf(shortSince, facts.now) : 0 }
 }
 
-function startingCount(facts: RunFacts, pods: PodsByState): number {
-  const isComing = (pod: TrimmedPod): boolean =>
-    isStarting(pod, facts.now) &&
-    !schedulingFailureOf(pod) &&
-    !isNodeDown(facts, nodeNameOf(pod)) &&
-    !cannotTakeOver(facts, pod)
-  return Math.min(shortfall(pods, pods.workload.wanted), pods.unready.filter(isComing).length + pods.due)
-}
-
-function owedTo(facts: RunFacts, pods: PodsByState, baseline: number): number {
-  const owed = shortfall(pods, baseline, (pod) => cannotTakeOver(facts, pod))
-  if (owed === 0 || !overridesOf(facts.observed).allowPendingPods) return owed
-  if (pods.stopping.length > 0 || pods.broken.some((pod) => !failureOf(pod, facts.now))) return owed
-  return creationRefusal(facts, pods.workload) === undefined && facts.now < drainStart(facts) + SCHEDULING_MS ? owed : 0
+function countStarting(facts: RunFacts, pods: PodsByState): number {
+  const starting = pods.unready
+    .filter((pod) => isStarting(pod, facts.now) && podState(facts, pod).kind !== 'Unschedulable')
+    .filter((pod) => !isNodeDown(facts, nodeNameOf(pod)) && isAwaited(facts, pod))
+  return Math.min(shortfall(pods, pods.workload.wanted), starting.length + countReplacing(pods, facts.now))
 }
 
 /** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
 const SCHEDULING_MS = 30_000
 
-/** Whether waiting for this pod is pointless, because it cannot become Ready while the batch's nodes are cordoned. */
-function cannotTakeOver(facts: RunFacts, pod: TrimmedPod): boolean {
-  const { allowNoRoom, allowPendingPods } = overridesOf(facts.observed)
-  const staysOnLeavingNode = leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)
-  if (staysOnLeavingNode || excusedPods(facts).has(pod)) return true
-  if (allowPendingPods && failureOf(pod, facts.now) !== undefined) return true
-  if (schedulingFailureOf(pod) === undefined || !displacedPods(facts).includes(pod)) return false
-  return allowNoRoom || allowPendingPods || waitsForBatch(facts, pod)
+function countAwaitedSuccessors(facts: RunFacts, pods: PodsByState, baseline: number): number {
+  const count = shortfall(pods, baseline, (pod) => !isAwaited(facts, pod))
+  if (count === 0 || facts.requires.readyPods || pods.terminating.length > 0) return count
+  if (pods.unreadyOnNodes.some((pod) => podState(facts, pod).kind !== 'Failing')) return count
+  return !creationRefusal(facts, pods.workload) && facts.now < drainStart(facts) + SCHEDULING_MS ? count : 0
 }
 
-/** After a scale-down or a replacement with surge, no node comes back that the pod could wait for. */
+/** Whether a drain waits for this unready pod. It does not if an override says so, or if the wait could never end. */
+function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
+  const { kind, isDisplaced, excuse } = podState(facts, pod)
+  if (leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)) return false
+  if (kind === 'Failing') return facts.requires.readyPods
+  if (!isDisplaced) return true
+  if (excuse !== undefined && excuse !== 'Churn') return false
+  return kind === 'Pending' || (facts.requires.room && !waitsForBatch(facts, pod))
+}
+
+/** Whether the pod fits only on a node of the batch. After a scale-down or a replacement with surge, no such node comes back. */
 export function waitsForBatch({ observed: { scheduling }, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
   if (scheduling === undefined || lock.type === 'Scale' || batch?.surge) return false
   return (
@@ -233,11 +201,14 @@ export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   const refusal = unready.length === 0 || uncreated > 0 ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined) return notReady(`its pods cannot be created: ${refusal}`)
   for (const pod of unready) {
-    const [unschedulable, failure] = [schedulingFailureOf(pod), failureOf(pod, facts.now)]
-    if (unschedulable)
-      return { reason: NodeReason.PodsPending, message: `${podName(pod)} has no node: ${unschedulable}` }
-    if (failure)
-      return { reason: NodeReason.PodsFailing, message: `${podName(pod)} fails: ${failure} on ${nodeNameOf(pod)}` }
+    const state = podState(facts, pod)
+    if (state.kind === 'Unschedulable')
+      return { reason: NodeReason.PodsPending, message: `${podName(pod)} has no node: ${state.message}` }
+    if (state.kind === 'Failing')
+      return {
+        reason: NodeReason.PodsFailing,
+        message: `${podName(pod)} fails: ${state.message} on ${nodeNameOf(pod)}`,
+      }
   }
   return notReady(
     unready.length === 0 ? 'a successor has yet to be created' : `not Ready: ${someOf(unready.map(podName))}`,

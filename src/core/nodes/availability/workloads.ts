@@ -11,7 +11,7 @@ import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
-import { memoize } from '../../../base/memoize.ts'
+import { memoize, memoizePair } from '../../../base/memoize.ts'
 import { budgetsOf } from '../../drain/budgets.ts'
 import { optsOut } from '../../drain/do-not-disrupt.ts'
 import { ownerName, podsByController } from '../../drain/pod.ts'
@@ -64,7 +64,8 @@ function builtInWorkload(
     kind === 'StatefulSet'
       ? (object as StatefulSet).status?.updateRevision
       : metadata.annotations?.[Annotation.deploymentRevision]
-  const [name, wanted] = [nameWithKind(kind, object), spec.replicas ?? 1]
+  const name = nameWithKind(kind, object)
+  const wanted = spec.replicas ?? 1
   return { kind, object, uid: metadata.uid, name, wanted, revision, optsOut: optsOut(object), pods } as BuiltInWorkload
 }
 
@@ -90,29 +91,29 @@ export const workloadRecords = memoize(
   (lock: OperationLock): ReadonlyMap<string, WorkloadRecord> => new Map(lock.workloads?.map((one) => [one.uid, one])),
 )
 
-/** Such an owner does not say how many pods it wants. It wants those that it has, and one for each that is owed to it. */
-function otherWorkload({ observed, lock }: RunFacts, scheduling: SchedulingFacts, uid: string): Workload | undefined {
-  const pods = podsByController(scheduling.pods).get(uid) ?? []
+/** An unknown controller does not say how many pods it wants. Kobe assumes the pods that it has, or that it had before the evictions. */
+const otherWorkload = memoizePair((facts: RunFacts, uid: string): Workload | undefined => {
+  const { services = [], owners } = facts.observed.scheduling ?? {}
+  const pods = podsOfController(facts, uid)
   const record: Partial<WorkloadRecord> | undefined =
-    workloadRecords(lock).get(uid) ?? observed.cluster.status?.damage?.find((one) => one.uid === uid)
-  const owner = record?.owner ?? ownerOf(pods.find((pod) => servesForOtherOwner(pod, scheduling.services)))
+    workloadRecords(facts.lock).get(uid) ?? facts.observed.cluster.status?.damage?.find((one) => one.uid === uid)
+  const owner = record?.owner ?? ownerOf(pods.find((pod) => servesForOtherOwner(pod, services)))
   if (owner === undefined) return undefined
-  const all = scheduling.owners?.get(kindKey(owner))
+  const all = owners?.get(kindKey(owner))
   const object = all?.get(uid)
   const live = pods.filter(isLive).length
-  if (object ? isDeleting(object) : live === 0 && (all !== undefined || !hasService(scheduling, record)))
-    return undefined
+  if (object ? isDeleting(object) : live === 0 && (all !== undefined || !hasService(services, record))) return undefined
   const revision = object?.metadata.generation?.toString()
-  const wanted = Math.max(live, stillOwed(record, revision))
+  const wanted = Math.max(live, unrecoveredBaseline(record, revision))
   const isOptedOut = [...pods, object ?? []].flat().some(optsOut)
   return { kind: 'Other', uid, name: owner.name, owner, pods, wanted, revision, optsOut: isOptedOut }
-}
+})
 
-const stillOwed = ({ ready = 0, ...record }: Partial<WorkloadRecord> = {}, revision?: string): number =>
+const unrecoveredBaseline = ({ ready = 0, ...record }: Partial<WorkloadRecord> = {}, revision?: string): number =>
   record.recovered || isNewRevision(record.revision, revision) ? 0 : ready
 
 /** Without the right to read an owner, its Services show whether it still exists. */
-const hasService = ({ services = [] }: SchedulingFacts, record: Partial<WorkloadRecord> | undefined): boolean =>
+const hasService = (services: readonly Service[], record: Partial<WorkloadRecord> | undefined): boolean =>
   services.some(({ metadata }) => record?.services?.includes(metadata.uid))
 
 function ownerOf(pod: TrimmedPod | undefined): WorkloadRecord['owner'] {
@@ -129,18 +130,13 @@ export const UNKNOWN_REVISION = 'unknown'
 export const isNewRevision = (before: string | undefined, now: string | undefined): boolean =>
   before !== undefined && before !== UNKNOWN_REVISION && now !== undefined && before !== now
 
-const otherWorkloads = memoize((_facts: RunFacts) => new Map<string, Workload | undefined>())
-
 /** `uid` is that of the workload or of one of its ReplicaSets. Returns undefined for pods that are no workload, and after a deletion. */
 export function findWorkload(facts: RunFacts, uid: string | undefined): Workload | undefined {
   const { scheduling } = facts.observed
   if (scheduling === undefined || !uid) return undefined
   const index = indexOf(scheduling)
-  const builtIn = index.get(ownerOfGroup(podsByController(scheduling.pods).get(uid) ?? NO_PODS)) ?? index.get(uid)
-  if (builtIn !== undefined) return builtIn
-  const others = otherWorkloads(facts)
-  if (!others.has(uid)) others.set(uid, otherWorkload(facts, scheduling, uid))
-  return others.get(uid)
+  const builtIn = index.get(ownerOfGroup(podsOfController(facts, uid))) ?? index.get(uid)
+  return builtIn ?? otherWorkload(facts, uid)
 }
 
 /** Finds a Deployment, StatefulSet or ReplicaSet even if it has no pod. */
@@ -164,11 +160,13 @@ export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload)
 }
 
 export const podsOn = ({ observed: { scheduling } }: RunFacts, node: string): TrimmedPod[] =>
-  (scheduling &&
-    snapshotOf(scheduling)
-      .host(node)
-      ?.residents.map(({ pod }) => pod)) ??
-  []
+  (scheduling && snapshotOf(scheduling).host(node))?.residents.map(({ pod }) => pod) ?? []
+
+export const podsOfController = ({ observed: { scheduling } }: RunFacts, uid: string): readonly TrimmedPod[] =>
+  (scheduling && podsByController(scheduling.pods).get(uid)) ?? NO_PODS
+
+export const podsOfService = ({ observed: { scheduling } }: RunFacts, service: Service): readonly TrimmedPod[] =>
+  (scheduling && podsByService(scheduling).get(service)) ?? NO_PODS
 
 export const nodeNameOf = ({ spec }: TrimmedPod): string => spec?.nodeName ?? ''
 
@@ -201,7 +199,7 @@ export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
     return member !== undefined && isLeaving ? member : []
   })
 
-/** Those of them that serve. The pods of a node that is down serve nobody. */
+/** The nodes to drain that are up. The pods of a node that is down serve nobody. */
 export const leavingNodes = memoize(
   (facts: RunFacts): ReadonlyMap<string, ClusterNode> =>
     new Map(
@@ -237,8 +235,8 @@ export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined
 }
 
 /** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */
-export function workloadsBehind(facts: RunFacts, scheduling: SchedulingFacts, service: Service): Workload[] {
+export function workloadsBehind(facts: RunFacts, service: Service): Workload[] {
   const recorded = facts.lock.workloads?.filter(({ services }) => services?.includes(service.metadata.uid)) ?? []
-  const present = (podsByService(scheduling).get(service) ?? []).map((pod) => workloadOfPod(facts, pod))
+  const present = podsOfService(facts, service).map((pod) => workloadOfPod(facts, pod))
   return [...new Set([...present, ...recorded.map(({ uid }) => findWorkload(facts, uid))])].flatMap((one) => one ?? [])
 }

@@ -8,15 +8,15 @@ import { belongsToNode, hasEmptyDir, podName, podsByController } from '../../dra
 import { type Finding, previewDrain } from '../../drain/preview.ts'
 import { podsByService } from '../../drain/services.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
+import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
 import { isAwaitedBudget } from '../availability/closed-budgets.ts'
 import { doomedDaemons } from '../availability/daemons.ts'
 import { isDamaged } from '../availability/damage.ts'
 import { unsettledPods } from '../availability/evicted-pods.ts'
-import { irreplaceableMembers, whyHeld } from '../availability/kept-pods.ts'
 import { hasMembers, isPrimary } from '../availability/members.ts'
 import { isUnready, lacksNode } from '../availability/pod-health.ts'
 import { majorityOf } from '../availability/pod-sets.ts'
-import { lastingRefusal } from '../availability/refusals.ts'
+import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { optsIn, startsFirst } from '../availability/start-first.ts'
 import { podWebhooks } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
@@ -133,8 +133,8 @@ function mendingNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   if (findings === undefined) return undefined
   findings.mending ??= new Set(
     allWorkloads(facts).flatMap((workload) => {
-      const broken = hasMembers(workload) ? workloadHealth(facts, workload).broken : []
-      return broken.length > 0 && majorityOf(facts, workload) > 0 ? broken.map(nodeNameOf) : []
+      const unready = hasMembers(workload) ? workloadHealth(facts, workload).unreadyOnNodes : []
+      return unready.length > 0 && majorityOf(facts, workload) > 0 ? unready.map(nodeNameOf) : []
     }),
   )
   return findings.mending

@@ -6,7 +6,7 @@
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { plural } from '../../../base/plural.ts'
-import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/kept-pods.ts'
+import { nodesSharingDaemons, nodesSharingWorkloads } from '../availability/blocking-pods.ts'
 import { budgetOf, resolveAmount, unavailableIn } from '../limits/budget.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../limits/left-out.ts'
 import { copiesAtRisk } from '../limits/local-data.ts'

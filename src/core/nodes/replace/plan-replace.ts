@@ -21,7 +21,6 @@ import { aliveIn, isMissing, replacementsOf } from '../state/ledger.ts'
 import { isAutomatic } from '../state/operation.ts'
 import { settingsDrift } from '../state/out-of-date.ts'
 import { fail } from '../state/outcome.ts'
-import { overridesOf } from '../state/overrides.ts'
 import { missingData, named, type Problem } from '../state/problem.ts'
 import { coversGroup, isSelected, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
@@ -53,7 +52,7 @@ const uncordonOld = (facts: RunFacts): Step | undefined =>
 /** The nodes that were cordoned in advance counted as room for the evicted pods. The next batch cordons them again. */
 function makeRoom(facts: RunFacts): Step | undefined {
   const uncordon = uncordonOld(facts)
-  if (uncordon === undefined || overridesOf(facts.observed).allowPendingPods || !pendingProblem(facts)) return undefined
+  if (uncordon === undefined || !facts.requires.readyPods || !pendingProblem(facts)) return undefined
   return facts.batch === undefined || displacedPods(facts).some(schedulingFailureOf) ? uncordon : undefined
 }
 

@@ -5,7 +5,7 @@ import { parseDuration } from '../../../api/duration.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { DrainPolicy, SuccessorWait } from '../../drain/model.ts'
 import { onlyCopiesOn } from '../../placement/only-copies.ts'
-import { awaitsSuccessors, keptPods } from '../availability/kept-pods.ts'
+import { awaitsSuccessors, keptPods } from '../availability/index.ts'
 import { jobDeadline } from '../availability/long-jobs.ts'
 import { pendingTrial } from '../availability/proof.ts'
 import { webhookOrder } from '../availability/webhook-order.ts'
@@ -49,9 +49,9 @@ export function successorWait(facts: RunFacts): SuccessorWait {
 }
 
 /** Without surge, a successor may have nowhere to run until this node is replaced. An override accepts that it never has. */
-function successorsCanRun({ observed, batch }: RunFacts): boolean {
-  const { allowNoRoom, allowPendingPods, discardVolumes } = overridesOf(observed)
-  if (batch?.surge !== true || allowNoRoom || allowPendingPods) return false
+function successorsCanRun({ observed, batch, requires }: RunFacts): boolean {
+  const { discardVolumes } = overridesOf(observed)
+  if (batch?.surge !== true || !requires.room) return false
   const { scheduling } = observed
   return !discardVolumes || !batch.nodes.some(({ name }) => scheduling && onlyCopiesOn(scheduling, name)?.length)
 }

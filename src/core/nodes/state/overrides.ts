@@ -11,6 +11,16 @@ import { note } from './step.ts'
 
 export const overridesOf = ({ operation }: NodesObserved): Overrides => operation.spec.overrides ?? {}
 
+/** What an operation insists on, once its overrides are applied. `allowPendingPods` turns off all three. */
+export const requirementsOf = ({ allowPendingPods, allowNoRoom, acceptDamage }: Overrides) => ({
+  /** Workloads and DaemonSets must be Ready again, and a pod whose successor would fail keeps its node up. */
+  readyPods: !allowPendingPods,
+  /** Evicted pods must find a node. */
+  room: !allowPendingPods && !allowNoRoom,
+  /** What earlier operations have damaged must recover first. */
+  repair: !allowPendingPods && !acceptDamage,
+})
+
 interface Leftover {
   readonly since: string
 }

@@ -18,6 +18,7 @@ import type { Settings } from '../provider-facts.ts'
 import { commandTimeMs, runsCommands } from './command.ts'
 import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
+import { overridesOf, requirementsOf } from './overrides.ts'
 import type { Problem } from './problem.ts'
 import { isReplace } from './strategy.ts'
 import { isSuspect } from './suspect.ts'
@@ -29,6 +30,7 @@ export interface RunFacts {
   readonly now: number
   readonly spec: ManagedClusterSpec
   readonly lock: OperationLock
+  readonly requires: ReturnType<typeof requirementsOf>
   readonly groups: ReadonlyMap<string, NodeGroup>
   readonly byName: ReadonlyMap<string, ClusterNode>
   readonly byGroup: ReadonlyMap<string, readonly ClusterNode[]>
@@ -53,6 +55,7 @@ export function runFacts(observed: NodesObserved, lock: OperationLock, now: numb
     now,
     spec,
     lock,
+    requires: requirementsOf(overridesOf(observed)),
     groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
     byName: new Map(observed.members.map((member) => [member.name, member])),
     byGroup: Map.groupBy(observed.members, ({ group }) => group),

@@ -1,14 +1,14 @@
 /** Whether a ResourceQuota would refuse the successor of a pod. */
 
-import type { ResourceQuota } from '../../../api/builtin/core.ts'
-import type { TrimmedContainer, TrimmedPod } from '../../../api/builtin/pod.ts'
-import { quantityOf } from '../../../api/quantity.ts'
-import type { KubeObject } from '../../../api/resource.ts'
-import { selectorMatches } from '../../../base/label-selector.ts'
-import { memoize } from '../../../base/memoize.ts'
-import type { SchedulingFacts } from '../../placement/model.ts'
-import { amountOf, requestsOf } from '../../placement/requests.ts'
-import { nameWithKind } from './workloads.ts'
+import type { ResourceQuota } from '../../../../api/builtin/core.ts'
+import type { TrimmedContainer, TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { quantityOf } from '../../../../api/quantity.ts'
+import type { KubeObject } from '../../../../api/resource.ts'
+import { selectorMatches } from '../../../../base/label-selector.ts'
+import { memoize } from '../../../../base/memoize.ts'
+import type { SchedulingFacts } from '../../../placement/model.ts'
+import { amountOf, requestsOf } from '../../../placement/requests.ts'
+import { nameWithKind } from '../workloads.ts'
 
 const byNamespace = memoize((objects: readonly KubeObject[]) =>
   Map.groupBy(objects, ({ metadata }) => metadata.namespace),

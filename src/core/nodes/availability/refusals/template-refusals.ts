@@ -1,14 +1,14 @@
 /** Why a pod template is no longer admitted. Its running pods cannot tell, because admission gave them the defaults of their time. */
 
-import type { LimitRange } from '../../../api/builtin/core.ts'
-import type { LimitRangeItem } from '../../../api/builtin/generated/types.ts'
-import type { TrimmedContainer } from '../../../api/builtin/pod.ts'
-import { quantityOf } from '../../../api/quantity.ts'
-import type { KubeObject } from '../../../api/resource.ts'
-import type { SchedulingFacts } from '../../placement/model.ts'
-import { amountOf } from '../../placement/requests.ts'
+import type { LimitRange } from '../../../../api/builtin/core.ts'
+import type { LimitRangeItem } from '../../../../api/builtin/generated/types.ts'
+import type { TrimmedContainer } from '../../../../api/builtin/pod.ts'
+import { quantityOf } from '../../../../api/quantity.ts'
+import type { KubeObject } from '../../../../api/resource.ts'
+import type { SchedulingFacts } from '../../../placement/model.ts'
+import { amountOf } from '../../../placement/requests.ts'
+import { nameWithKind, type Workload } from '../workloads.ts'
 import { containersOf, inNamespace } from './quotas.ts'
-import { nameWithKind, type Workload } from './workloads.ts'
 
 export function templateRefusal(scheduling: SchedulingFacts, { object }: Workload): string | undefined {
   const spec = object?.spec.template?.spec

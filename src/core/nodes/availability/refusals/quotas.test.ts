@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { schedulingFacts } from '../../../../test/support/fixtures/placement.ts'
+import { schedulingFacts } from '../../../../../test/support/fixtures/placement.ts'
 import { quotaRefusal } from './quotas.ts'
 
 const metadata = { name: 'team', namespace: 'default', uid: 'team' }

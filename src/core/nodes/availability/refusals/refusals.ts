@@ -1,32 +1,32 @@
 /** Why the API server would not create a workload's pods. */
 
-import type { Service } from '../../../api/builtin/core.ts'
-import type { Pod, TrimmedPod } from '../../../api/builtin/pod.ts'
-import { quantityOf } from '../../../api/quantity.ts'
-import type { KubeObject } from '../../../api/resource.ts'
-import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
-import { isRecord } from '../../../base/is-record.ts'
-import { memoize } from '../../../base/memoize.ts'
-import { describeViolations, standardsOf } from '../../../base/pod-security/standards.ts'
-import { podsByService } from '../../drain/services.ts'
-import type { SchedulingFacts } from '../../placement/model.ts'
-import { snapshotOf } from '../../placement/snapshot.ts'
-import { hooksOf } from '../state/hooks.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { momentOf } from '../state/run-facts.ts'
-import { createdAt } from './pod-health.ts'
-import { quotaRefusal } from './quotas.ts'
-import { templateRefusal } from './template-refusals.ts'
-import { type PodWebhook, podWebhooks, selectsByLabel, selectsPod } from './webhooks.ts'
+import type { Service } from '../../../../api/builtin/core.ts'
+import type { Pod, TrimmedPod } from '../../../../api/builtin/pod.ts'
+import { quantityOf } from '../../../../api/quantity.ts'
+import type { KubeObject } from '../../../../api/resource.ts'
+import { DEFAULT_REBOOT_SETTINGS } from '../../../../api/v1alpha1/provider-settings.ts'
+import { isRecord } from '../../../../base/is-record.ts'
+import { memoize } from '../../../../base/memoize.ts'
+import { describeViolations, standardsOf } from '../../../../base/pod-security/standards.ts'
+import type { SchedulingFacts } from '../../../placement/model.ts'
+import { snapshotOf } from '../../../placement/snapshot.ts'
+import { hooksOf } from '../../state/hooks.ts'
+import type { RunFacts } from '../../state/run-facts.ts'
+import { momentOf } from '../../state/run-facts.ts'
+import { createdAt } from '../pod-health.ts'
+import { type PodWebhook, podWebhooks, selectsByLabel, selectsPod } from '../webhooks.ts'
 import {
   isEndpoint,
   isLive,
   isNewRevision,
+  podsOfService,
   REVISION_HASH,
   type Workload,
   workloadRecords,
   workloadsBehind,
-} from './workloads.ts'
+} from '../workloads.ts'
+import { quotaRefusal } from './quotas.ts'
+import { templateRefusal } from './template-refusals.ts'
 
 /** The API server's reason for not creating the workload's pods, if it is known. */
 export function creationRefusal({ observed }: RunFacts, { uid, object }: Workload): string | undefined {
@@ -59,7 +59,7 @@ export function lastingRefusal(facts: RunFacts, workload: Workload): string | un
   )
 }
 
-/** A webhook that the running batch has taken down is not among them: it comes back with that batch. */
+/** Returns the webhooks that refuse pods because they are down. One that the running batch has taken down comes back with that batch. */
 const closedGates = memoize((facts: RunFacts): PodWebhook[] => {
   const { scheduling } = facts.observed
   if (scheduling?.namespaces === undefined) return []
@@ -68,8 +68,7 @@ const closedGates = memoize((facts: RunFacts): PodWebhook[] => {
     return record !== undefined && !record.recovered
   }
   const isUp = (service: Service): boolean =>
-    podsByService(scheduling).get(service)?.some(isEndpoint) ||
-    workloadsBehind(facts, scheduling, service).some(isMoving)
+    podsOfService(facts, service).some(isEndpoint) || workloadsBehind(facts, service).some(isMoving)
   return podWebhooks(scheduling).filter(({ isGate, service }) => isGate && !(service && isUp(service)))
 })
 
@@ -111,11 +110,8 @@ function accountRefusal({ serviceAccounts }: SchedulingFacts, { metadata, spec }
 }
 
 function securityRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string | undefined {
-  const {
-    name,
-    labels,
-    managedFields = [],
-  } = snapshotOf(scheduling).namespaces?.get(pod.metadata.namespace ?? '')?.metadata ?? {}
+  const namespace = snapshotOf(scheduling).namespaces?.get(pod.metadata.namespace ?? '')
+  const { name, labels, managedFields = [] } = namespace?.metadata ?? {}
   // The API server may exempt a pod from the level, which shows only in its having been admitted under the present labels.
   const wasAdmitted =
     managedFields.length > 0 &&

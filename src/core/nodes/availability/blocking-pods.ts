@@ -1,0 +1,98 @@
+/** Finds the pods that keep their node out of a batch. */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { podName } from '../../drain/pod.ts'
+import type { PodPlacement } from '../../placement/model.ts'
+import type { ClusterNode } from '../model.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isForced, isServing } from '../state/run-facts.ts'
+import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
+import type { PodSet } from './pod-sets.ts'
+import { hasUnbudgetedMembers, setsOf, workloadSet } from './pod-sets.ts'
+import { ownPodsRefusal } from './refusals/refusals.ts'
+import { startsFirst, stuckRestart } from './start-first.ts'
+import { healthOfPod, workloadHealth } from './workload-health.ts'
+import type { Workload } from './workloads.ts'
+import { findWorkload, isReadyPod, nodeNameOf, podsOfController, podsOn } from './workloads.ts'
+
+export const mustStay = (pod: TrimmedPod, why: string): Problem => ({
+  reason: NodeReason.PodMustStay,
+  message: `${podName(pod)} ${why}`,
+})
+
+const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.split('-').at(-1))
+
+/** The Ready members that a StatefulSet would not recreate, because an earlier member on another node is not Ready. */
+export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
+  if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
+  const { ready, unreadyOnNodes, mayBlock } = workloadHealth(facts, workload)
+  return (mayBlock ? ready : []).filter((pod) =>
+    unreadyOnNodes.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
+  )
+}
+
+/** Returns the floor that a drain of the pod's node would reach. While new pods are refused, no eviction gains a successor. */
+function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
+  const isReached = ({ floor, ready, awaitedSuccessors }: PodSet): boolean =>
+    floor?.kind === 'Refusal'
+      ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
+      : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floor.count
+  const floor = setsOf(facts, pod).find(isReached)?.floor
+  const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
+  return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
+}
+
+/** Why the pod's node cannot go down until the pod's owner changes something; undefined if it can. */
+export function whyHeld(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
+  const why = reachedFloor(facts, pod)?.why ?? doomedDaemons(facts).get(pod) ?? stuckRestart(facts, pod)
+  return why === undefined ? undefined : mustStay(pod, why)
+}
+
+/** Keeps a blocked node from being cordoned in vain. A node that also runs an unready member goes, because that may restore the majority. */
+export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
+  if (isForced(facts)) return undefined
+  const refusal = facts.requires.readyPods ? ownPodsRefusal(facts) : undefined
+  if (refusal !== undefined)
+    return { reason: NodeReason.PreflightFailed, message: `the pods of Kobe's own Jobs would be refused: ${refusal}` }
+  const mayBeMended = (pod: TrimmedPod): boolean =>
+    healthOfPod(facts, pod)?.unreadyOnNodes.some((one) => nodeNameOf(one) === nodeNameOf(pod)) === true &&
+    !['Refusal', 'Sick'].includes(reachedFloor(facts, pod)?.kind ?? '')
+  const held = going.filter(isServing).flatMap(({ name }) => {
+    const problems = podsOn(facts, name).flatMap((pod) => (mayBeMended(pod) ? [] : (whyHeld(facts, pod) ?? [])))
+    return problems.map(({ message }) => `${name}: ${message}`)
+  })
+  return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held.sort()) }
+}
+
+/** The nodes that must go in a later batch, because pods of one set would wait for several nodes at once. */
+export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodPlacement[]): string[] {
+  const entries = [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
+    ([workload, own]) => {
+      if (workload === undefined || own.every(({ verdict }) => verdict === 'Fits')) return []
+      const sets = new Set(workloadSet(facts, workload).ready.flatMap((pod) => setsOf(facts, pod)))
+      const hasMembers = hasUnbudgetedMembers(facts, workload)
+      return [...sets].map((set) => ({ set, own, oneByOne: hasMembers && set.name === workload.name }))
+    },
+  )
+  return [...Map.groupBy(entries, ({ set }) => set)].flatMap(([set, parts]) => {
+    const own = parts.flatMap((part) => part.own)
+    const waiting = own.filter(({ verdict }) => verdict !== 'Fits').length
+    const isAtRisk = set.mustStay > 0 && (parts.some(({ oneByOne }) => oneByOne) || waiting >= set.ready.length)
+    return isAtRisk ? [...new Set(own.map(({ from }) => from))].sort().slice(1) : []
+  })
+}
+
+/** The nodes that must go in a later batch, because a DaemonSet would have no Ready pod left. */
+export function nodesSharingDaemons(facts: RunFacts, members: readonly ClusterNode[]): string[] {
+  const names = new Set(members.map(({ name }) => name))
+  return awaitedDaemonSets(facts).flatMap(({ metadata }) => {
+    const pods = podsOfController(facts, metadata.uid)
+    if (pods.some((pod) => !names.has(nodeNameOf(pod)) && isReadyPod(facts, pod))) return []
+    const nodes = pods.filter((pod) => isReadyPod(facts, pod)).map(nodeNameOf)
+    return nodes.length > 1 ? nodes.sort().slice(-1) : []
+  })
+}

@@ -1,0 +1,156 @@
+/**
+ * Decides whether a pod may be evicted now. The pod that a controller creates in place of an evicted one is its successor.
+ * `pod-state.ts` gives each pod a state, `workload-health.ts` counts the states of a workload, and `pod-sets.ts` turns counts into limits.
+ *
+ * No batch starts until the workloads of earlier batches (`recovery.ts`) and operations (`damage.ts`) are Ready again. A node is not
+ * cordoned if its drain would break a floor (`blocking-pods.ts`). During a drain, a pod stays if one of these rules keeps it:
+ *
+ * 1. The last pod of an admission webhook for this pod is moving (`webhook-order.ts`).
+ * 2. Its Deployment has opted to start the new pod first, so a rolling update replaces the pod (`start-first.ts`).
+ * 3. Its StatefulSet has no PodDisruptionBudget, and would not recreate it, because an earlier member on another node is not Ready.
+ * 4. Its budget was open earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
+ * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands.
+ * 6. Moved pods fail on changed nodes, or the first of them has yet to stay Ready there for the soak time (`proof.ts`).
+ *
+ *   set                                      `mustStay`, while pods are expected     `floor`, always
+ *   a workload that wants one pod            none
+ *   a workload under a budget                one pod; the budget decides the rest
+ *   members, as of a StatefulSet             all but one                             the majority of three or more, unless it is lost
+ *   any other workload                       all but its `maxUnavailable` (25%), which is at least one pod
+ *   also, if its new pods would be refused                                           one pod (`refusals/`)
+ *   also, if its other pods are not Ready                                            one pod (`sick-workloads.ts`)
+ *   a Service over several workloads         one endpoint
+ *   the Service of a webhook                                                         the pod that must admit its own successor
+ *
+ * Rules 2 to 6 keep only Ready pods. Pods of Jobs, and of workloads that opt out, belong to no set. A drain evicts whatever no rule keeps,
+ * and the API server still enforces budgets. `allowPendingPods` (see `facts.requires`) turns off recovery, the floors, and rules 1, 3 and 6.
+ * Successors that are Failing or Unschedulable are then not expected. With `allowNoRoom`, Unschedulable successors are not expected.
+ *
+ * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so pod A is evicted and
+ * pod B is kept. While A's successor is Pending, Starting or Failing, it is expected, and B stays. Once it is Ready, B is evicted. If it
+ * fits only on the drained node, it is not expected: B is evicted, and the plan has warned of that gap.
+ */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { memoize } from '../../../base/memoize.ts'
+import { needsNewPlace } from '../../drain/filters.ts'
+import { belongsToNode, isCritical, podName } from '../../drain/pod.ts'
+import type { ClusterNode } from '../model.ts'
+import type { Problem } from '../state/problem.ts'
+import type { RunFacts } from '../state/run-facts.ts'
+import { isForced } from '../state/run-facts.ts'
+import { irreplaceableMembers, mustStay } from './blocking-pods.ts'
+import { closedDuringDrain } from './closed-budgets.ts'
+import { isPrimary } from './members.ts'
+import { failingOnChangedNodes } from './moved-pods.ts'
+import { hasUnbudgetedMembers, type PodSet, setsOf } from './pod-sets.ts'
+import { nodesAwaitingProof, proofProblem, soakingPod } from './proof.ts'
+import { awaitingRestart, keptByDrain } from './start-first.ts'
+import { webhookOrder } from './webhook-order.ts'
+import { causeOfShortage, workloadHealth } from './workload-health.ts'
+import type { Workload } from './workloads.ts'
+import { budgetsCovering, isEndpoint, leavingNodes, leavingWorkloads, nodeNameOf, podsOn } from './workloads.ts'
+
+interface Kept {
+  readonly pod: TrimmedPod
+  /** What the pod waits for. Undefined if the pod only lets another pod go first. */
+  readonly problem: Problem | undefined
+}
+
+function untilSuccessor(facts: RunFacts, pod: TrimmedPod, workload: Workload, more = ''): Problem {
+  const { reason, message } = causeOfShortage(facts, workload)
+  return { reason, message: `${podName(pod)} stays until ${workload.name} has a Ready successor (${message})${more}` }
+}
+
+/** The pods that the drains of the batch must not evict yet, by UID. */
+export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
+  const kept = webhookOrder(facts).kept.map(
+    ({ pod, awaited }): Kept => ({
+      pod,
+      problem: awaited && untilSuccessor(facts, pod, awaited, '; it serves a webhook for this pod'),
+    }),
+  )
+  const candidates: TrimmedPod[] = []
+  for (const workload of leavingWorkloads(facts)) {
+    const restarting = awaitingRestart(facts, workload)
+    const own = workloadHealth(facts, workload).ready.filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
+    const isStuck =
+      hasUnbudgetedMembers(facts, workload) && irreplaceableMembers(facts, workload).some((pod) => own.includes(pod))
+    const more = restarting && '; its rollout is unfinished'
+    if (restarting === undefined && !isStuck) candidates.push(...own)
+    else kept.push(...(restarting ?? own).map((pod) => ({ pod, problem: untilSuccessor(facts, pod, workload, more) })))
+  }
+  kept.push(
+    ...candidates.map((pod) => ({ pod, problem: closedDuringDrain(facts, pod) })).filter(({ problem }) => problem),
+  )
+  const staying = new Set(kept.map(({ pod }) => pod))
+  const free = candidates.filter((pod) => !staying.has(pod))
+  return new Map(
+    [...kept, ...keptBySets(facts, free), ...keptForProof(facts)].map((one) => [one.pod.metadata.uid, one]),
+  )
+})
+
+/** A forced drain does not wait for the proof, because at its deadline it would delete pods that it never tried to evict. */
+function keptForProof(facts: RunFacts): Kept[] {
+  const problem = isForced(facts) ? failingOnChangedNodes(facts) : proofProblem(facts)
+  if (problem === undefined) return []
+  return nodesAwaitingProof(facts)
+    .flatMap(({ name }) => podsOn(facts, name))
+    .filter((pod) => isEndpoint(pod) && !belongsToNode(pod))
+    .map((pod) => ({ pod, problem }))
+}
+
+const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
+
+/**
+ * IMPORTANT: the order is fixed, so that a cache which has not seen the last eviction yet keeps the same pods. It is also that of the
+ * drain, which would otherwise wait for a kept pod before it evicts the one that was let go.
+ */
+function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] {
+  // A primary goes after its replicas, so that it does not hand its role to one that is about to go.
+  const rank = (pod: TrimmedPod): number =>
+    4 * Number(isCritical(pod)) + 2 * Number(isPrimary(facts, pod)) + Number(budgetsCovering(facts, pod).length === 0)
+  const going = new Map<PodSet, number>()
+  const undrained = memoize((set: PodSet) => set.ready.filter((pod) => isLeaving(facts, pod) && !needsNewPlace(pod)))
+  const keeps = (set: PodSet): boolean => {
+    const taken = going.get(set) ?? 0
+    const left = set.available - undrained(set).length - taken - 1
+    if (set.floor !== undefined && left < set.floor.count) return true
+    return set.mustStay > 0 && left < set.mustStay && taken + set.expected > 0
+  }
+  const problemOf = (pod: TrimmedPod, set: PodSet): Problem | undefined => {
+    if (set.awaited !== undefined) return untilSuccessor(facts, pod, set.awaited)
+    return going.has(set) ? undefined : set.floor && mustStay(pod, set.floor.why)
+  }
+  return candidates
+    .toSorted((a, b) => rank(a) - rank(b) || (podName(a) < podName(b) ? -1 : 1))
+    .flatMap((pod) => {
+      const sets = setsOf(facts, pod)
+      const set = sets.find(keeps)
+      if (set !== undefined) return { pod, problem: problemOf(pod, set) }
+      for (const one of sets) going.set(one, (going.get(one) ?? 0) + 1)
+      return []
+    })
+}
+
+/** Whether the drains wait for pods, rather than for evictions. */
+export const awaitsSuccessors = (facts: RunFacts): boolean =>
+  [...keptPods(facts).values()].some(({ problem }) => problem)
+
+/** What the node's drain waits for, if it keeps a pod. */
+export function keptProblem(facts: RunFacts, member: ClusterNode): Problem | undefined {
+  // An operator that has just taken over has not planned the drain yet.
+  const isKept = (pod: TrimmedPod): boolean =>
+    member.drain === undefined ? nodeNameOf(pod) === member.name : keptByDrain(member).includes(podName(pod))
+  return [...keptPods(facts).values()].find(({ pod, problem }) => problem && isKept(pod))?.problem
+}
+
+/** Returns the Ready pods that allow the eviction of the pods with these UIDs. No API server checks them, so Kobe's view must be recent. */
+export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): TrimmedPod[] {
+  const isEvicted = ({ metadata }: TrimmedPod): boolean => evicted.has(metadata.uid)
+  const going = evicted.size === 0 ? [] : leavingWorkloads(facts).flatMap(({ pods }) => pods.filter(isEvicted))
+  const staying = [...new Set(going.flatMap((pod) => setsOf(facts, pod)))].flatMap(({ ready, mustStay, floor }) =>
+    ready.filter((pod) => !isEvicted(pod)).slice(0, Math.max(mustStay, floor?.count ?? 0)),
+  )
+  return [...new Set(staying.concat(soakingPod(facts) ?? []))]
+}
