@@ -55,8 +55,8 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   readonly probing?: Omit<FallbackOptions, 'clock'>
   /** Default: the connection in the cluster's spec. */
   readonly clientOf?: (cluster: ManagedCluster) => KubeClient | undefined
-  /** The heap that managed clusters get a share of. Default: the limit of this process. */
-  readonly heapBytes?: number | undefined
+  /** Default: a share of the heap of this process. */
+  readonly memory?: MemoryBudget | undefined
   /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
@@ -80,7 +80,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       options.clientOf?.(cluster) ?? (await connectCluster(client, cluster, { ...options.probing, clock }, log)),
     kubeconfigOf: (cluster) => cachedKubeconfig(caches, cluster),
     recorderOf,
-    memory: new MemoryBudget(options.heapBytes ?? heapLimit(processEnv()['NODE_OPTIONS'])),
+    memory: options.memory ?? new MemoryBudget(heapLimit(processEnv()['NODE_OPTIONS'])),
     clock,
     log,
   })

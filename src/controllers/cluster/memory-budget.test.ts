@@ -17,7 +17,8 @@ const READS_PODS = [
 
 async function startWorld(options = {}) {
   const clock = new FakeClock()
-  const world = await startSyntheticCluster({ nodes: 10, podsPerNode: 30, clock, heapBytes, ...options })
+  const memory = new MemoryBudget(heapBytes)
+  const world = await startSyntheticCluster({ nodes: 10, podsPerNode: 30, clock, memory, ...options })
   await clock.advance(15_000)
   const setChecks = async (healthChecks: object[]) => {
     await world.client.patch(MANAGED_CLUSTERS, refOf(await world.cluster()), {
@@ -59,6 +60,14 @@ test('its running operation uncordons the nodes that it was draining, and stops 
   await world.setChecks(READS_PODS)
   expect(await world.status()).toMatchObject({ phase: 'Failed', message: expect.stringContaining('does not fit') })
   expect([await world.cordoned(), world.cloud.calls.filter((call) => call.startsWith('update'))]).toEqual([0, []])
+})
+
+test('an estimate that the heap does not confirm ends no operation, even while the cluster loads again', async () => {
+  await using world = await startWorld({ blocked: true, memory: new MemoryBudget(heapBytes, () => false) })
+  await world.roll(2)
+  await world.clock.advance(5_000)
+  await world.setChecks(READS_PODS)
+  expect([(await world.status())?.phase, await world.cordoned()]).toEqual(['Running', 2])
 })
 
 test('its running operation brings back a machine that is down', async () => {

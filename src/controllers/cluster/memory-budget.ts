@@ -1,10 +1,16 @@
 /** Shares the operator's heap among the caches of its managed clusters, so that one of them cannot end the process. */
-import { getHeapStatistics } from 'node:v8'
+
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { CacheSize } from './cache-size.ts'
 
 const MIB = 2 ** 20
 /** The rest is for pools, plans and garbage. */
 const HEAP_SHARE = 0.45
+/** With more of the heap in use, the process spends its time collecting garbage, and a new list could end it. */
+const MAX_LIVE_SHARE = 0.7
+/** A measurement pauses the process, so the estimate has to change by this share of the heap before the next one. */
+const MEASURE_EVERY_SHARE = 0.02
 /** A refused cluster needs this much spare room to be accepted again, or it would come and go with its pods. */
 const MARGIN = 1.1
 
@@ -18,7 +24,7 @@ export interface Allotment {
 }
 
 interface Holder {
-  /** Whether the cluster has been in sync. One that is still loading is refused first. */
+  /** Whether the cluster has been in sync, or has a running operation. The estimate alone refuses only other clusters. */
   isEstablished(): boolean
   /** Must stop the caches from growing. */
   refuse(): void
@@ -32,12 +38,23 @@ export function heapLimit(nodeOptions = ''): number {
   return Number(flags.at(-1)?.[1]) * MIB || getHeapStatistics().heap_size_limit
 }
 
-export class MemoryBudget {
-  readonly #limit: number
-  readonly #accepted = new Map<CacheSize, Holder>()
+/** V8's figure includes garbage, so a high one is read again after a collection. */
+function isLiveHeapAbove(bytes: number): boolean {
+  if (getHeapStatistics().used_heap_size <= bytes) return false
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc()')
+  return getHeapStatistics().used_heap_size > bytes
+}
 
-  constructor(heapBytes: number) {
-    this.#limit = heapBytes * HEAP_SHARE
+export class MemoryBudget {
+  readonly #heapBytes: number
+  readonly #isHeapAbove: typeof isLiveHeapAbove
+  readonly #accepted = new Map<CacheSize, Holder>()
+  #estimateAtMeasurement = 0
+
+  constructor(heapBytes: number, isHeapAbove = isLiveHeapAbove) {
+    this.#heapBytes = heapBytes
+    this.#isHeapAbove = isHeapAbove
   }
 
   get #used(): number {
@@ -51,7 +68,7 @@ export class MemoryBudget {
     const wanted = (): number => this.#used + size.bytes * MARGIN
     return {
       size,
-      fits: () => !size.isListing && wanted() <= this.#limit,
+      fits: () => !size.isListing && wanted() <= this.#heapBytes * HEAP_SHARE,
       describe() {
         // The figures are coarse, so that the status does not change with every pod.
         const heapMiB = roundUp(wanted() / HEAP_SHARE, 128)
@@ -62,11 +79,18 @@ export class MemoryBudget {
   }
 
   #enforce(): void {
-    if (this.#used <= this.#limit) return
+    if (this.#used <= this.#heapBytes * HEAP_SHARE) return
     const largestFirst = [...this.#accepted].sort(([a], [b]) => b.bytes - a.bytes)
-    const [size, holder] =
-      largestFirst.find(([{ bytes }, one]) => bytes > 0 && !one.isEstablished()) ?? largestFirst[0] ?? []
+    const newcomer = largestFirst.find(([{ bytes }, one]) => bytes > 0 && !one.isEstablished())
+    if (newcomer === undefined && !this.#isHeapFull()) return
+    const [size, holder] = newcomer ?? largestFirst[0] ?? []
     if (size !== undefined) this.#accepted.delete(size)
     holder?.refuse()
+  }
+
+  #isHeapFull(): boolean {
+    if (Math.abs(this.#used - this.#estimateAtMeasurement) < this.#heapBytes * MEASURE_EVERY_SHARE) return false
+    this.#estimateAtMeasurement = this.#used
+    return this.#isHeapAbove(this.#heapBytes * MAX_LIVE_SHARE)
   }
 }

@@ -6,6 +6,7 @@
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
+import { lockOf } from '../../core/nodes/state/held-cluster.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
@@ -69,6 +70,8 @@ interface OpenSession {
   /** When it was opened, or seen to be current; monotonic. */
   currentAt: number
   wasCurrent: boolean
+  /** The latest version that a caller has passed. */
+  cluster: ManagedCluster
   readonly lastPageAt: () => number
   /** Whether the cluster has to be refused now. */
   isTooLarge(): boolean
@@ -98,6 +101,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     const connection = fingerprint(options, cluster)
     const present = held.get(key)
     const isSame = present?.connection === connection
+    if (isSame) present.cluster = cluster
     const isRefused = isSame && present.isTooLarge()
     const wasRefused = present?.session.tooLarge !== undefined
     if (isSame && isRefused === wasRefused && isUsable(present, options.clock.monotonic())) return present.session
@@ -155,11 +159,9 @@ async function open(
   const closable = await connect(cluster)
   const followed = followClient(closable, clock, notify)
   const { client } = followed
-  const [untrimmed, openedAt, ownLog] = [
-    untrimmedKinds(cluster),
-    clock.monotonic(),
-    log.child({ cluster: objectKey(cluster) }),
-  ]
+  const untrimmed = untrimmedKinds(cluster)
+  const openedAt = clock.monotonic()
+  const ownLog = log.child({ cluster: objectKey(cluster) })
   let stopping: Promise<void> | undefined
   const refuse = (): void => {
     ownLog.warn({}, "the cluster does not fit in the operator's memory; its status will say how much it needs")
@@ -167,7 +169,7 @@ async function open(
     notify()
   }
   const { size, fits, describe, release } = memory.allot(
-    isRefused ? undefined : { refuse, isEstablished: () => opened.wasCurrent },
+    isRefused ? undefined : { refuse, isEstablished: () => opened.wasCurrent || lockOf(opened.cluster) !== undefined },
   )
   const caches = startSessionCaches({ followed, untrimmed, size, isRefused, notify, clock, log: ownLog })
   const recorder = recorderOf(client)
@@ -176,6 +178,7 @@ async function open(
   const fitsAgain = (): boolean => clock.monotonic() - openedAt >= SHORTEST_REFUSAL_MS && caches.isCurrent() && fits()
   const opened: OpenSession = {
     connection,
+    cluster,
     currentAt: openedAt,
     wasCurrent: false,
     lastPageAt: followed.lastPageAt,

@@ -54,7 +54,7 @@ export interface NodesOperator {
 
 /** Options for an operator replica, such as the node it runs on and its metrics registry. */
 export type OperatorFacts = Partial<
-  Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock' | 'heapBytes'>
+  Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock' | 'memory'>
 >
 
 export interface NodesWorld extends AsyncDisposable {

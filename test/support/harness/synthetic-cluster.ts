@@ -10,6 +10,7 @@ import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { demoCluster, demoMachines } from '../../../src/cli/up/demo-nodes.ts'
 import { applyMergePatch } from '../../../src/control-plane/patch/merge-patch.ts'
+import type { MemoryBudget } from '../../../src/controllers/cluster/memory-budget.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import type { Clock } from '../../../src/kube/clock.ts'
@@ -28,7 +29,7 @@ export interface SyntheticOptions {
   readonly clock: Clock
   /** A budget refuses every eviction. */
   readonly blocked?: boolean
-  readonly heapBytes?: number
+  readonly memory?: MemoryBudget
   readonly wrapProvider?: (provider: Provider) => Provider
 }
 
@@ -121,7 +122,7 @@ function createApi({ nodes, podsPerNode, blocked }: SyntheticOptions) {
 }
 
 export async function startSyntheticCluster(options: SyntheticOptions) {
-  const { clock, heapBytes, wrapProvider = (provider) => provider } = options
+  const { clock, memory, wrapProvider = (provider) => provider } = options
   const { client, patchNode, podWatches } = createApi(options)
   const size = { control: 0, etcd: 0, workers: options.nodes }
   const cloud = createFakeCloud(Object.fromEntries(demoMachines(size)))
@@ -142,7 +143,7 @@ export async function startSyntheticCluster(options: SyntheticOptions) {
   )
   const counts: RequestCounts = new Map()
   const providers = [countProviderReads(wrapProvider({ ...fake, start }), counts)]
-  const operator = await startNodesOperator(countRequests(client, counts), silentLog, { providers, clock, heapBytes })
+  const operator = await startNodesOperator(countRequests(client, counts), silentLog, { providers, clock, memory })
   const ref = { name: 'roll', namespace: NAMESPACE }
   return {
     client,
