@@ -2,17 +2,14 @@
 
 import { networkInterfaces } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { MemberRecord } from '../backends/embedded/records/member-record.ts'
-import { NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
+import { type MemberRecord, NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
 import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { readHostDns } from '../cluster-dns/upstream.ts'
-import type { Pki } from '../pki/index.ts'
-import { createPki, issueServingCertificate } from '../pki/index.ts'
+import { createPki, issueServingCertificate, type Pki } from '../pki/index.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
-import type { ServiceRange } from './service-range.ts'
-import { serviceRangeWithout } from './service-range.ts'
+import { type ServiceRange, serviceRangeWithout } from './service-range.ts'
 
 export const CLUSTER_DOMAIN = 'cluster.local'
 /** Leads the API server to the APIs that this process serves. */

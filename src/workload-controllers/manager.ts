@@ -8,9 +8,11 @@ import { createCronJobController } from './cron-job/controller.ts'
 import { createDaemonSetController } from './daemon-set/controller.ts'
 import { createDeploymentController } from './deployment/controller.ts'
 import { createDisruptionBudgetController } from './disruption-budget/controller.ts'
-import { createEndpointMirrorController } from './endpoint-mirror/controller.ts'
-import { createEndpointSliceController } from './endpoint-slice/controller.ts'
-import { createEndpointsController } from './endpoints/controller.ts'
+import {
+  createEndpointMirrorController,
+  createEndpointSliceController,
+  createEndpointsController,
+} from './endpoints/controllers.ts'
 import { createCaches } from './engine/caches.ts'
 import type { ManagerDeps, Random } from './engine/deps.ts'
 import type { ManagedController } from './engine/planned-controller.ts'

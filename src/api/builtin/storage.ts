@@ -1,5 +1,4 @@
-import type { KubeObject } from '../resource.ts'
-import { kindsOf } from '../resource.ts'
+import { type KubeObject, kindsOf } from '../resource.ts'
 import type * as k8s from './generated/types.ts'
 
 export type PersistentVolumeClaim = k8s.PersistentVolumeClaim

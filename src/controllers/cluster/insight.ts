@@ -2,12 +2,10 @@
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import type { KeyedQueue } from '../../base/keyed-queue.ts'
-import { createKeyedQueue } from '../../base/keyed-queue.ts'
+import { createKeyedQueue, type KeyedQueue } from '../../base/keyed-queue.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ObstacleFacts } from '../../core/nodes/model.ts'
-import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
-import { factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import { factsOf, planRollout, type RolloutObserved, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import type {
@@ -38,8 +36,7 @@ import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster, observeObstacles } from './observe-cluster.ts'
 import { operationsOf } from './operations-of.ts'
-import type { ClusterSession } from './sessions.ts'
-import { ifComplete } from './sessions.ts'
+import { type ClusterSession, ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
 /** A session that was just opened needs a moment to sync its caches. */

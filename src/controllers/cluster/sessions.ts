@@ -15,8 +15,7 @@ import { objectKey } from '../../kube/object-key.ts'
 import type { ClientAt } from '../../providers/provider.ts'
 import { followClient } from './followed-client.ts'
 import type { MemoryBudget } from './memory-budget.ts'
-import type { SessionCaches } from './session-caches.ts'
-import { startSessionCaches } from './session-caches.ts'
+import { type SessionCaches, startSessionCaches } from './session-caches.ts'
 import { untrimmedKinds } from './trim.ts'
 
 /** How long a closing session waits for its queued Events to be written. */

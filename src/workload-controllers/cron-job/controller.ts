@@ -1,9 +1,8 @@
 /** The CronJob controller. */
 
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
-import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { createPlannedController, type ManagedController } from '../engine/planned-controller.ts'
 import { planCronJob } from './plan-cron-job.ts'
 
 export function createCronJobController(deps: ManagerDeps): ManagedController {
@@ -15,6 +14,5 @@ export function createCronJobController(deps: ManagerDeps): ManagedController {
     observe: (cronJob) => ({ cronJob, jobs: jobs.byIndex(BY_CONTROLLER, cronJob.metadata.uid) }),
     plan: planCronJob,
     createsOrDeletes: { Job: jobs },
-    sources: [onChange(jobs, ownerKeys('CronJob'))],
   })
 }

@@ -4,11 +4,10 @@ import type { DaemonSet } from '../../api/builtin/apps.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { backoffMs } from '../../base/backoff.ts'
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
-import { createPlannedController, type ManagedController, onChange, type Source } from '../engine/planned-controller.ts'
+import { createPlannedController, type ManagedController, type Source } from '../engine/planned-controller.ts'
 import { nodeOf, planDaemonSet } from './plan-daemon-set.ts'
 
 const BACKOFF = { baseMs: 1000, maxMs: 900_000 }
@@ -58,7 +57,7 @@ export function createDaemonSetController(deps: ManagerDeps): ManagedController 
     forget: (key) => failures.delete(key),
     createsOrDeletes: { Pod: pods, ControllerRevision: revisions },
     adopts: { caches: [pods, revisions], claim: ({ spec }) => ({ selector: spec.selector }) },
-    sources: [onChange(pods, ownerKeys('DaemonSet')), onChange(revisions, ownerKeys('DaemonSet')), nodeChanges],
+    sources: [nodeChanges],
     reads: [nodes],
   })
 }

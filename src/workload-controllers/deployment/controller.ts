@@ -22,7 +22,7 @@ export function createDeploymentController(deps: ManagerDeps): ManagedController
     plan: planDeployment,
     createsOrDeletes: { ReplicaSet: replicaSets },
     adopts: { caches: [replicaSets], claim: ({ spec }) => ({ selector: spec.selector }) },
-    sources: [onChange(replicaSets, ownerKeys('Deployment')), onChange(pods, deploymentOf)],
+    sources: [onChange(pods, deploymentOf)],
     reads: [pods],
   })
 

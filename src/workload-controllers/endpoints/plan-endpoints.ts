@@ -6,9 +6,9 @@ import type { EndpointAddress } from '../../api/builtin/generated/types.ts'
 import type { Endpoint, EndpointPort } from '../../api/builtin/networking.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { backendsOf, inheritedLabels, selectsPods } from '../endpoint-slice/plan-endpoint-slices.ts'
 import { NOTHING, type Plan } from '../engine/plan.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
+import { backendsOf, inheritedLabels, selectsPods } from './plan-endpoint-slices.ts'
 
 export interface ObservedEndpoints {
   readonly service: Service

@@ -8,9 +8,8 @@ import { earliest } from '../../base/earliest.ts'
 import { createExpectations, type Expectations } from '../../kube/cache/expectations.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { refOf } from '../../kube/client/request-path.ts'
-import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/controller.ts'
-import { enqueueOnChange, type KeysOf } from '../../kube/controller/sources.ts'
+import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { enqueueOnChange, type KeysOf, ownerKeys } from '../../kube/controller/sources.ts'
 import { createWriter } from '../../kube/controller/writer.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
@@ -35,7 +34,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed, K extends str
   /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
   readonly observe: (subject: T) => Observed | undefined | Promise<Observed | undefined>
   readonly plan: (observed: Observed, now: number) => Plan<NoInfer<K>>
-  /** The caches of the kinds that the plan may create or delete. Without its cache, a write could not be awaited. */
+  /** The caches of the kinds that the plan may create or delete. A change in one wakes the object's owner in its namespace, by name. */
   readonly createsOrDeletes?: Readonly<Record<K, Informer<KubeObject>>>
   /** Other caches that have to sync before the first pass. */
   readonly reads?: readonly Informer<KubeObject>[]
@@ -69,6 +68,8 @@ export function createPlannedController<T extends KubeObject, Observed, K extend
   const { name, subjects, reads = [], sources = [], concurrency = 2 } = options
   const caches: Readonly<Record<string, Informer<KubeObject>>> = options.createsOrDeletes ?? {}
   const expectations = createExpectations({ caches, clock: deps.clock })
+  const { kind, namespaced } = subjects.type
+  const owned = namespaced ? Object.values(caches).map((cache) => onChange(cache, ownerKeys(kind))) : []
   const recorder = deps.recorder(options.component)
   const controller = createController(
     { clock: deps.clock, log: deps.log, jitter: deps.random },
@@ -76,7 +77,7 @@ export function createPlannedController<T extends KubeObject, Observed, K extend
       name,
       concurrency,
       subjects,
-      sources: (queue) => [...sources, ...orphanSources(options)].map((source) => source(queue)),
+      sources: (queue) => [...owned, ...sources, ...orphanSources(options)].map((source) => source(queue)),
       reconcile: (subject, key) => pass({ deps, options, expectations, recorder }, subject, key),
       forget(key) {
         expectations.forget(key)

@@ -1,7 +1,6 @@
 /** The Job controller, and the one that lets go of pods whose Job has ended or is gone. */
 
 import type { Job } from '../../api/builtin/batch.ts'
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
@@ -23,7 +22,6 @@ export function createJobController(deps: ManagerDeps): ManagedController {
       caches: [pods],
       claim: (job) => ({ selector: job.spec.selector, finalizer: TRACKING_FINALIZER, isPassive: !isRunning(job) }),
     },
-    sources: [onChange(pods, ownerKeys('Job'))],
   })
 }
 

@@ -3,10 +3,9 @@
 import type { ReplicaSet, ReplicationController } from '../../api/builtin/apps.ts'
 import type { LabelSelector } from '../../base/label-selector.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
-import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
+import { createPlannedController, type ManagedController } from '../engine/planned-controller.ts'
 import { planReplicaSet } from './plan-replica-set.ts'
 
 export function createReplicaSetController(deps: ManagerDeps): ManagedController {
@@ -35,6 +34,5 @@ function keepReplicas<T extends ReplicaSet | ReplicationController>(
     plan: planReplicaSet,
     createsOrDeletes: { Pod: pods },
     adopts: { caches: [pods], claim: (subject) => ({ selector: selectorOf(subject) }) },
-    sources: [onChange(pods, ownerKeys(type.kind))],
   })
 }

@@ -2,10 +2,9 @@
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'
 import type { KubeObject } from '../../api/resource.ts'
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
-import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
+import { createPlannedController, type ManagedController, wakeAll } from '../engine/planned-controller.ts'
 import { planStatefulSet } from './plan-stateful-set.ts'
 
 const mayOwn = ({ metadata: claim }: KubeObject, { metadata }: StatefulSet): boolean =>
@@ -37,10 +36,6 @@ export function createStatefulSetController(deps: ManagerDeps): ManagedControlle
         fits: (object) => object.metadata.name.replace(/-[^-]+$/, '') === metadata.name,
       }),
     },
-    sources: [
-      onChange(pods, ownerKeys('StatefulSet')),
-      onChange(revisions, ownerKeys('StatefulSet')),
-      wakeAll(claims, statefulSets, mayOwn),
-    ],
+    sources: [wakeAll(claims, statefulSets, mayOwn)],
   })
 }

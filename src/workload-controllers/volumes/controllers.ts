@@ -2,7 +2,6 @@
 
 import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
-import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange, wakeAll } from '../engine/planned-controller.ts'
@@ -21,8 +20,6 @@ export function createEphemeralVolumeController(deps: ManagerDeps): ManagedContr
     observe: (pod) => ({ pod, claimNamed: (name) => claims.get(pod.metadata.namespace, name) }),
     plan: planEphemeralClaims,
     createsOrDeletes: { PersistentVolumeClaim: claims },
-    // By name, so that a pod also learns when the claim of its predecessor has gone.
-    sources: [onChange(claims, ownerKeys('Pod'))],
   })
 }
 

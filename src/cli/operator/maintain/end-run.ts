@@ -18,8 +18,7 @@ import { causeText } from '../../live/watch-operation.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
 import type { Run } from './follow-run.ts'
 import { writeReport } from './report-file.ts'
-import type { RunResult } from './run-result.ts'
-import { printRunResult } from './run-result.ts'
+import { printRunResult, type RunResult } from './run-result.ts'
 import { cordonedNodes, howToRepair, withRetries } from './session.ts'
 
 const MOST_NAMED = 20

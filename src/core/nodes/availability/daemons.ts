@@ -1,10 +1,8 @@
 /** A restarted or upgraded node is back once the DaemonSet pods that were Ready on it, and that it should still run, are Ready again. */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
-import { containerStatusesOf } from '../../../api/builtin/pod.ts'
+import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
-import type { DaemonNode } from '../../../api/v1alpha1/availability-status.ts'
-import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
+import { type DaemonNode, MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -19,8 +17,7 @@ import type { DaemonSet } from '../../placement/model.ts'
 import { isRolledBack } from '../limits/repair.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isServing, momentOf } from '../state/run-facts.ts'
+import { isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { createdAt, failureOf, isFlapping, isStarting, isUnready, lacksNode } from './pod-health.ts'
 import {

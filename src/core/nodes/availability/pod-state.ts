@@ -7,13 +7,11 @@ import { podName } from '../../drain/pod.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { podsGivenUp } from '../limits/local-data.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { momentOf } from '../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { displacedPods } from './evicted-pods.ts'
 import { createdAt, failureOf, isStarting, isUnready, lacksNode } from './pod-health.ts'
-import type { Workload } from './workloads.ts'
-import { isLive, isReadyPod, nodeNameOf, workloadOfPod, workloadRecords } from './workloads.ts'
+import { isLive, isReadyPod, nodeNameOf, type Workload, workloadOfPod, workloadRecords } from './workloads.ts'
 
 type Condition =
   /** `NodeDown` still reports Ready, but its machine is down. `Finished` has succeeded or failed for good. */

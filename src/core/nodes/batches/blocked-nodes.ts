@@ -24,8 +24,7 @@ import { allWorkloads, budgetsCovering, nodeNameOf, workloadOfPod } from '../ava
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import { crowdedOut, roomProblem } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isForced } from '../state/run-facts.ts'
+import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
 /** A search that finds no room checks every node, so only this many nodes without room are passed over. */

@@ -19,8 +19,7 @@ import { workloadHealth } from '../availability/workload-health.ts'
 import { allWorkloads, budgetsCovering, nodeNameOf, podsOn, workloadOfPod } from '../availability/workloads.ts'
 import { isRunningJob } from '../limits/workload.ts'
 import type { ForeseenGap } from '../state/cluster-insight.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isForced, isServing } from '../state/run-facts.ts'
+import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import {
   type DrainedTogether,

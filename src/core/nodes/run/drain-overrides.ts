@@ -12,8 +12,7 @@ import { webhookOrder } from '../availability/webhook-order.ts'
 import { blockedPods } from '../batches/blocked-nodes.ts'
 import type { ClusterNode } from '../model.ts'
 import { overridesOf } from '../state/overrides.ts'
-import type { RunFacts } from '../state/run-facts.ts'
-import { isForced, isServing, momentOf } from '../state/run-facts.ts'
+import { isForced, isServing, momentOf, type RunFacts } from '../state/run-facts.ts'
 
 export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<DrainPolicy> | undefined {
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined

@@ -11,8 +11,7 @@ import { describeViolations, standardsOf } from '../../../../base/pod-security/s
 import type { SchedulingFacts } from '../../../placement/model.ts'
 import { snapshotOf } from '../../../placement/snapshot.ts'
 import { hooksOf } from '../../state/hooks.ts'
-import type { RunFacts } from '../../state/run-facts.ts'
-import { momentOf } from '../../state/run-facts.ts'
+import { momentOf, type RunFacts } from '../../state/run-facts.ts'
 import { createdAt } from '../pod-health.ts'
 import { type PodWebhook, podWebhooks, selectsByLabel, selectsPod } from '../webhooks.ts'
 import {

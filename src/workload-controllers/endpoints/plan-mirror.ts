@@ -5,8 +5,8 @@ import { ENDPOINTS, type Endpoints, type Service } from '../../api/builtin/core.
 import type { Endpoint, EndpointSlice } from '../../api/builtin/networking.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type Content, writeSlices } from '../endpoint-slice/write-slices.ts'
 import type { Plan } from '../engine/plan.ts'
+import { type Content, writeSlices } from './write-slices.ts'
 
 export interface ObservedMirror {
   readonly endpoints: Endpoints
