@@ -1,6 +1,7 @@
 /**
  * An operator may close its budget after each move, as Elasticsearch's does while it rebalances. A budget that was open when an earlier
- * batch began is therefore waited for. One that opens only through a cordon is never stored, because no batch begins with a cordon.
+ * batch began is therefore waited for. Other operators move their primary and open their budget only when they see a cordon. Such a
+ * budget is closed when a batch begins, so it is never stored or waited for.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -71,7 +72,7 @@ export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode
   return undefined
 }
 
-/** The budget may also close between two pods of one batch. A drain timeout that somebody has chosen still applies then. */
+/** A budget may also change to allow no disruption during a drain. The pod then waits, unless the user has set a drain timeout. */
 export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
   const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')
   return budget && drainPolicyOf(facts.observed.cluster).maxTimeoutMs ? problemOf(budget, pod) : undefined

@@ -1,6 +1,6 @@
 /**
  * Tracks evicted pods, whatever owns them. Their successors are recognized by their controller, which is stored
- * in the claim before the eviction, so an operator that takes over knows them too.
+ * in the lock before the eviction, so an operator that takes over knows them too.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'

@@ -1,11 +1,12 @@
 /**
  * Decides whether a pod may be evicted now. The pod that a controller creates in place of an evicted one is its successor.
  * `pod-state.ts` gives each pod a state, `workload-health.ts` counts the states of a workload, and `pod-sets.ts` turns counts into limits.
+ * What an operation must remember, such as each workload's Ready pods before the evictions, is stored in `facts.lock` (`records.ts`).
  *
  * No batch starts until the workloads of earlier batches (`recovery.ts`) and operations (`damage.ts`) are Ready again. A node is not
  * cordoned if its drain would break a floor (`blocking-pods.ts`). During a drain, a pod stays if one of these rules keeps it:
  *
- * 1. The last pod of an admission webhook for this pod is moving (`webhook-order.ts`).
+ * 1. The last pod of an admission webhook for this pod is moving, or this is such a pod, and has to go last (`webhook-order.ts`).
  * 2. Its Deployment has opted to start the new pod first, so a rolling update replaces the pod (`start-first.ts`).
  * 3. Its StatefulSet has no PodDisruptionBudget, and would not recreate it, because an earlier member on another node is not Ready.
  * 4. Its budget was open earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
@@ -15,16 +16,17 @@
  *   set                                      `mustStay`, while pods are expected     `floor`, always
  *   a workload that wants one pod            none
  *   a workload under a budget                one pod; the budget decides the rest
- *   members, as of a StatefulSet             all but one                             the majority of three or more, unless it is lost
- *   any other workload                       all but its `maxUnavailable` (25%), which is at least one pod
+ *   members, as of a StatefulSet             all but one                             the majority of three or more (`majorityFloor`)
+ *   any other workload                       all but what its own update takes down: 25% by default, and at least one pod
  *   also, if its new pods would be refused                                           one pod (`refusals/`)
- *   also, if its other pods are not Ready                                            one pod (`sick-workloads.ts`)
+ *   also, if a scheduled sibling is unready                                          one pod (`sick-workloads.ts`)
  *   a Service over several workloads         one endpoint
  *   the Service of a webhook                                                         the pod that must admit its own successor
  *
- * Rules 2 to 6 keep only Ready pods. Pods of Jobs, and of workloads that opt out, belong to no set. A drain evicts whatever no rule keeps,
- * and the API server still enforces budgets. `allowPendingPods` (see `facts.requires`) turns off recovery, the floors, and rules 1, 3 and 6.
- * Successors that are Failing or Unschedulable are then not expected. With `allowNoRoom`, Unschedulable successors are not expected.
+ * Rules 2 to 6 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts whatever no rule keeps,
+ * and the API server still enforces budgets. A forced drain cordons despite floors, and skips rule 4 and the soak. Repairs and rollbacks
+ * go ahead despite damage. `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not expected. `allowPendingPods`
+ * clears all of `facts.requires`: no rule waits for a Failing successor either, and recovery, the floors, and rules 1, 3 and 6 are off.
  *
  * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so pod A is evicted and
  * pod B is kept. While A's successor is Pending, Starting or Failing, it is expected, and B stays. Once it is Ready, B is evicted. If it
@@ -102,8 +104,8 @@ function keptForProof(facts: RunFacts): Kept[] {
 const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingNodes(facts).has(nodeNameOf(pod))
 
 /**
- * IMPORTANT: the order is fixed, so that a cache which has not seen the last eviction yet keeps the same pods. It is also that of the
- * drain, which would otherwise wait for a kept pod before it evicts the one that was let go.
+ * IMPORTANT: the order is fixed, so that a cache which has not seen the last eviction yet keeps the same pods. It must match the order of
+ * evictions in `core/drain`. Otherwise the drain would wait for a kept pod, and never reach the pod that may go.
  */
 function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] {
   // A primary goes after its replicas, so that it does not hand its role to one that is about to go.

@@ -87,15 +87,18 @@ function evictedAtOnce(workload: Workload): number {
 /** 0 for a workload that has no majority to keep. */
 export function majorityOf(facts: RunFacts, workload: Workload): number {
   if (workload.optsOut || !hasUnbudgetedMembers(facts, workload)) return 0
-  // An unknown controller's unready member is not part of the baseline, but it still counts while it is being recreated.
+  // An unknown controller seems to shrink while it recreates an unready member, so the number of pods before the evictions counts.
   const record =
     workload.kind === 'Other' && !isRevised(facts, workload)
       ? facts.lock.evicted?.find(({ uid }) => uid === workload.uid)
       : undefined
-  return majorityAmong(Math.max(workload.wanted, (record?.unready && record.placed) || 0))
+  return majorityAmong(Math.max(workload.wanted, record?.unready ? (record.placed ?? 0) : 0))
 }
 
-/** Members that wait for their own node count as Ready here: a majority that is pinned to one node has a gap, and blocks nothing. */
+/**
+ * A majority that is already lost has no floor. Evicted members that the drain does not await, mostly because they fit only on their own
+ * node, lower the floor. Otherwise a node that holds most members could never be drained.
+ */
 function majorityFloor(facts: RunFacts, workload: Workload): Floor | undefined {
   const majority = majorityOf(facts, workload)
   const { baseline, available, awaitedSuccessors, mayBlock } = workloadHealth(facts, workload)

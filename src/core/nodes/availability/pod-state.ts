@@ -97,7 +97,7 @@ const settledAt = memoizePair((facts: RunFacts, { uid, kind, pods }: Workload): 
   const record = workloadRecords(facts.lock).get(uid)
   if (record === undefined) return NEVER
   const recoveredAt = record.recovered ? momentOf(record.recoveredAt ?? facts.lock.recoveriesAt, NEVER) : NEVER
-  // A large workload may never be whole. A ReplicaSet creates successors at once, so one Ready pod from after the batch shows that they exist.
+  // A large workload may never have all pods Ready. A ReplicaSet creates successors at once, so none is newer than its first pod after the batch.
   const ready = kind === 'Deployment' || kind === 'ReplicaSet' ? pods.filter((pod) => isReadyPod(facts, pod)) : []
   return ready.map(createdAt).reduce((first, at) => (at > batchEndedAt(facts) && at < first ? at : first), recoveredAt)
 })

@@ -54,14 +54,14 @@ export function soakMs(facts: RunFacts): number {
   return defaultSoakMs(batchMs(facts))
 }
 
-/** A repeat may make another change, so the nodes of earlier attempts count only until it has changed one itself. */
+/** An operation that repeats a failed one may make another change, so earlier nodes count only until it has changed a node itself. */
 export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
   facts.lock.changed === undefined ? changedNodes(facts) : new Set(facts.lock.changed)
 
 export const lacksProof = (facts: RunFacts): boolean =>
   !facts.lock.proven && facts.spec.pace.canary !== 'Off' && changedNodes(facts).size > 0
 
-/** The nodes of the batch that the proof protects. Changing a suspect or damaged node again may be the repair. */
+/** Returns the batch's nodes that wait for the proof. A begun upgrade has to finish, and changing a suspect or damaged node may repair it. */
 export const nodesAwaitingProof = (facts: RunFacts): ClusterNode[] =>
   [...leavingNodes(facts).values()].filter(
     (member) =>
@@ -86,7 +86,7 @@ export const soakingPod = (facts: RunFacts): TrimmedPod | undefined =>
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined }
 
-/** Returns the claim once these nodes are changed. A proof on the nodes of an earlier attempt ends with the first of them. */
+/** Returns the lock once these nodes are changed. The operation's first own change discards a proof from an earlier attempt's nodes. */
 export function withChanged(lock: OperationLock, nodes: readonly string[]): OperationLock {
   if (nodes.length === 0) return lock
   const changed = [...(lock.changed ?? []), ...nodes].slice(-MAX_RECORDED)
@@ -101,7 +101,7 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
 export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
   !isRestart(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...changedNodes(facts)]) : undefined
 
-/** Returns the claim with the current state of the proof. */
+/** Returns the lock with the current state of the proof. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
   if (!checksChange(facts) || lock.suspicion !== undefined) return lock
   const next = lock.proven ? lock : withSoak(facts, lock)

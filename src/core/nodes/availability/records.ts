@@ -1,4 +1,4 @@
-/** Keeps the claim's records of workloads current. They are stored before the step that relies on them, so a crash loses nothing. */
+/** Updates the records of workloads in `status.operation`. They are stored before the step that relies on them, so a crash loses nothing. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -90,7 +90,7 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
   })
 }
 
-/** Only while the operation waits anyway: in a busy cluster, these writes could otherwise take the place of every step. */
+/** Stores when a recovered workload became short again. Each write postpones a step, so this happens only while the operation waits. */
 function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
   if (!record.recovered || (facts.lock.holdSince ?? record.shortSince) === undefined) return record
   const workload = facts.lock.holdSince === undefined ? undefined : findWorkload(facts, record.uid)
@@ -102,7 +102,7 @@ function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
 const flappingPods = (pods: Workload['pods'], record: WorkloadRecord | undefined, now: number): number =>
   record ? (record.flapping ?? 0) : pods.filter((pod) => isLive(pod) && isFlapping(pod, now)).length
 
-/** The number falls only with a new revision, or with what an owner has since it recovered. It rises if the workload has grown. */
+/** The baseline is the most Ready pods seen before any eviction. A new revision resets it, and an unknown controller's scale-down lowers it. */
 function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
   const { uid, wanted, pods, kind } = workload
   const known = workloadRecords(facts.lock).get(uid)
@@ -241,7 +241,7 @@ function soakEnd(facts: RunFacts): string | undefined {
   return new Date(now + defaultSoakMs(now - momentOf(lock.startedAt, now))).toISOString()
 }
 
-/** Returns the claim with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */
+/** Returns the lock with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */
 export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
   const { holdSince: _over, evicted, workloads, repairs, ...lock } = facts.lock
   return omitUndefined<OperationLock>({

@@ -36,7 +36,7 @@ import {
 
 export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
 
-/** Two pods of a pool member would be two clusters. */
+/** Kobe's own Deployments never opt in: each runs a leasable cluster, and a second pod would be a second cluster. */
 export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
   if (workload.kind !== 'Deployment') return false
   const { annotations, labels } = workload.object.metadata
@@ -113,7 +113,7 @@ function isRollingOut({ object: { metadata, status = {} } }: DeploymentWorkload)
   return observedGeneration < (metadata.generation ?? 0) || updatedReplicas < replicas
 }
 
-/** Why a stored restart will not replace the pods. The restart and its reversal are two generations. */
+/** Why a stored restart will not replace the pods. Two new generations without it mean that a tool such as Argo CD has reverted it. */
 function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: StartFirst): string | undefined {
   if (isRestarted(workload, record)) return undefined
   if ((workload.object.metadata.generation ?? 0) < record.generation + 2)

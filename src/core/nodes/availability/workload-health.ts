@@ -56,7 +56,7 @@ export interface WorkloadHealth extends PodsByState {
   readonly shortage: Shortage | undefined
   /** How many evicted pods lack a Ready successor, and could get one while the batch is cordoned. A Failing successor counts. */
   readonly awaitedSuccessors: number
-  /** How many more Ready pods a drain can wait for: the awaited successors, and pods that start for any other reason. */
+  /** How many more Ready pods a drain can wait for: the awaited successors or the starting pods, whichever are more. */
   readonly expected: number
   /** Whether the workload's pods may block a node. An opt-out or `allowPendingPods` turns this off. */
   readonly mayBlock: boolean
