@@ -3,7 +3,7 @@ import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
 import { ignoredForPods, unsupportedForPods } from '../../backend-parts/pods/unsupported.ts'
 import { plural } from '../../base/plural.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
-import { isUpstreamImage } from './render/input.ts'
+import { disablesPodCgroups, isUpstreamImage } from './render/input.ts'
 
 type Template = Pick<MemberTarget, 'backend' | 'cluster'>
 
@@ -47,5 +47,10 @@ export function ignoredSettings(template: Template): string[] {
   const ignored = template.backend.datastore?.goldenTemplates
     ? ['spec.backend.datastore.goldenTemplates has no effect: every database starts empty']
     : []
+  if (disablesPodCgroups(template)) {
+    ignored.push(
+      "--kubelet-arg=cgroups-per-qos=false in spec.cluster.serverArgs has no effect: it would let pods run outside of the member's limits, so remove it",
+    )
+  }
   return [...ignored, ...ignoredForPods(template)]
 }

@@ -81,7 +81,7 @@ func agent(m *Member) {
 	settings := object{"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
 		"authentication": object{"anonymous": object{"enabled": false}, "webhook": object{"enabled": true}, "x509": object{"clientCAFile": file("client-ca.crt", m.ClientCA)}},
 		"authorization":  object{"mode": "Webhook"}, "tlsCertFile": file("serving-kubelet.crt", m.ServingCert), "tlsPrivateKeyFile": file("serving-kubelet.key", m.ServingKey),
-		"containerRuntimeEndpoint": "unix://" + socket, "cgroupDriver": "cgroupfs", "kubeletCgroups": "/k3s", "failCgroupV1": false, "failSwapOn": false,
+		"containerRuntimeEndpoint": "unix://" + socket, "cgroupDriver": "cgroupfs", "kubeletCgroups": "/k3s", "failSwapOn": false,
 		"clusterDNS": []string{m.DNS}, "clusterDomain": *domain, "resolvConf": resolver(dir), "serializeImagePulls": false, "oomScoreAdj": 0,
 		"evictionHard": object{"imagefs.available": "5%", "nodefs.available": "5%"}, "imageGCHighThresholdPercent": 100}
 	start("kubelet", append([]string{"--config", file("kubelet.yaml", asJSON(settings)), "--kubeconfig", node, "--hostname-override", *nodeName, "--node-ip", address(),

@@ -47,3 +47,10 @@ export const isUpstreamImage = ({ backend }: Pick<K3sInput, 'backend'>): boolean
   /(^|\/)rancher\/k3s$/.test(backend.k3s?.image ?? K3S_DEFAULTS.image)
 
 export const hasMirrors = ({ cluster }: K3sInput): boolean => Object.keys(cluster.registryMirrors ?? {}).length > 0
+
+/** The value may be an argument of its own, k3s accepts it with dashes, and Go has several spellings of false. */
+const NO_POD_CGROUPS = /(^| )--?kubelet-arg[= ](--)?cgroups-per-qos=(false|f|0)( |$)/i
+
+/** A kubelet with that argument gives pods no parent cgroup. On cgroup v2, they would run outside of the member's limits. */
+export const disablesPodCgroups = ({ cluster }: Pick<K3sInput, 'cluster'>): boolean =>
+  NO_POD_CGROUPS.test(cluster.serverArgs.join(' '))

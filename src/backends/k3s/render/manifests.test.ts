@@ -5,6 +5,7 @@ import type { ClusterTemplate } from '../../../api/v1alpha1/cluster-pool.ts'
 import { FINGERPRINT_NAME, type Manifest } from '../../../backend-parts/render/manifest.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { k3sRenderer } from '../k3s-renderer.ts'
+import { ignoredSettings } from '../unsupported.ts'
 import type { K3sInput } from './input.ts'
 import { k3sWorkload } from './manifests.ts'
 
@@ -244,6 +245,38 @@ describe('the placement of a k3s member', () => {
       'kobe.kunobi.ninja/cluster': 'pool-ci-1',
       'kobe.kunobi.ninja/role': 'server',
     })
+  })
+})
+
+describe('the cgroups of a k3s member', () => {
+  it.each([
+    ['v1.34.9+k3s1', false],
+    ['v1.35.0+k3s1', true],
+    ['1.36.2', true],
+    ['nightly', false],
+  ])('version %s tells its kubelets to accept cgroup v1: %s', (version, isTold) => {
+    for (const { containers } of [pod({ version }), agents({ version })])
+      expect(containers[0].command[2].includes('--kubelet-arg=fail-cgroupv1=false')).toBe(isTold)
+  })
+
+  it.each([
+    '--kubelet-arg=cgroups-per-qos=false --kubelet-arg=enforce-node-allocatable=',
+    '--kubelet-arg cgroups-per-qos=False',
+    '--disable=traefik --kubelet-arg=--cgroups-per-qos=0',
+  ])('hold its pods despite %s, and the pool says so', (line) => {
+    const serverArgs = line.split(' ')
+    expect(args({ serverArgs }).at(-1)).toBe('--kubelet-arg=cgroups-per-qos=true')
+    expect(ignoredSettings(inputOf({ serverArgs }))).toEqual([expect.stringContaining('cgroups-per-qos=false')])
+  })
+
+  it.each<[Partial<ClusterTemplate>, boolean, string]>([
+    [{ version: 'v1.34.9+k3s1' }, false, 'e6f796f5bd2dcc50'],
+    [{ serverArgs: ['--kubelet-arg=cgroups-per-qos=true'] }, false, '2a88c817f51043f9'],
+    [{ version: 'v1.35.0+k3s1' }, true, '90e85403c8df6e19'],
+    [{ serverArgs: ['--kubelet-arg=cgroups-per-qos=false'] }, true, 'bf426e8fad5b4d3f'],
+  ])('a pool with %j that Kobe 0.5 has built rolls: %s', (over, rolls, stored) => {
+    const text = canonicalJson(k3sRenderer.fingerprint({ type: 'k3s' }, cluster(over)))
+    expect(createHash('sha256').update(text).digest('hex').startsWith(stored)).toBe(!rolls)
   })
 })
 

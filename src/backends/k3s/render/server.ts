@@ -11,6 +11,7 @@ import {
 import { serverPlacement } from '../../../backend-parts/render/placement.ts'
 import {
   API_PORT,
+  disablesPodCgroups,
   isEphemeral,
   K3S_ROLES,
   type K3sInput,
@@ -51,6 +52,8 @@ export function serverStatefulSet(input: K3sInput): Manifest {
       `--service-cidr=${serviceCidr}`,
       `--cluster-cidr=${clusterCidr}`,
       ...input.cluster.serverArgs,
+      // k3s passes repeated arguments on in their order, and the kubelet takes the last.
+      ...(disablesPodCgroups(input) ? ['--kubelet-arg=cgroups-per-qos=true'] : []),
     ],
     env: usesDatastore(input) ? [datastoreEnv(input)] : [],
     container: {

@@ -18,6 +18,18 @@ const NEST_CGROUPS = `if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
   [ -z "$pod" ] || set -- "--kubelet-arg=cgroup-root=$pod" "--kubelet-arg=kubelet-cgroups=$pod/k3s" "$@"
 fi`
 
+/** From this minor version of Kubernetes on, the kubelet refuses to start on cgroup v1 by default, and k3s keeps that default. */
+const FIRST_MINOR_TO_REFUSE_CGROUP_V1 = 35
+
+/** The argument comes before those of the user, who can therefore overrule it. */
+const ALLOW_CGROUP_V1 = '[ -e /sys/fs/cgroup/cgroup.controllers ] || set -- --kubelet-arg=fail-cgroupv1=false "$@"'
+
+/** A tag that names no version counts as old, because a kubelet before 1.31 would fail on the unknown flag. */
+function refusesCgroupV1({ cluster }: K3sInput): boolean {
+  const minor = /^v?1\.(\d+)/.exec(cluster.version)?.[1]
+  return minor !== undefined && Number(minor) >= FIRST_MINOR_TO_REFUSE_CGROUP_V1
+}
+
 /** k3s would fail later, with a message about flags that the user never wrote. */
 const REQUIRE_IPV4 = `case $POD_IPS in *.*) ;; *)
   echo "this pod has no IPv4 address, only $POD_IPS. k3s members need a host with IPv4 or dual-stack pods" >&2
@@ -43,6 +55,7 @@ export function startScript(input: K3sInput, role: K3sRole): string {
     ...(sharesMounts ? ['mount --make-rshared /'] : []),
     ...(role === 'server' ? [INSTALL_AUTHORITIES] : []),
     NEST_CGROUPS,
+    ...(refusesCgroupV1(input) ? [ALLOW_CGROUP_V1] : []),
     ...reserveHostCapacity(input, role),
     ...(settingsOf(input).imageArchives === undefined ? [] : [LINK_ARCHIVES]),
     ...(input.forFingerprint ? [] : [REQUIRE_IPV4, OWN_RESOLVER, ...recoveryScript(role)]),
