@@ -143,6 +143,11 @@ export interface ControlPlane {
    * until they are recreated or deleted.
    */
   readonly damaged: readonly DamagedObject[]
+  /**
+   * A message for the user if a damaged write-ahead log has lost acknowledged writes. Every start reports it, until the file that it
+   * names is deleted. `onError` gets it too; without `onError`, it is a warning of the process.
+   */
+  readonly lostWrites?: string | undefined
   /** Whether the store was created with `initialObjects`, at this start or an earlier one. */
   readonly hasInitialObjects: boolean
   /**

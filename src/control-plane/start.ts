@@ -11,6 +11,8 @@ import type { StoreContent } from './store/persistence.ts'
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { host = '127.0.0.1', port = 0, tls, clientCa, onError = () => undefined } = options
   const served = await serve(options)
+  const { lostWrites } = served.store()
+  if (lostWrites !== undefined) reportLostWrites(lostWrites, options)
   const address = { host, port, cert: tls.cert, key: tls.key, clientCa, onError }
   const server = await listenHttps(address, served.dispatch).catch((error: unknown) => {
     served.store().close()
@@ -22,6 +24,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
     port: server.port,
     url: `https://${host.includes(':') ? `[${host}]` : host}:${server.port}`,
     damaged: served.store().damaged.list(),
+    lostWrites,
     get hasInitialObjects() {
       return hasInitialObjects(served.store())
     },
@@ -40,6 +43,11 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
       served.store().close()
     },
   }
+}
+
+function reportLostWrites(message: string, { onError }: ControlPlaneOptions): void {
+  if (onError === undefined) process.emitWarning(message, { code: 'KOBE_LOST_WRITES' })
+  else onError(message, 'opening the storage')
 }
 
 async function serve(options: ControlPlaneOptions) {

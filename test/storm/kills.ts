@@ -149,6 +149,8 @@ class Kills {
       this.#report.wrong.push(`start ${name} failed: ${opening.refused} (${opening.code})`)
       return await server.kill()
     }
+    // A kill loses no acknowledged write, so a report at the start is a false alarm.
+    this.#report.wrong.push(...server.reported)
     const clients = [this.#options.pki, ...this.#followers].map(
       () => new StormClient(opening.url, this.#options.pki.caCert),
     )

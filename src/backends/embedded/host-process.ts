@@ -54,6 +54,8 @@ export interface HostHandle {
   readonly adopted: boolean
   /** Describes each damaged object. It stays set aside until it is recreated or deleted. */
   readonly damaged: readonly string[]
+  /** The message for the user if the storage has lost acknowledged writes. */
+  readonly lostWrites?: string | undefined
   /** Stops the host. With storage `memory`, also removes its folder. */
   stop(): Promise<void>
   /** Stops the host and removes its folder. */
@@ -225,6 +227,7 @@ async function hostHandle(host: Host, state: LaunchState, adopted: boolean): Pro
     pid: state.pid,
     adopted,
     damaged: state.damaged ?? [],
+    lostWrites: state.lostWrites,
     stop: endWith(state.storage === 'memory' ? launcher.destroy : launcher.stop),
     destroy: endWith(launcher.destroy),
     close: launcher.close,

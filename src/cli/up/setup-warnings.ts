@@ -2,7 +2,10 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Log } from '../../kube/log.ts'
 import type { Output } from '../output.ts'
 
-/** Returns a log that also prints each warning of a member's setup once, such as a field of an addon that the cluster has dropped. */
+/**
+ * Returns a log that also prints each warning of a member's start or setup once, such as writes that its storage has lost, or a field
+ * of an addon that the cluster has dropped.
+ */
 export function printingSetupWarnings(log: Log, output: Output, printed = new Set<string>()): Log {
   return {
     debug: log.debug.bind(log),
@@ -12,7 +15,8 @@ export function printingSetupWarnings(log: Log, output: Output, printed = new Se
     child: (fields) => printingSetupWarnings(log.child(fields), output, printed),
     warn(fields, message) {
       log.warn(fields, message)
-      if (!('reason' in fields) || fields.reason !== Reason.SetupWarning || printed.has(message)) return
+      const isForUser = 'lostWrites' in fields || ('reason' in fields && fields.reason === Reason.SetupWarning)
+      if (!isForUser || printed.has(message)) return
       printed.add(message)
       output.note(`kobe: warning: ${message}`)
     },

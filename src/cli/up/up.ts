@@ -117,6 +117,7 @@ async function startParts(
     flush()
   })
   if (host.damaged.length > 0) output.note(damageNote(host.damaged, dir.hostKubeconfig))
+  if (host.lostWrites !== undefined) output.note(host.lostWrites)
 
   const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())

@@ -33,6 +33,8 @@ export interface Persistence {
   readonly revision: number
   /** The damaged objects found at this or an earlier start that have not been recreated or deleted since. */
   readonly damaged: readonly DamagedObject[]
+  /** The message for the user if the storage has lost acknowledged writes. */
+  readonly lostWrites?: string | undefined
   /** Returns all intact rows, ordered by resource and then key. */
   load(): Iterable<PersistedRow>
   put(row: PersistedRow): void

@@ -18,6 +18,7 @@ import { counterChecksum, rowChecksum } from './row-check.ts'
 import { StoreError } from './store-error.ts'
 
 export const FORMAT_VERSION = 2
+export const PAGE_BYTES = 4096
 /** `Kobe` in ASCII, which distinguishes storage files from other SQLite files. */
 const APPLICATION_ID = 0x4b6f6265
 const MAGIC = 'SQLite format 3\0'
@@ -111,6 +112,8 @@ export interface FileContent {
   readonly setAside: readonly DamagedObject[]
   readonly revision: number
 }
+
+export const SET_REVISION = "UPDATE counters SET value = ?, checksum = ? WHERE name = 'revision'"
 
 export const NO_CONTENT: FileContent = { rows: [], setAside: [], revision: 0 }
 

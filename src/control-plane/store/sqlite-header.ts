@@ -4,11 +4,10 @@
  */
 import { closeSync, copyFileSync, existsSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { FORMAT_VERSION, NO_CONTENT, sizeOf } from './sqlite-file.ts'
+import { FORMAT_VERSION, NO_CONTENT, PAGE_BYTES, sizeOf } from './sqlite-file.ts'
 import { writeFile } from './sqlite-renew.ts'
 import { type Scan, scanFile } from './sqlite-scan.ts'
 
-const PAGE_BYTES = 4096
 /** Bytes 18 and 19 say that there is a log (`-wal`). https://www.sqlite.org/fileformat2.html */
 const LOG_VERSION = { at: 18, bytes: Buffer.from([2, 2]) }
 /** The page count of the header counts only when this number is that of byte 24; else the size of the file does. */

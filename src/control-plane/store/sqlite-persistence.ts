@@ -10,7 +10,8 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { errorMessage } from '../../base/error-message.ts'
 import type { DamagedObject, ObjectName, PersistedRow, Persistence, StoreContent } from './persistence.ts'
 import { counterChecksum, rowChecksum } from './row-check.ts'
-import { type FileContent, pragma } from './sqlite-file.ts'
+import { type FileContent, pragma, SET_REVISION } from './sqlite-file.ts'
+import { describeLostWrites, RevisionMark } from './sqlite-lost-writes.ts'
 import { openWhole } from './sqlite-recovery.ts'
 import { writeFile } from './sqlite-renew.ts'
 import { StoreError } from './store-error.ts'
@@ -32,7 +33,7 @@ export function openSqlitePersistence(options: SqliteOptions): Persistence {
   const { path, maxBytes, mustExist = false } = options
   if (options.content !== undefined) {
     // SQLite would apply a log of the old file to the new one.
-    for (const log of ['wal', 'shm', 'journal']) rmSync(`${path}-${log}`, { force: true })
+    for (const log of ['wal', 'shm', 'journal', 'mark']) rmSync(`${path}-${log}`, { force: true })
     writeFile(path, { ...options.content, setAside: [] })
   }
   const { db, content } = openWhole(path, mustExist)
@@ -49,10 +50,12 @@ function limitSize(db: DatabaseSync, maxBytes: number): void {
 class SqlitePersistence implements Persistence {
   readonly revision: number
   readonly damaged: readonly DamagedObject[]
+  readonly lostWrites: string | undefined
   /** The rows read at startup. `load` returns them once and releases them. */
   #rows: readonly PersistedRow[]
   readonly #db: DatabaseSync
   readonly #path: string
+  readonly #mark: RevisionMark
   readonly #put: StatementSync
   readonly #remove: StatementSync
   readonly #count: StatementSync
@@ -65,13 +68,16 @@ class SqlitePersistence implements Persistence {
     this.#path = path
     this.revision = revision
     this.damaged = setAside
+    this.lostWrites = describeLostWrites(path)
+    this.#mark = new RevisionMark(path)
+    this.#mark.set(revision)
     this.#rows = rows
     this.#put = db.prepare(
       'INSERT INTO objects (resource, key, revision, body, checksum) VALUES (?, ?, ?, ?, ?) ON CONFLICT (resource, key) ' +
         'DO UPDATE SET revision = excluded.revision, body = excluded.body, checksum = excluded.checksum',
     )
     this.#remove = db.prepare('DELETE FROM objects WHERE resource = ? AND key = ?')
-    this.#count = db.prepare("UPDATE counters SET value = ?, checksum = ? WHERE name = 'revision'")
+    this.#count = db.prepare(SET_REVISION)
     this.#giveUp = db.prepare('DELETE FROM set_aside WHERE resource = ? AND key = ?')
     this.#begin = db.prepare('BEGIN IMMEDIATE')
     this.#commit = db.prepare('COMMIT')
@@ -85,6 +91,7 @@ class SqlitePersistence implements Persistence {
 
   put(row: PersistedRow): void {
     this.#write(() => this.#put.run(row.resource, row.key, row.revision, row.text, rowChecksum(row)))
+    this.#mark.set(row.revision)
   }
 
   remove(resource: string, key: string, revision: number): void {
@@ -99,6 +106,7 @@ class SqlitePersistence implements Persistence {
         throw error
       }
     })
+    this.#mark.set(revision)
   }
 
   giveUp({ resource, key }: ObjectName): void {
@@ -118,6 +126,8 @@ class SqlitePersistence implements Persistence {
   }
 
   close(): void {
-    if (this.#db.isOpen) this.#db.close()
+    if (!this.#db.isOpen) return
+    this.#mark.remove()
+    this.#db.close()
   }
 }

@@ -7,8 +7,11 @@
  * 4. nothing of it can be read                         -> refused, untouched
  * 5. objects may be lost that nothing names            -> refused; what can be read is written beside it
  * 6. of an earlier format, or with damage              -> written anew; damaged objects are set aside by name
+ *
+ * A file that is served may have lost writes with its log. That loss is recorded (`sqlite-lost-writes.ts`).
  */
 import type { DatabaseSync } from 'node:sqlite'
+import { counterChecksum } from './row-check.ts'
 import {
   corrupt,
   type FileContent,
@@ -18,11 +21,13 @@ import {
   type OpenFile,
   openFile,
   openingError,
+  SET_REVISION,
   sizeOf,
 } from './sqlite-file.ts'
 import { scanWithoutHeader } from './sqlite-header.ts'
+import { hasLostWrites, readCrashRemains, recordLostWrites } from './sqlite-lost-writes.ts'
 import { renewFile, writeFile } from './sqlite-renew.ts'
-import { type Scan, scanFile } from './sqlite-scan.ts'
+import { REVISIONS_SKIPPED, type Scan, scanFile } from './sqlite-scan.ts'
 import { StoreError } from './store-error.ts'
 
 interface WholeFile {
@@ -33,6 +38,28 @@ interface WholeFile {
 /** @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew`, `WriteFailed`; the file is left as it was. */
 export function openWhole(path: string, mustExist: boolean): WholeFile {
   if (mustExist && sizeOf(path) === 0) throw missing(path)
+  const remains = readCrashRemains(path)
+  const file = openChecked(path)
+  if (!hasLostWrites(remains, file.content.revision)) return file
+  try {
+    recordLostWrites(path, remains)
+    return skipLostRevisions(file)
+  } catch (error) {
+    file.db.close()
+    throw openingError(error, path)
+  }
+}
+
+/** Clients have seen the lost revisions, and would take a new write with the same number for one that they know. */
+function skipLostRevisions({ db, content }: WholeFile): WholeFile {
+  const revision = content.revision + REVISIONS_SKIPPED
+  db.prepare(SET_REVISION).run(revision, counterChecksum(revision))
+  // The dropped frames would otherwise stay in the log, and count as a new loss after the next crash.
+  db.exec('PRAGMA wal_checkpoint(TRUNCATE)')
+  return { db, content: { ...content, revision } }
+}
+
+function openChecked(path: string): WholeFile {
   const opened = openOrScan(path)
   if ('scan' in opened) return renew(path, opened.scan)
   const { db, format } = opened

@@ -31,7 +31,7 @@ export interface Scan {
 }
 
 /** After damage, the revision jumps ahead by this much, so that no lost revision is reused. */
-const REVISIONS_SKIPPED = 1_000_000
+export const REVISIONS_SKIPPED = 1_000_000
 
 export function scanFile(db: DatabaseSync, format: number): Scan {
   const { objects, incomplete } = readObjects(db, format)

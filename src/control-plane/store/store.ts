@@ -64,6 +64,10 @@ export class Store {
     this.damaged = new DamagedObjects(options.persistence)
   }
 
+  get lostWrites(): string | undefined {
+    return this.#persistence.lostWrites
+  }
+
   /** The revision of the last write. */
   get revision(): number {
     return this.#revision

@@ -1,9 +1,10 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
+import { isAlive, signalProcess } from '../../../src/backends/embedded/processes/process-identity.ts'
 import { startTestServer } from '../../integration/control-plane/harness.ts'
 import { connect } from '../../support/fixtures/snapshots.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/harness/kobe.ts'
@@ -139,6 +140,28 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     up = await kobe.up()
     expect(up.output()).not.toContain('has no CA')
     await eventually('the kubeconfig works', 30_000, () => guest('get configmap kept'))
+    await interrupt(up)
+  })
+
+  test('writes that the logs of the host and of a cluster have lost in a crash are reported', async () => {
+    up = await kobe.up()
+    await eventually('the cluster takes a write', 30_000, () => guest('create configmap last'))
+    expect(up.output()).not.toContain('lost its latest writes')
+    const member = await host('get', 'clusterlease', healthy.id, '-o=jsonpath={.status.clusterName}')
+    up.child.kill('SIGKILL')
+    await up.exited
+    await host('create', 'configmap', 'last')
+    const folders = [join(kobe.stateDir, 'host'), join(kobe.stateDir, 'members', member)]
+    for (const folder of folders) {
+      const identity = JSON.parse(readFileSync(join(folder, 'ready.json'), 'utf8')).process
+      await signalProcess(identity, 'SIGKILL')
+      await eventually('its process has ended', 30_000, async () => !(await isAlive(identity)))
+      const log = join(folder, 'data.sqlite-wal')
+      truncateSync(log, readFileSync(log).indexOf('"name":"last"'))
+    }
+    up = await kobe.up()
+    for (const folder of folders)
+      await expect.poll(up.output, { timeout: 30_000 }).toContain(join(folder, 'data.sqlite.damaged-log'))
     await interrupt(up)
   })
 

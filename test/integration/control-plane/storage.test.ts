@@ -1,11 +1,12 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
+import { startControlPlane } from '../../../src/control-plane/index.ts'
 import { CONFIGMAPS, configMap, startTestServer, testPki } from './harness.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'control-plane-'))
@@ -33,6 +34,27 @@ describe('a restart', () => {
     const next = (await second.post(CONFIGMAPS, configMap('next'))).json
     expect(Number(next.metadata.resourceVersion)).toBeGreaterThan(Number(before.metadata.resourceVersion))
     await second.close()
+  })
+
+  it('reports the writes that a damaged log has lost, to onError or else as a warning of the process', async () => {
+    const first = await start()
+    for (const name of ['victim', 'later']) await first.post(CONFIGMAPS, configMap(name))
+    const storage = { type: 'sqlite', path: `${path}.crashed` } as const
+    const log = readFileSync(`${path}-wal`)
+    log.write('V', log.indexOf('victim'))
+    copyFileSync(path, storage.path)
+    writeFileSync(`${storage.path}-wal`, log)
+    await first.close()
+    const { servingCert: cert, servingKey: key, caCert: clientCa } = await testPki()
+    const options = { storage, tls: { cert, key }, clientCa }
+    const errors: unknown[] = []
+    const second = await startControlPlane({ ...options, onError: (error) => errors.push(error) })
+    await second.close()
+    expect(second.lostWrites).toContain('lost its latest writes')
+    expect(errors).toEqual([second.lostWrites])
+    const warning = once(process, 'warning')
+    await (await startControlPlane(options)).close()
+    expect(await warning).toMatchObject([{ code: 'KOBE_LOST_WRITES', message: second.lostWrites }])
   })
 
   it('resumes a watch that missed nothing, and tells an older one 410', async () => {

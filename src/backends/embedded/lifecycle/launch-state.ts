@@ -21,6 +21,8 @@ export interface LaunchState {
   readonly url?: string
   /** Describes each damaged object. Set only while the member is running and has any. */
   readonly damaged?: readonly string[]
+  /** The message for the user if the storage has lost acknowledged writes. */
+  readonly lostWrites?: string
 }
 
 export interface RemovalState {

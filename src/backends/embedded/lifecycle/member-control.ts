@@ -223,6 +223,9 @@ async function stepMember(
   )
   if (step.action === 'Start') return start(control, folder, step.record)
   if (step.record !== written) await folder.writeRecord(step.record)
+  // The record names the process from its first answer on, so each start is reported once.
+  if (step.lostWrites !== undefined && record.launch?.process === undefined)
+    control.log.warn({ member: record.name, lostWrites: true }, step.lostWrites)
   if (step.action === 'Kill' && isLaunched(step.record))
     await control.runners[record.isolation].stop(folder, step.record, true)
   if (step.lookAgainAt !== undefined) control.wakeups.after(record.name, step.lookAgainAt - control.clock.now())
@@ -233,7 +236,7 @@ async function observe(control: MemberControl, folder: MemberFolder, record: Mem
   return isLaunched(record) ? control.runners[record.isolation].observe(folder, record) : { liveness: 'Absent' }
 }
 
-function describeStep({ state, message, record, damaged }: MemberStep): LaunchState {
+function describeStep({ state, message, record, damaged, lostWrites }: MemberStep): LaunchState {
   const pid = record.launch?.process?.pid
   return {
     state,
@@ -243,6 +246,7 @@ function describeStep({ state, message, record, damaged }: MemberStep): LaunchSt
     ...(pid === undefined || state === 'Failed' ? {} : { pid }),
     ...(state === 'Running' ? { url: memberUrl(record) } : {}),
     ...(damaged === undefined ? {} : { damaged }),
+    ...(lostWrites === undefined ? {} : { lostWrites }),
   }
 }
 

@@ -36,6 +36,7 @@ export interface MemberStep {
   readonly record: MemberRecord
   /** As in `ReadyRecord`. */
   readonly damaged?: readonly string[]
+  readonly lostWrites?: string
   /** When to check again if no event arrives. */
   readonly lookAgainAt?: number
 }
@@ -74,6 +75,7 @@ function running(record: MemberRecord, launch: Launch, ready: ReadyRecord): Memb
     message: `answers on port ${ready.port}, process ${ready.process.pid}`,
     action: 'None',
     damaged: ready.damaged,
+    lostWrites: ready.lostWrites,
     record: known
       ? record
       : { ...record, everReady: true, port: ready.port, launch: { ...launch, process: ready.process } },

@@ -60,6 +60,7 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
       process: options.process,
       port: controlPlane.port,
       damaged: damaged.length === 0 ? undefined : damaged,
+      lostWrites: controlPlane.lostWrites,
     })
     writeWhole(join(folder, memberFile.ready), ready)
     return { port: controlPlane.port, isCurrent: () => readCurrentRecord(folder, launchId) !== undefined, close }

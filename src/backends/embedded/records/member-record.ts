@@ -111,6 +111,8 @@ export interface ReadyRecord {
   readonly port: number
   /** Describes each damaged object, if there are any. */
   readonly damaged?: readonly string[]
+  /** The message for the user if the storage has lost acknowledged writes. */
+  readonly lostWrites?: string
 }
 
 export type FailureCode =
