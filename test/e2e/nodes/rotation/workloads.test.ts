@@ -4,6 +4,7 @@ import { STATEFUL_SETS } from '../../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../../src/api/builtin/node.ts'
 import { PODS } from '../../../../src/api/builtin/pod.ts'
 import { isControlNode } from '../../../../src/api/node-facts.ts'
+import { NODE_OPERATIONS } from '../../../../src/api/v1alpha1/resources.ts'
 import { DEMO_SIZE } from '../../../../src/cli/up/demo-nodes.ts'
 import { POD_ANNOTATIONS } from '../../../../src/simulation/annotations.ts'
 import type { NodesOperator, NodesWorld } from '../../../support/harness/nodes-world.ts'
@@ -56,7 +57,7 @@ describe('workloads during a rotation', () => {
     )
   }, 240_000)
 
-  test('the machine stays until the successor of its stateful pod is Ready', async () => {
+  test('the machine stays until the successor of its stateful pod is Ready, also after a restart of the operator', async () => {
     const workers = async () =>
       (await world.nodes()).filter((node) => !isControlNode(node)).map(({ metadata }) => metadata.name)
     const labels = { app: 'ledger' }
@@ -96,10 +97,18 @@ describe('workloads during a rotation', () => {
       const { spec, status } = await world.client.get(PODS, pod)
       return spec?.nodeName !== home && status?.phase === 'Running'
     })
+    await operator.stop()
+    // The wait is erased from the status, so that only the new operator can report it.
+    const status = { message: null, nodes: null, hold: null, conditions: null }
+    const { metadata: ref } = await world.operation('stateful')
+    await world.client.patch(NODE_OPERATIONS, ref, { type: 'merge', body: { status } }, { subresource: 'status' })
+    expect(JSON.stringify((await world.operation('stateful')).status)).not.toContain('with the claim')
+    operator = await world.startOperator()
+    await reports('stateful', 'no new pod is Ready with the claim default/ledger')
     expect(await nodeNamed(home)).toBeDefined()
     await world.client.patch(PODS, pod, { type: 'merge', body: neverReady(null) })
     expect((await world.ended('stateful')).status?.message).toMatch(
-      /^1 node replaced. Without a Ready pod: StatefulSet default\/ledger for \d+s$/,
+      /^1 node replaced. Without a Ready pod: StatefulSet default\/ledger for \d+s(\. Not watched for gaps: .*)?$/,
     )
   }, 240_000)
 })
