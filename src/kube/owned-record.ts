@@ -29,8 +29,11 @@ const configMapOf = ({ topic, owner: { metadata } }: RecordRef): { name: string;
   namespace: metadata.namespace ?? '',
 })
 
-function decode<T>(stored: ConfigMap | undefined): T | undefined {
-  const packed = stored?.binaryData?.[KEY]
+const decode = <T>(stored: ConfigMap | undefined): T | undefined => unpackJson<T>(stored?.binaryData?.[KEY])
+
+export const packJson = (value: unknown): string => gzipSync(JSON.stringify(value)).toString('base64')
+
+export function unpackJson<T>(packed: string | undefined): T | undefined {
   if (packed === undefined) return undefined
   try {
     return JSON.parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString())
@@ -51,7 +54,7 @@ export async function updateRecord<T>(
   next: (stored: T | undefined) => T,
 ): Promise<void> {
   const stored = await getIfPresent(client, CONFIG_MAPS, configMapOf(ref))
-  const packed = gzipSync(JSON.stringify(next(decode<T>(stored)))).toString('base64')
+  const packed = packJson(next(decode<T>(stored)))
   if (packed === stored?.binaryData?.[KEY]) return
   const metadata = stored?.metadata ?? {
     ...configMapOf(ref),

@@ -4,7 +4,6 @@ import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
-import type { Timeline } from '../timeline/timeline.ts'
 
 /** The ConfigMap with the record, and the Lease that guards it. */
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
@@ -66,8 +65,8 @@ export interface RunRecord {
   readonly boots?: readonly number[] | undefined
   /** Nodes mostly run the same versions, so each combination is stored once. */
   readonly systems?: readonly System[]
-  /** These two let the report of a resumed run begin at its start. No decision depends on them. */
-  readonly timeline?: Timeline | undefined
+  /** The compressed timeline and the earlier gaps let the report of a resumed run begin at its start. No decision depends on them. */
+  readonly packedTimeline?: string
   readonly earlierGaps?: readonly RecordedGap[]
   /** How they were chosen. */
   readonly selection: Pick<RolloutRequest, 'selector' | 'groups' | 'restart'>

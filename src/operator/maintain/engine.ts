@@ -34,6 +34,7 @@ import { createCaches } from '../caches.ts'
 import { createControllerDeps } from '../controllers.ts'
 import { keepOwnerMark } from './node-marks.ts'
 import { startPrivateHost } from './private-host.ts'
+import { storedTimeline, withTimeline } from './stored-timeline.ts'
 
 interface EngineOptions extends CommandProviderOptions {
   /** The cluster whose nodes are maintained. */
@@ -48,8 +49,6 @@ const { namespace } = MAINTAINED_CLUSTER
 const STATUS_INTERVAL_MS = 200
 /** No decision depends on the operation's own status, so a change of it alone is stored only this often. */
 const COPY_INTERVAL_MS = 5_000
-/** A longer timeline could make the record too large for its ConfigMap. It holds a few hundred nodes. */
-const MAX_TIMELINE_BYTES = 100_000
 const SYNC_POLL_MS = 50
 
 export class Engine {
@@ -142,7 +141,8 @@ export class Engine {
     const { record } = this.#options.store
     const operation = await client.create(NODE_OPERATIONS, renderOperation(record))
     caches.operations.record(operation)
-    if (record.timeline !== undefined) await updateRecord(client, timelineOf(operation), () => record.timeline)
+    const timeline = storedTimeline(record)
+    if (timeline !== undefined) await updateRecord(client, timelineOf(operation), () => timeline)
     if (record.cluster !== undefined) {
       const nodes = (await sessions.of(this.cluster)).nodes.list()
       await patchStatus(
@@ -178,10 +178,7 @@ export class Engine {
     const timeline = await this.timeline()
     if (timeline === undefined || timeline.ended.length === this.#copiedTurns) return
     this.#copiedTurns = timeline.ended.length
-    store.record = {
-      ...store.record,
-      timeline: JSON.stringify(timeline).length > MAX_TIMELINE_BYTES ? undefined : timeline,
-    }
+    store.record = withTimeline(store.record, timeline)
   }
 
   /** Lets nothing happen until the cluster has been listed anew. */
