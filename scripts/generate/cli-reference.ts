@@ -11,6 +11,32 @@ import { type Generator, withParts } from './generated-files.ts'
 const FILE = 'docs/reference/cli.md'
 const FOLDER = 'docs/reference/commands'
 
+/** These pages say all that the help of their command says, so a link takes the place of that text. */
+const OWN_PAGES: Readonly<Record<string, string>> = {
+  'kobe cluster upgrade': 'cluster-upgrades.md',
+  'kobe cluster scale': 'cluster-upgrades.md#scaling',
+  'kobe doctor': 'doctor.md',
+  'kobe envtest': 'envtest.md',
+  'kobe node': 'node-operations.md',
+  'kobe node check': 'node-check.md',
+  'kobe node drill': 'workers.md#drills',
+  'kobe node maintain': 'node-maintain.md',
+  'kobe node power': 'workers.md#power',
+  'kobe pool': 'pool-upgrades.md',
+  'kobe pool pause': 'pool-upgrades.md#pause',
+  'kobe pool undo': 'pool-upgrades.md#undo',
+  'kobe pool wait': 'commands/lease.md#kobe-wait',
+  'kobe quarantine': 'receipts.md#quarantine',
+}
+
+/** cli.md explains these arguments once, for all commands. */
+const COMMON_ARGUMENTS = [
+  'name of the pool (default: the only pool)',
+  'lease id, alias or pool',
+  'name of the operation, or of the cluster that it holds',
+  'command to run, after `--`',
+]
+
 const groupOf = (path: string): CommandGroup => groupOfCommand(path.split(' ')[1] ?? '')
 const linkTo = (path: string): string => `${groupOf(path).file}#${path.replaceAll(' ', '-')}`
 
@@ -85,7 +111,8 @@ function page(group: CommandGroup, commands: readonly Command[]): string {
 /** An option that several commands share is described under the first of them, its home. The others link there. */
 function section(command: Command, homeOf: (option: OptionDefinition) => string | undefined): readonly string[] {
   const { path, summary, definition } = command
-  const { details, args = [], options = [] } = definition
+  const { args = [], options = [] } = definition
+  const details = path in OWN_PAGES ? `See [how it works](../${OWN_PAGES[path]}).` : definition.details
   const examples = examplesOf(command)
   const byHome = Map.groupBy(options, (option) => homeOf(option) ?? path)
   const own = byHome.get(path)
@@ -96,7 +123,7 @@ function section(command: Command, homeOf: (option: OptionDefinition) => string 
       return `As for [\`${home}\`](${linkTo(home)}): ${names.join(', ')}.`
     })
   const argumentItems = args
-    .filter(({ name, description }) => description !== `name of the ${name}`)
+    .filter(({ name, description }) => description !== `name of the ${name}` && !COMMON_ARGUMENTS.includes(description))
     .map(({ name, description, choices }) => {
       return `- \`${name}\`: ${prose(description)}${choices === undefined ? '' : ` (one of ${choices.join(', ')})`}`
     })
@@ -112,14 +139,14 @@ function section(command: Command, homeOf: (option: OptionDefinition) => string 
   ]
 }
 
-/** Leaves out the examples that repeat a subcommand or the usage line, or only add an option that is explained above. */
-function examplesOf({ path, definition }: Command): NonNullable<CommandDefinition['examples']> {
-  const { args = [], examples = [], subcommands } = definition
+/** Leaves out the examples that repeat a subcommand or the usage line, or only add one option that is explained above. */
+function examplesOf({ definition }: Command): NonNullable<CommandDefinition['examples']> {
+  const { examples = [], subcommands } = definition
   if (subcommands !== undefined) return []
-  const usageWords = path.split(' ').length + args.length
   return examples.filter(([line]) => {
-    const words = line.replace(/ (--no-wait|-o json)$/, '').split(' ')
-    return words.length > usageWords || words.some((word) => word.startsWith('-'))
+    const options = line.replace(/ (--no-wait|--dry-run|-o json)$/, '').match(/ --?\w/g) ?? []
+    // No row says what `-o wide` adds to a command, or how its command line continues in the shell.
+    return options.length > 1 || / (-o wide|--|[|>]) |[$<]\(/.test(`${line} `)
   })
 }
 

@@ -19,7 +19,7 @@ export const kindsReference: Generator = {
   },
 }
 
-/** Each structure that is on a page already, by its fields as JSON, and each key of a Secret by its name. */
+/** What is on a page already: structures, fields and lists of values by their JSON, and keys of Secrets by their name. */
 type Listed = Map<string, { readonly link: string; readonly description: string | undefined }>
 
 interface Table {
@@ -47,6 +47,7 @@ function overview(kinds: readonly Kind[]): string {
     '- A field in **bold** is required. The defaults inside an optional block apply once the block is present.',
     '- Durations use the units d, h, m and s (`30s`, `1h30m`, `1.5h`, `7d`), up to 365 days. Timestamps are RFC 3339 in UTC.',
     '- A structure that occurs more than once is listed once, and linked from the other places.',
+    '- Strings that only identify something, such as `name` and `uid`, are named in the row of their object. So are `reason`, a stable code, and `message`, a text for people.',
     '- Every status has `observedGeneration` and `conditions`, which are listed under [ClusterPool](kinds/clusterpool.md#status).',
     '- A Secret key is an object with the `name` of a Secret in the namespace of the ManagedCluster, and optionally a `key` in it.',
     `- A field marked "${NOT_IMPLEMENTED}" is accepted for compatibility and has no effect. \`kubectl explain\` describes it and the fields below it.`,
@@ -66,7 +67,7 @@ function page(kind: Kind, listed: Listed): string {
     '',
     ...(spec ? table({ kind, part: 'spec', listed }, spec) : []),
     ...(status ? table({ kind, part: 'status', listed }, status) : []),
-    ...rules(kind.schema),
+    ...rules(kind),
   ].join('\n')
 }
 
@@ -78,18 +79,68 @@ function table(place: Table, schema: StructuralSchema): string[] {
 const IN_EVERY_STATUS = ['observedGeneration', 'conditions']
 
 function rowsOf(place: Table, schema: StructuralSchema, prefix: string): string[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
+  const fields = Object.entries(schema.properties ?? {}).filter((entry) => prefix === '' || !isPlain(entry))
+  const repeated = repeatedFields(place, fields, prefix)
+  const rows = fields.flatMap(([name, field]) => {
+    if (repeated.some(({ names }) => names.includes(name))) return []
     const path = `${prefix}${name}`
     if (IN_EVERY_STATUS.includes(path) && place.kind.resource.kind !== 'ClusterPool') return []
-    const shown = schema.required?.includes(name) ? `**\`${path}\`**` : `\`${path}\``
+    const shown = nameOf(schema, name, prefix)
     if (isSecretKey(field)) {
       return [
         `| ${shown} | Secret key | \`key: ${field.properties?.key?.default}\` | ${once(place, name, path, field)} |`,
       ]
     }
     const { rows = [], meaning = cell(field.description) } = below(place, field, path)
-    return [`| ${shown} | ${cell(typeOf(field))} | ${defaultOf(field)} | ${meaning} |`, ...rows]
+    return [`| ${shown} | ${typeCell(place, field, path)} | ${defaultOf(field)} | ${meaning} |`, ...rows]
   })
+  const references = repeated.map(
+    ({ home, names }) =>
+      `| ${names.map((name) => nameOf(schema, name, prefix)).join(', ')} |  |  | As in \`${home}\`. |`,
+  )
+  return [...rows, ...references]
+}
+
+type Field = readonly [name: string, schema: StructuralSchema]
+
+const nameOf = ({ required }: StructuralSchema, name: string, prefix = ''): string =>
+  required?.includes(name) ? `**\`${prefix}${name}\`**` : `\`${prefix}${name}\``
+
+/** These descriptions say no more than the name of their field and the row of its object. */
+const PLAIN_DESCRIPTIONS = [
+  /^Its (name|UID|namespace|kind|key|value|effect|API version)\.$/,
+  /^(Name|UID|Kind|Namespace|Key|Value) of (the|its) (object|node|group|instance|check|taint|Secret|NodeOperation|ManagedCluster)\.$/,
+  /^(Stable (reason )?code|Human-readable (message|status|cause)|Why)\.$/,
+]
+
+const isPlain = ([name, field]: Field): boolean =>
+  typeOf(field) === 'string' &&
+  field.default === undefined &&
+  !(name === 'reason' && field.description === 'Why.') &&
+  PLAIN_DESCRIPTIONS.some((pattern) => pattern.test(field.description ?? ''))
+
+/** Returns each set of fields that an earlier object of the same table has too, and records the new fields. */
+function repeatedFields({ kind, part, listed }: Table, fields: readonly Field[], prefix: string) {
+  const own = prefix.slice(0, -1) || part
+  const byHome = Map.groupBy(fields, ([name, field]) => {
+    const key = JSON.stringify([kind.resource.kind, part, name, field])
+    if (!listed.has(key)) listed.set(key, { link: own, description: field.description })
+    return listed.get(key)?.link
+  })
+  byHome.delete(own)
+  return [...byHome].filter(([, same]) => same.length > 1).map(([home, same]) => ({ home, names: same.map(([name]) => name) }))
+}
+
+const MANY_VALUES = 6
+
+/** A long list of values is printed for the first field that has it. */
+function typeCell({ kind, part, listed }: Table, field: StructuralSchema, path: string): string {
+  if ((field.enum?.length ?? 0) < MANY_VALUES) return cell(typeOf(field))
+  const key = JSON.stringify(field.enum)
+  const first = listed.get(key)
+  if (first !== undefined) return `as ${first.link}`
+  listed.set(key, { link: `[\`${path}\`](${fileOf(kind)}#${part})`, description: field.description })
+  return cell(typeOf(field))
 }
 
 /** Keys of Secrets that have the same name have the same purpose, so only the first is described. */
@@ -110,6 +161,10 @@ function below(place: Table, field: StructuralSchema, path: string): { rows?: st
   // The first sentence says what happens instead; the others describe a feature that does not exist.
   if (field.description?.startsWith(NOT_IMPLEMENTED)) return { meaning: cell(field.description.split(/(?<=\.) /)[0]) }
   if (structure.properties === undefined) return {}
+  const fields = Object.entries(structure.properties)
+  const plain = fields.filter(isPlain).map(([name]) => nameOf(structure, name))
+  const meaning = cell(field.description) + (plain.length === 0 ? '' : ` Includes ${plain.join(', ')}.`)
+  if (plain.length === fields.length) return { meaning }
   const key = JSON.stringify([structure.properties, structure.required])
   const first = place.listed.get(key)
   if (first !== undefined) {
@@ -119,7 +174,7 @@ function below(place: Table, field: StructuralSchema, path: string): { rows?: st
   const own = field.items === undefined ? path : `${path}[]`
   const link = `[${place.kind.resource.kind} \`${own}\`](${fileOf(place.kind)}#${place.part})`
   place.listed.set(key, { link, description: field.description })
-  return { rows: rowsOf(place, structure, `${own}.`) }
+  return { meaning, rows: rowsOf(place, structure, `${own}.`) }
 }
 
 function typeOf(schema: StructuralSchema): string {
@@ -152,8 +207,13 @@ function defaultOf(schema: StructuralSchema): string {
 const cell = (text = ''): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
 /** Returns the messages of the validation rules that go beyond types and ranges. */
-function rules(schema: StructuralSchema): string[] {
-  const messages = merged(messagesOf(schema))
+function rules({ resource, schema }: Kind): string[] {
+  const ofPools = resource.kind === 'ClusterInstance' ? messagesOf(KINDS.ClusterPool.schema) : []
+  const messages = merged(
+    messagesOf(schema).map((message) =>
+      ofPools.includes(message) ? 'backend follows [the rules of a pool](clusterpool.md#rules)' : message,
+    ),
+  )
   return messages.length === 0 ? [] : ['## Rules', '', ...messages.map((message) => `- ${message}`), '']
 }
 
