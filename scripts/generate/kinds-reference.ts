@@ -128,7 +128,9 @@ function repeatedFields({ kind, part, listed }: Table, fields: readonly Field[],
     return listed.get(key)?.link
   })
   byHome.delete(own)
-  return [...byHome].filter(([, same]) => same.length > 1).map(([home, same]) => ({ home, names: same.map(([name]) => name) }))
+  return [...byHome]
+    .filter(([, same]) => same.length > 1)
+    .map(([home, same]) => ({ home, names: same.map(([name]) => name) }))
 }
 
 const MANY_VALUES = 6

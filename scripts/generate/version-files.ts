@@ -4,7 +4,7 @@ import { type Generator, readFromRoot } from './generated-files.ts'
 const CHART = 'deploy/chart/Chart.yaml'
 const PAGES = [
   'docs/reference/ci.md',
-  'docs/guides/install-with-npm.md',
+
   'docs/guides/install.md',
   'docs/guides/helm.md',
 ]

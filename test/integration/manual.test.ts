@@ -3,6 +3,7 @@ import { existsSync, globSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { RELEASES } from '../../src/backends/vkobe/versions.ts'
 import { KOBE_VERSION } from '../../src/version.ts'
 import { TUTORIAL_STATE } from '../support/harness/kobe.ts'
 import { type Block, blocksOf, commandsIn, RUN_IN_ORDER, readFromRoot } from '../support/harness/manual.ts'
@@ -38,7 +39,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
   'vkobe.md': 'test/release/backends/vkobe/guide.ts',
   'vkobe-urls.md': 'test/release/backends/vkobe/url-guide.ts',
   'vkobe-gateway.md': 'test/release/backends/vkobe/gateway.test.ts',
-  'install.md': 'test/release/install/archive.test.ts',
+
   'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
   'docs/reference/admission-policies.md': 'test/e2e/admission/policies.test.ts',
   'docs/reference/cloudstack.md': 'test/e2e/providers/cloudstack/world.ts',
@@ -50,11 +51,11 @@ const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.t
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
   'README.md': ['test/e2e/nodes/check.test.ts', 'test/e2e/cli/maintain.test.ts'],
-  'install-with-npm.md': ['test/release/install/package.test.ts'],
+  'install.md': ['test/release/install/archive.test.ts', 'test/release/install/package.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,
   'upgrading.md': [...HELM, 'test/e2e/install/chart.test.ts'],
-  'docs/reference/upgrade-from-0.1.md': ['test/e2e/upgrading/previous-release.test.ts'],
+  'docs/reference/upgrade-steps.md': ['test/e2e/upgrading/previous-release.test.ts'],
   'restart-nodes.md': [...REAL_NODES, 'test/e2e/nodes/access.test.ts'],
   'webhook-provider.md': REAL_NODES,
   'docs/reference/certificates.md': ['test/e2e/access/certificates.test.ts'],
@@ -152,6 +153,64 @@ test('a message or an alert links only to pages that exist, and never to a tutor
   expect(linked).toContain('docs/guides/runbook-rollout-stopped.md')
   const isUnsafe = (text: string) => text.match(PURGE) !== null || text.includes(TUTORIAL_STATE)
   expect([...linked].filter((page) => isUnsafe(readFromRoot(page)))).toEqual([])
+})
+
+/** The messages, help, CRDs, chart and alerts of earlier releases name these. Add those of each new release, and remove none. */
+const RELEASED_ADDRESSES = [
+  ...[
+    'access',
+    'aws',
+    'ci-jobs',
+    'cluster-api',
+    'cluster-api-machines',
+    'runbook-rollout-stopped',
+    'upgrade-a-cluster',
+  ].map((name) => `guides/${name}.md`),
+  'guides/helm.md#remove-everything',
+  'guides/uninstall.md#remove-everything',
+  ...[
+    'access',
+    'certificates',
+    'ci',
+    'cluster-upgrades',
+    'kinds',
+    'kinds/bootstrapconfig',
+    'kinds/clusterpool',
+    'large-clusters',
+    'node-maintain',
+    'webhook-protocol',
+  ].map((name) => `reference/${name}.md`),
+  'reference/k3s.md#images',
+  ...[
+    'addonnotstarted',
+    'apierrors',
+    'certificateexpiring',
+    'clusterunhealthy',
+    'down',
+    'leaseswaiting',
+    'memberquarantined',
+    'nodeoperationfailed',
+    'nodeworkblocked',
+    'noleader',
+    'poolcreationfailing',
+    'poolempty',
+    'reconcileerrors',
+    'rolloutfrozen',
+  ].map((alert) => `reference/alerts.md#kobe${alert}`),
+]
+
+test('every address that an earlier release links to still exists', () => {
+  expect(RELEASED_ADDRESSES.filter((address) => !resolves('docs/README.md', address))).toEqual([])
+})
+
+test('the manual lists the images of every version of vkobe', () => {
+  const page = readFromRoot('docs/reference/offline.md')
+  for (const image of ['kubernetes', 'etcd'] as const)
+    expect(page).toContain(
+      Object.values(RELEASES)
+        .map((release) => release[image])
+        .join(' | '),
+    )
 })
 
 test('a guide that starts or purges Kobe is a tutorial, which cannot reach the state or the endpoint of its reader', () => {

@@ -101,7 +101,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
     expect(await isSimulated(idle.guest)).toBe(simulates)
     if (simulates) return
 
-    await shellOk(kobe, commandsUnder('../reference/upgrade-from-0.1.md', 'From the first release'))
+    await shellOk(kobe, commandsUnder('../reference/upgrade-steps.md', 'From the first release'))
     await members()
     expect(await isSimulated((await leaseWithOldCli()).guest)).toBe(true)
   },

@@ -70,7 +70,7 @@ describe.runIf(needs('kubectl', 'root'))('an archive', { timeout: TIMEOUT_MS }, 
   })
 
   test('installs from a folder with the license of Node.js, and runs a job', async () => {
-    await followGuide('Install', `${dir}/tools`)
+    await followGuide('Install an archive', `${dir}/tools`)
     await followGuide('Check that it works')
     await succeeds('grep -q "Node.js contributors" .local/lib/kobe/*/node/LICENSE')
     expect(await succeeds('KUBECONFIG=none kubectl kobe --help')).toContain('kubectl kobe')
