@@ -44,7 +44,6 @@ export const apiReference: Generator = {
       withParts('docs/reference/errors.md', { reasons: errorTable() }),
       withParts('docs/reference/ci.md', { 'inputs and outputs': actionTables() }),
       withParts('docs/reference/libraries.md', {
-        ...examplePrograms('follow-rollout.mjs'),
         leaseCluster: optionsTable({ 'client/lease-cluster': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
           'control-plane/options': 'ControlPlaneOptions',

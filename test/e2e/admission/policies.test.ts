@@ -11,6 +11,29 @@ function example(heading: string, language: string): string {
   return blocks.find((block) => block.heading === heading && block.language === language)!.lines.join('\n')
 }
 
+const SIDECAR_POLICY = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: {name: logs}
+spec:
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}
+  mutations:
+  - patchType: ApplyConfiguration
+    applyConfiguration:
+      expression: >
+        Object{spec: Object.spec{initContainers: [
+          Object.spec.initContainers{name: "logs", image: "shipper:1", restartPolicy: "Always"}
+        ]}}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: logs}
+spec: {policyName: logs}
+`
+
 describe.runIf(needs('kubectl'))('a leased cluster', () => {
   let kobe: TestKobe
   let kubeconfig: string
@@ -41,8 +64,10 @@ describe.runIf(needs('kubectl'))('a leased cluster', () => {
   })
 
   test('applies a MutatingAdmissionPolicy, also to the pods of a Deployment', async () => {
-    await apply(example('Mutating policies', 'yaml'))
-    await runExample('Mutating policies')
+    await apply(SIDECAR_POLICY)
+    expect(await guest('run', 'web', '--image=web', '--output=jsonpath={.spec.initContainers[0].image}')).toContain(
+      'shipper:1',
+    )
     await guest('create', 'deployment', 'logged', '--image=web')
     await waitFor('deployment/logged', 'condition=Available')
     expect(await guest('get', 'pods', '-l=app=logged', '-o=jsonpath={.items[*].spec.initContainers[*].name}')).toBe(

@@ -25,7 +25,7 @@ export const RUN_IN_ORDER = [
     'freeze-a-cluster',
     'upgrade-a-cluster',
     'scale-a-cluster',
-    'replace-a-dead-node',
+
     'hooks',
     'automatic-mode',
     'keep-services-up',
