@@ -65,7 +65,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   workloads: optional(
     choice(
       ['none', 'simulated', 'containers'],
-      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
+      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
     ),
   ),
   controlPlane: optional(

@@ -100,7 +100,7 @@ const SharedMountSchema = object('Makes the kubelet directory a shared mount, fo
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served.',
+    'Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),

@@ -733,7 +733,7 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         controlPlane:
                           type: string
                           enum:
@@ -814,7 +814,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                      description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports."
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -2416,7 +2416,7 @@ spec:
                                 - none
                                 - simulated
                                 - containers
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                             controlPlane:
                               type: string
                               enum:
@@ -2501,7 +2501,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: it only sets what `/version` reports, and does not change the API that is served."
+                          description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports."
                           minLength: 1
                           maxLength: 128
                           type: string
