@@ -90,7 +90,9 @@ describe.each(listed.map((one) => [one.path.join(' '), one] as const))(
       const prose = stdout.split('\n\n').filter((block) => !/^(Usage|Global options):|^.*:\n {2}/.test(block))
       expect(prose.join('\n').split('\n').length).toBeLessThanOrEqual(10)
       const reference = readFromRoot(/^More: (.*)/m.exec(stdout)![1]!).replaceAll('&lt;', '<')
-      expect(reference).toContain(definition.details ?? entry.summary)
+      expect(reference).toContain(entry.summary)
+      for (const paragraph of definition.details?.split('\n\n') ?? [])
+        if (!unwrapped(stdout).includes(unwrapped(paragraph))) expect(reference).toContain(paragraph)
     })
   },
 )

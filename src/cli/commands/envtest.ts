@@ -24,9 +24,6 @@ export const envtestCommand = defineCommand({
     '',
     'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
     'server was started at all. With --require-server, that is an error.',
-    '',
-    "Exits with the command's exit code, or with 125 if the command succeeded although a server refused what it asked for,",
-    'or although --require-server was given and no server was started.',
   ].join('\n'),
   examples: [
     ['kobe envtest -- make test', "run an operator's suite"],

@@ -7,15 +7,6 @@ export const maintainCommand = defineCommand({
   details: [
     'Drains each worker, runs your command for it on this machine, and uncordons it when it is back. It follows the rules of',
     '`kobe node rollout`, with your own kubeconfig. It needs no running Kobe, and installs nothing in the cluster.',
-    '',
-    'The command runs once for each node, without a shell, a terminal or input. {node} and {address} are replaced in its',
-    'arguments, and are also in KOBE_NODE and KOBE_NODE_ADDRESS. If it fails, the run stops and the node stays cordoned.',
-    'If moved pods fail on a patched node, the run cordons that node, moves them back, and stops.',
-    'The cluster stores the progress, so --resume works from any machine.',
-    '',
-    'The first Ctrl-C, or a hangup, finishes the nodes in progress. A second Ctrl-C, or SIGTERM, ends their commands.',
-    'Exit codes: 0 done, 9 failed or left nodes out, 10 declined, 11 refused, 5 --until,',
-    '3 a right is missing, 6 lock or API lost, 130 Ctrl-C.',
   ].join('\n'),
   examples: [
     [
