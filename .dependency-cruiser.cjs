@@ -122,7 +122,9 @@ module.exports = {
       '^src/vkobe/server/',
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
-    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/cluster-dns/', ['^src/(api|kube|core/dns)/']),
+    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/cluster-dns/', [
+      '^src/(api|kube|core/dns)/',
+    ]),
     only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
       '^src/(net/|api/kubernetes-versions)',
       TOP,

@@ -23,4 +23,7 @@ export interface Plan<K extends string = never> {
 
 export const NOTHING: Plan = { actions: [], notes: [] }
 
-export const only = <K extends string = never>(action: Action<NoInfer<K>>): Plan<K> => ({ actions: [action], notes: [] })
+export const only = <K extends string = never>(action: Action<NoInfer<K>>): Plan<K> => ({
+  actions: [action],
+  notes: [],
+})
