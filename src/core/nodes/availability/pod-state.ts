@@ -45,9 +45,11 @@ const READY: PodState = { kind: 'Ready' }
 export const podState = (facts: RunFacts, pod: TrimmedPod): PodState =>
   isReadyPod(facts, pod) ? READY : unreadyState(facts, pod)
 
+const displacedSet = memoize((facts: RunFacts) => new Set(displacedPods(facts)))
+
 const unreadyState = memoizePair((facts: RunFacts, pod: TrimmedPod): PodState => {
   if (!isLive(pod)) return { kind: isDeleting(pod) ? 'Terminating' : 'Finished' }
-  const state = { ...conditionOf(pod, facts.now), isDisplaced: displacedPods(facts).includes(pod) }
+  const state = { ...conditionOf(pod, facts.now), isDisplaced: displacedSet(facts).has(pod) }
   return { ...state, excuse: excuseOf(facts, pod, state) }
 })
 
