@@ -28,6 +28,7 @@ import { prepareContainers } from './containers.ts'
 import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
+import { lostWritesAttention, retireUnleasedMembers } from './lost-writes.ts'
 import { settleOperations } from './node-work.ts'
 import { readPoolFile } from './pool-file.ts'
 import { choosePorts } from './ports.ts'
@@ -137,6 +138,8 @@ async function startParts(
   onStop(backends.stopLocalMembers)
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
+  const retired = await retireUnleasedMembers(client, dir, namespace)
+  if (retired.length > 0) output.note(retired)
   const expired = await settleExpiredLeases(client, options, clock.now())
   if (expired !== undefined) output.note(expired)
   const unfinished = await settleOperations(client, options)
@@ -149,7 +152,7 @@ async function startParts(
       client,
       backends: backends.all,
       ownChecks: given.containers && examineEngine,
-      ownAttention: () => diskAttention(dir.path),
+      ownAttention: () => [...diskAttention(dir.path), ...lostWritesAttention(dir)],
       namespace,
       // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
       identity: `kobe-up-${host.url}`,

@@ -47,6 +47,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
   let healthy: typeof damaged
   const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })
   const guest = (args: string) => kubectl(healthy.kubeconfigPath, args.split(' '), { env: kobe.env })
+  const freeMembers = async () => (await host('get', 'clusterinstances', '-o=jsonpath={..phase}')).match(/Ready/g) ?? []
 
   beforeAll(async () => {
     kobe = createTestKobe()
@@ -148,9 +149,13 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await eventually('the cluster takes a write', 30_000, () => guest('create configmap last'))
     expect(up.output()).not.toContain('lost its latest writes')
     const member = await host('get', 'clusterlease', healthy.id, '-o=jsonpath={.status.clusterName}')
+    await eventually('two members are free', 60_000, async () => (await freeMembers()).length === 2)
+    await host('create', 'configmap', 'last')
+    const forgotten: typeof healthy = await kobe.json('lease', 'ci-small')
+    const used = await host('get', 'clusterlease', forgotten.id, '-o=jsonpath={.status.clusterName}')
+    await kubectl(forgotten.kubeconfigPath, ['create', 'configmap', 'of-a-lost-lease'], { env: kobe.env })
     up.child.kill('SIGKILL')
     await up.exited
-    await host('create', 'configmap', 'last')
     const folders = [join(kobe.stateDir, 'host'), join(kobe.stateDir, 'members', member)]
     for (const folder of folders) {
       const identity = JSON.parse(readFileSync(join(folder, 'ready.json'), 'utf8')).process
@@ -162,6 +167,25 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     up = await kobe.up()
     for (const folder of folders)
       await expect.poll(up.output, { timeout: 30_000 }).toContain(join(folder, 'data.sqlite.damaged-log'))
+    const status = await kobe.cliOk('status')
+    for (const who of ['The host API', `Cluster ${member}`])
+      expect(status).toContain(`${who} has lost its latest writes`)
+    await expect(kobe.cliOk('doctor')).rejects.toThrow('has lost its latest writes')
+
+    // The member of the lost lease looks free. It is not leased again, and its data is kept.
+    await expect(host('get', 'clusterlease', forgotten.id)).rejects.toThrow('not found')
+    for (const _ of [1, 2]) {
+      const next: typeof healthy = await kobe.json('lease', 'ci-small')
+      expect(await kubectl(next.kubeconfigPath, ['get', 'configmaps'], { env: kobe.env })).not.toContain('lost-lease')
+    }
+    const path = join(/copied to (\S+)\./.exec(up.output())![1]!, used, 'data.sqlite')
+    const copy = await startTestServer({ storage: { type: 'sqlite', path } })
+    const found = await copy.get('/api/v1/namespaces/default/configmaps/of-a-lost-lease').finally(() => copy.close())
+    expect(found.status).toBe(200)
+    expect(await guest('get configmap kept')).toContain('kept')
+    await interrupt(up)
+    up = await kobe.up()
+    expect(up.output()).not.toContain('replaces every cluster')
     await interrupt(up)
   })
 

@@ -14,6 +14,7 @@
 
 import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 
@@ -95,7 +96,7 @@ function starting(record: MemberRecord, startedAt: number, now: number): MemberS
 
 function startingMessage({ crashes, lastCrash }: MemberRecord): string {
   if (crashes === 0 || lastCrash === undefined) return 'its process is starting'
-  return `its process is starting again after ${crashes} crashes; the last one: ${lastCrash.message}`
+  return `its process is starting again after ${plural(crashes, 'crash', 'crashes')}; the last one: ${lastCrash.message}`
 }
 
 function ended(record: MemberRecord, observed: MemberObservation, now: number): MemberStep {
@@ -141,7 +142,7 @@ function planStart(record: MemberRecord, now: number): MemberStep {
   // A wait longer than the longest backoff comes from a clock that was set back.
   if (waitMs <= 0 || waitMs > maxBackoffMs)
     return { state: 'Provisioning', message: startingMessage(record), action: 'Start', record }
-  const message = `starts again in ${Math.ceil(waitMs / 1000)} s after ${crashes} crashes; the last one: ${lastCrash?.message}`
+  const message = `starts again in ${Math.ceil(waitMs / 1000)} s after ${plural(crashes, 'crash', 'crashes')}; the last one: ${lastCrash?.message}`
   return { state: 'Provisioning', message, action: 'None', record, lookAgainAt: record.nextStartAt }
 }
 

@@ -136,6 +136,8 @@ export const memberFile = {
   ready: 'ready.json',
   failure: 'failure.json',
   data: 'data.sqlite',
+  /** The API server leaves this file when its write-ahead log has lost writes. */
+  damagedLog: 'data.sqlite.damaged-log',
   copy: 'copy.txt',
   announcement: 'announcement.txt',
   /** The name of a Podman container's volume. */

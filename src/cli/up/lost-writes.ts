@@ -1,0 +1,73 @@
+/** What `kobe up` does after a damaged write-ahead log has lost writes. */
+
+import { existsSync, readdirSync, statSync } from 'node:fs'
+import { mkdir, rename } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { backUpMember } from '../../backends/embedded/records/back-up-member.ts'
+import { memberFile } from '../../backends/embedded/records/member-record.ts'
+import { shellQuoted } from '../../base/shell-quoted.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { Attention } from '../../core/attention/entry.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
+import type { StateDir } from '../../operator/start/state-dir.ts'
+
+/** Returns when the loss was found, until the user deletes the damaged log. */
+const lostAt = (folder: string): Date | undefined =>
+  statSync(join(folder, memberFile.damagedLog), { throwIfNoEntry: false })?.mtime
+
+const memberNames = ({ members }: StateDir): string[] =>
+  (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+
+/**
+ * A host that has lost writes may have forgotten leases, so a member that looks free or orphaned can hold somebody's data. This copies
+ * such members and deletes their ClusterInstances, once for each loss. It returns the lines of a note.
+ * IMPORTANT: call it before the operator starts, which would lease the free ones and destroy the orphans.
+ */
+export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, namespace: string): Promise<string[]> {
+  const lossTime = lostAt(dir.host)?.getTime()
+  const copies = join(dir.host, `members-at-loss-${lossTime}`)
+  if (lossTime === undefined || existsSync(copies)) return []
+  // The CRDs can be among the lost writes.
+  const instances = (await ignoreNotFound(client.list(CLUSTER_INSTANCES, { namespace })))?.items ?? []
+  const leases = (await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace })))?.items ?? []
+  const kept = new Set([
+    ...leases.flatMap(({ status }) => (status?.phase === 'Bound' ? status.clusterName : [])),
+    ...instances.flatMap(({ metadata, spec }) => (spec.poolRef === undefined ? metadata.name : [])),
+  ])
+  const names = memberNames(dir).filter((name) => !kept.has(name))
+  const unfinished = `${copies}.tmp`
+  await mkdir(unfinished, { recursive: true, mode: 0o700 })
+  for (const name of names) await backUpMember(join(dir.members, name), join(unfinished, name))
+  for (const { metadata } of instances.filter((one) => !kept.has(one.metadata.name)))
+    await deleteExact(client, CLUSTER_INSTANCES, metadata, metadata.uid)
+  await rename(unfinished, copies)
+  if (names.length === 0) return []
+  return [
+    `Leases may be among the lost writes, so Kobe replaces every cluster that has no lease now: ${someOf(names)}.`,
+    `Their files are copied to ${copies}. What they kept in memory or in containers is lost.`,
+  ]
+}
+
+export function lostWritesAttention(dir: StateDir): Attention[] {
+  return [dir.host, ...memberNames(dir).map((name) => join(dir.members, name))].flatMap((folder): Attention | [] => {
+    const since = lostAt(folder)
+    if (since === undefined) return []
+    return {
+      name: `operator/lost-writes/${basename(folder)}`,
+      severity: 'error',
+      title: `${folder === dir.host ? 'The host API' : `Cluster ${basename(folder)}`} has lost its latest writes`,
+      reason: 'LostWrites',
+      cause: 'its write-ahead log was damaged or incomplete after a crash',
+      objects: [{ kind: 'Folder', name: folder }],
+      since: formatTimestamp(since.getTime()),
+      advice: 'repeat the changes from before the crash, or restore a backup',
+      command: `rm ${shellQuoted(join(folder, memberFile.damagedLog))}`,
+    }
+  })
+}
