@@ -8,7 +8,6 @@ import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.
 import { backUpMember } from '../../backends/embedded/records/back-up-member.ts'
 import { memberFile } from '../../backends/embedded/records/member-record.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
-import { someOf } from '../../base/some-of.ts'
 import type { Attention } from '../../core/attention/entry.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
@@ -18,6 +17,8 @@ import type { StateDir } from '../../operator/start/state-dir.ts'
 /** Returns when the loss was found, until the user deletes the damaged log. */
 const lostAt = (folder: string): Date | undefined =>
   statSync(join(folder, memberFile.damagedLog), { throwIfNoEntry: false })?.mtime
+
+const copiesFolder = (dir: StateDir): string => join(dir.host, `members-at-loss-${lostAt(dir.host)?.getTime()}`)
 
 const memberNames = ({ members }: StateDir): string[] =>
   (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
@@ -30,9 +31,8 @@ const memberNames = ({ members }: StateDir): string[] =>
  * IMPORTANT: call it before the operator starts, which would lease the free ones and destroy the orphans.
  */
 export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, namespace: string): Promise<string[]> {
-  const lossTime = lostAt(dir.host)?.getTime()
-  const copies = join(dir.host, `members-at-loss-${lossTime}`)
-  if (lossTime === undefined || existsSync(copies)) return []
+  const copies = copiesFolder(dir)
+  if (lostAt(dir.host) === undefined || existsSync(copies)) return []
   // The CRDs can be among the lost writes.
   const instances = (await ignoreNotFound(client.list(CLUSTER_INSTANCES, { namespace })))?.items ?? []
   const leases = (await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace })))?.items ?? []
@@ -49,8 +49,9 @@ export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, n
   await rename(unfinished, copies)
   if (names.length === 0) return []
   return [
-    `Leases may be among the lost writes, so Kobe replaces every cluster that has no lease now: ${someOf(names)}.`,
-    `Their files are copied to ${copies}. What they kept in memory or in containers is lost.`,
+    `Leases may be among the lost writes, so Kobe replaces every cluster that has no lease now: ${names.join(', ')}.`,
+    `Their files are copied to ${copies}. The crash may have cost them writes too, and what was in memory or in containers is lost.`,
+    `The entries lease.bound in ${dir.operatorLog} say who held which cluster.`,
   ]
 }
 
@@ -58,12 +59,16 @@ export function lostWritesAttention(dir: StateDir): Attention[] {
   return [dir.host, ...memberNames(dir).map((name) => join(dir.members, name))].flatMap((folder): Attention | [] => {
     const since = lostAt(folder)
     if (since === undefined) return []
+    const copies =
+      folder === dir.host && existsSync(copiesFolder(dir))
+        ? `; leases may be lost, and copies of their clusters are in ${copiesFolder(dir)}`
+        : ''
     return {
       name: `operator/lost-writes/${basename(folder)}`,
       severity: 'error',
       title: `${folder === dir.host ? 'The host API' : `Cluster ${basename(folder)}`} has lost its latest writes`,
       reason: 'LostWrites',
-      cause: 'its write-ahead log was damaged or incomplete after a crash',
+      cause: `its write-ahead log was damaged or incomplete after a crash${copies}`,
       objects: [{ kind: 'Folder', name: folder }],
       since: formatTimestamp(since.getTime()),
       advice: 'repeat the changes from before the crash, or restore a backup',

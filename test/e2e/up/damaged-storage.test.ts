@@ -170,6 +170,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     const status = await kobe.cliOk('status')
     for (const who of ['The host API', `Cluster ${member}`])
       expect(status).toContain(`${who} has lost its latest writes`)
+    expect(status).toContain('members-at-loss')
     await expect(kobe.cliOk('doctor')).rejects.toThrow('has lost its latest writes')
 
     // The member of the lost lease looks free. It is not leased again, and its data is kept.

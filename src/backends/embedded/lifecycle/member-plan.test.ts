@@ -94,7 +94,9 @@ describe('after a crash', () => {
     const observed: MemberObservation = { liveness: 'Absent', lastLogLine: 'out of memory' }
     const step = planMember(member({ launch, everReady: true, crashes: 2 }), observed, now)
     expect(step).toMatchObject({ state: 'Provisioning', action: 'None', lookAgainAt: now + 1000 })
-    expect(step.message).toBe('starts again in 1 s after 3 crashes; the last one: out of memory')
+    expect(step.message).toBe(
+      'starts again in 1 s after 3 crashes; the last one: its process ended after it logged: out of memory',
+    )
   })
 
   test('resets the crash count after a launch that ran long enough', () => {
@@ -104,7 +106,10 @@ describe('after a crash', () => {
 
   test('gives up after 5 starts on a member that was never ready', () => {
     const step = planMember(member({ launch, crashes: 4 }), { liveness: 'Absent', lastLogLine: 'bad flag' }, now)
-    expect(step).toMatchObject({ state: 'Failed', message: 'gave up after 5 starts: bad flag' })
+    expect(step).toMatchObject({
+      state: 'Failed',
+      message: 'gave up after 5 starts: its process ended after it logged: bad flag',
+    })
   })
 
   test('keeps retrying while the port is in use', () => {

@@ -119,7 +119,8 @@ function dataLost(record: MemberRecord, containerEnd = 'its container is gone'):
 function crashOf(record: MemberRecord, observed: MemberObservation): NonNullable<MemberRecord['lastCrash']> {
   if (observed.failure !== undefined) return { code: observed.failure.code, message: observed.failure.message }
   if (record.lastCrash !== undefined && observed.lastLogLine === undefined) return record.lastCrash
-  return { code: 'StartFailed', message: observed.lastLogLine ?? 'its process ended and left no message' }
+  const said = observed.lastLogLine === undefined ? 'and left no message' : `after it logged: ${observed.lastLogLine}`
+  return { code: 'StartFailed', message: `its process ended ${said}` }
 }
 
 /** Removes the launch from the record, so that its crash is counted only once. */
