@@ -65,7 +65,10 @@ describe.runIf(needs('kubectl', 'k3s'))('a k3s member that does not start', { ti
       say(await world.host('get', 'cp', pool), world.members(pool)[0]!.status!.message!)
       await kobe.cliOk('release', id)
       await world.host('delete', 'clusterpool', pool)
-      expect(await world.objectsOf(`pool-${pool}`)).toEqual(new Map())
+      const left = async () => [...(await world.objectsOf(`pool-${pool}`)).keys()]
+      // The garbage collector deletes the pool's stored templates, so only they may outlast it.
+      expect((await left()).filter((name) => !name.startsWith(`Secret pool-${pool}-template-`))).toEqual([])
+      await expect.poll(left, { timeout: 90_000, interval: 1_000 }).toEqual([])
     },
   )
 
