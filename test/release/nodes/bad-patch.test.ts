@@ -35,7 +35,7 @@ describe.runIf(needs('kubectl', 'cluster'))('a bad patch on real workers', () =>
         'FailedCreatePodSandBox',
       )
       say(output)
-      expect(output).toContain('\n\nSuspect: node2.\n')
+      expect(output).toContain('\n\nNo workload went down. Suspect: node2.\n')
       expect(user.ran()).toEqual(['node2'])
       await services.untilReady()
       expect((await leftoversIn(bare.client)).filter((one) => one.endsWith(': cordon'))).toEqual(['node2: cordon'])
