@@ -148,3 +148,14 @@ test('a terminal keeps what a node waits for when the viewer leaves', async () =
   await presenter.done(undefined)
   expect(lines).toEqual(['[1/2] a  waiting: about default/db'])
 })
+
+test('a node that is deleted in its turn is not called done, and does not hold up the lines of later nodes', () => {
+  const push = startLog()
+  const ofOne = (done: number) => ({ progress: { ...operation(done, []).progress!, total: 1 } })
+  push(operation(0, [node('a', 'Verifying')]), 0)
+  expect(push(operation(0, [node('b', 'Draining')], ofOne(0)), 1)).toEqual([
+    '[1/2] a  was deleted before it was done',
+    '[1/1] b  draining',
+  ])
+  expect(push(operation(1, [], ofOne(1)), 3)).toEqual(['[1/1] b  done in 2s (drain 2s)'])
+})

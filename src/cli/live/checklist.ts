@@ -144,13 +144,32 @@ export class Checklist {
     const gone = [...this.#gone.values()].filter(({ node }) => !shown.has(node.name))
     // A resumed run gets its first count late, and that includes the nodes of its earlier parts.
     if (this.#turns.size + this.#gone.size === 0) this.#counted = done
+    if (this.#wereDeleted(operation, gone.length)) return this.#deletedLines(gone, done)
     if (phase !== 'Succeeded' && this.#counted + gone.length > done) {
-      if (phase === 'Frozen') for (const known of [this.#gone, this.#places]) known.clear()
+      if (phase === 'Frozen') {
+        this.#gone.clear()
+        this.#places.clear()
+      }
       return []
     }
     for (const { node } of gone) this.#gone.delete(node.name)
     this.#counted += gone.length
     return gone.map((turn) => ({ label: turn.label, text: turn.describeEnd(), tone: 'good' }))
+  }
+
+  /** A node that is deleted in its turn leaves the total, and is never counted as done. */
+  #wereDeleted({ phase, progress }: OperationView, unlisted: number): boolean {
+    if (progress === undefined || (phase !== 'Running' && phase !== 'Succeeded')) return false
+    const uncounted = this.#counted + unlisted - progress.done
+    return uncounted > 0 && uncounted <= (this.#last?.progress?.total ?? 0) - progress.total
+  }
+
+  /** If other nodes have finished in the same update, the counts do not show which ones were deleted. */
+  #deletedLines(turns: readonly NodeTurn[], done: number): Entry[] {
+    const text = done > this.#counted ? 'is done or was deleted' : 'was deleted before it was done'
+    for (const { node } of turns) this.#gone.delete(node.name)
+    this.#counted = done
+    return turns.map(({ label }) => ({ label, text, tone: 'busy' }))
   }
 
   #signOfLife(operation: OperationView, now: number): string[] {
