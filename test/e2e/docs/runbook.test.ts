@@ -27,7 +27,7 @@ test.runIf(needs('kubectl'))(
     const failed = await shell(kobe, restartWith(0, '5s', `--restart --node ${node}`), env)
     expect(failed).toMatchObject({
       code: 9,
-      stderr: expect.stringMatching(/runbook-rollout-stopped.*kobe node rollout demo --resume/),
+      stderr: expect.stringMatching(/kobe node rollout demo --resume.*kobe node explain op-/),
     })
     await followGuide(blocks.slice(0, resumed), { cwd: kobe.dir, env })
     await shellOk(kobe, restartWith(1, '60s', '--resume --no-wait'), env)

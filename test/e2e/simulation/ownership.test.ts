@@ -39,7 +39,8 @@ describe.runIf(needs('kubectl'))('in a simulated world', () => {
     await sim.apply(manifest)
     await rolledOut()
     expect(await uidsOf(kind)).toEqual(before)
-    await sim.kubectl('delete', 'pod', `-l=app=${kind}`)
+    // kubectl can miss the deletion of a pod that is recreated under its name, and then waits for ever.
+    await sim.kubectl('delete', 'pod', `-l=app=${kind}`, '--wait=false')
     await expect.poll(async () => (await uidsOf(kind)).filter((uid) => !before.includes(uid)), SOON).toHaveLength(1)
   })
 
