@@ -20,6 +20,17 @@ const VALID: Readonly<Record<string, object>> = {
   'patch /v1/leases/{id}': { extend_ttl: '1m' },
   // The lease ends after this time, and the last test still needs it.
   'post /v1/leases/{id}/keep': { ttl: '1h' },
+  'post /v1/pool-diff': {
+    objects: [
+      {
+        apiVersion: 'kobe.kunobi.ninja/v1alpha1',
+        kind: 'ClusterPool',
+        metadata: { name: 'shared' },
+        spec: { size: 3 },
+      },
+    ],
+  },
+  'post /v1/pools/{name}/undo': {},
   'post /v1/quarantine/{name}/release': { reason: 'gone' },
   'post /v1/clusters': {
     name: 'another',
@@ -126,7 +137,7 @@ describe.runIf(needs('kubectl'))('the largest requests', { timeout: 600_000 }, (
     })
     function* requests(): Generator<Heavy> {
       for (const { name, method, path, schema } of routes) {
-        const url = path.replace('{id}', lease.id).replace('{name}', 'demo')
+        const url = path.replace('{id}', lease.id).replace('pools/{name}', 'pools/shared').replace('{name}', 'demo')
         for (const [shape, body] of worstShapes(VALID[name] ?? {})) yield [`${name}: ${shape}`, method, url, sent(body)]
         for (const [field, value] of largestValues(schema, VALID[name]))
           yield [`${name} ${field}`, method, url, sent(JSON.stringify(value))]
