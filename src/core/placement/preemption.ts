@@ -54,6 +54,24 @@ export function findPreemption(
   return likely && { ...likely, harm: places.every(harmOf) ? harmOf(likely) : undefined }
 }
 
+/** Returns the pods that this pod, or its successor, would preempt if it were scheduled now on any node but those that are `leaving`. */
+export function victimsOfPod(
+  facts: SchedulingFacts,
+  pod: TrimmedPod,
+  leaving: Iterable<string>,
+): readonly TrimmedPod[] {
+  // Such a pod could preempt only placeholders, and most pods are of this kind.
+  if (priorityOf(pod) <= 0) return []
+  const snapshot = snapshotOf(facts)
+  const closed = new Map([...leaving].flatMap((name) => snapshot.host(name) ?? []).map(({ at }) => [at, []]))
+  const search = { closed, preferred: [], before: 0 }
+  return snapshot.trial(() => {
+    snapshot.removePod(pod)
+    if (findPlace(snapshot, pod, search).host !== undefined) return []
+    return findPreemption({ facts, search, taken: new Set() }, pod)?.victims ?? []
+  })
+}
+
 function residentsToPreempt({ budgets }: SchedulingFacts, pod: TrimmedPod, host: Host, check: NodeCheck): Resident[] {
   const { lower = [], staying = [] } = Object.groupBy(host.residents, (one) =>
     priorityOf(one.pod) < priorityOf(pod) ? 'lower' : 'staying',

@@ -145,6 +145,11 @@ export class Snapshot {
     this.move(resident, host)
   }
 
+  removePod(pod: TrimmedPod): void {
+    const resident = this.host(pod.spec?.nodeName ?? '')?.residents.find((one) => one.pod === pod)
+    if (resident !== undefined) this.move(resident, undefined)
+  }
+
   move(resident: Resident, to: Host | undefined): void {
     const from = resident.host
     if (from !== undefined)

@@ -13,8 +13,7 @@ import { CORDON_TAINT } from './taints.ts'
 export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: Iterable<string>): boolean {
   const snapshot = snapshotOf(facts)
   return snapshot.trial(() => {
-    const resident = snapshot.host(pod.spec?.nodeName ?? '')?.residents.find((one) => one.pod === pod)
-    if (resident !== undefined) snapshot.move(resident, undefined)
+    snapshot.removePod(pod)
     const hosts = [...nodes]
       .flatMap((name) => snapshot.host(name) ?? [])
       .filter(({ node }) => !node.spec?.unschedulable)

@@ -82,6 +82,34 @@ test('preempted pods are waited for like evicted ones', () => {
   })
 })
 
+/** The Service has a pod on worker-2, beside the preemptor, and one on the only other node that can take the preemptor. */
+function splitService(preemptor: string, right: Partial<App> = {}): App[] {
+  const [low, high, other] = crowdedWorkers('shop', 'movable')
+  return [
+    { ...low!, name: 'left', replicas: 1, service: 'shop' },
+    app('right', { service: 'shop', on: 2, ...right }),
+    { ...high!, name: preemptor },
+    other!,
+  ]
+}
+
+test.for(['a-high', 'z-high'])('a replica stays while the successor of %s preempts its sibling', (name) => {
+  return watching(restartOf({ apps: splitService(name) }), async ({ operate, status, evictions }) => {
+    const { phase, message } = await operate(only('worker-2'))
+    expect([phase, message]).toEqual(['Succeeded', expect.stringContaining('Preempted: Deployment default/left')])
+    expect(status().gaps.items).not.toContainEqual(expect.objectContaining({ name: 'Service default/shop' }))
+    expect(evictions).toEqual([name, 'right'])
+  })
+})
+
+test('a pod stays while its successor would preempt the only Ready pod of a Service that expects another', () => {
+  const budget = { name: 'right', spec: { minAvailable: 0 } }
+  return watching(restartOf({ apps: splitService('high', { budget }) }), async ({ operate, status, evictions }) => {
+    expect([(await operate(only('worker-2'))).phase, evictions]).toEqual(['Succeeded', ['right', 'high']])
+    expect(status().gaps.items).not.toContainEqual(expect.objectContaining({ name: 'Service default/shop' }))
+  })
+})
+
 test.for([
   ['quota', 'ResourceQuota default/team requires requests.cpu'],
   ['security', 'enforces PodSecurity "baseline:latest": host namespaces'],

@@ -5,9 +5,11 @@ import { inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
 import { generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
 
 const SEEDS = 12
+/** A trial pod takes the place of a pod of higher priority, whose successor preempts it while its sibling is about to be evicted. */
+const PREEMPTED_TRIAL_POD = 271076069
 
 /** `npm run explore -- clusters --seed N --seeds 1` shrinks a failure, and `--trace` shows it. */
-test.for(Array.from({ length: SEEDS }, (_, index) => index + 1))(
+test.for([...Array.from({ length: SEEDS }, (_, index) => index + 1), PREEMPTED_TRIAL_POD])(
   'the cluster of seed %i gets no verdict',
   async (seed) => {
     expect(await runScenario(generateScenario(seed))).toEqual([])

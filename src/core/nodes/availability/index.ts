@@ -10,7 +10,8 @@
  * 2. Its Deployment has opted to start the new pod first, so a rolling update replaces the pod (`start-first.ts`).
  * 3. Its StatefulSet has no PodDisruptionBudget, and would not recreate it, because an earlier member on another node is not Ready.
  * 4. Its budget was open earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
- * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands.
+ * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that a successor will preempt counts
+ *    as evicted (`preempted-pods.ts`), so the pod also stays while the sets of its successor's victims are at their `mustStay`.
  * 6. Moved pods fail on changed nodes, or the first of them has yet to stay Ready there for the soak time (`proof.ts`).
  *
  *   set                                      `mustStay`, while pods are expected     `floor`, always
@@ -37,6 +38,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { needsNewPlace } from '../../drain/filters.ts'
 import { belongsToNode, isCritical, podName } from '../../drain/pod.ts'
+import { priorityOf } from '../../placement/find-place.ts'
 import type { ClusterNode } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
@@ -45,6 +47,7 @@ import { closedDuringDrain } from './closed-budgets.ts'
 import { isPrimary } from './members.ts'
 import { failingOnChangedNodes } from './moved-pods.ts'
 import { hasUnbudgetedMembers, type PodSet, setsOf } from './pod-sets.ts'
+import { pendingVictims, readyVictimsOf } from './preempted-pods.ts'
 import { nodesAwaitingProof, proofProblem, soakingPod } from './proof.ts'
 import { awaitingRestart, keptByDrain } from './start-first.ts'
 import { webhookOrder } from './webhook-order.ts'
@@ -111,25 +114,31 @@ function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] 
   // A primary goes after its replicas, so that it does not hand its role to one that is about to go.
   const rank = (pod: TrimmedPod): number =>
     4 * Number(isCritical(pod)) + 2 * Number(isPrimary(facts, pod)) + Number(budgetsCovering(facts, pod).length === 0)
-  const going = new Map<PodSet, number>()
-  const undrained = memoize((set: PodSet) => set.ready.filter((pod) => isLeaving(facts, pod) && !needsNewPlace(pod)))
-  const keeps = (set: PodSet): boolean => {
-    const taken = going.get(set) ?? 0
-    const left = set.available - undrained(set).length - taken - 1
-    if (set.floor !== undefined && left < set.floor.count) return true
-    return set.mustStay > 0 && left < set.mustStay && taken + set.expected > 0
+  const going = new Map<PodSet, Set<TrimmedPod>>()
+  const take = (pod: TrimmedPod): void => {
+    for (const set of setsOf(facts, pod)) going.set(set, (going.get(set) ?? new Set()).add(pod))
   }
-  const problemOf = (pod: TrimmedPod, set: PodSet): Problem | undefined => {
-    if (set.awaited !== undefined) return untilSuccessor(facts, pod, set.awaited)
+  const undrained = memoize((set: PodSet) => set.ready.filter((pod) => isLeaving(facts, pod) && !needsNewPlace(pod)))
+  const leftAfterNext = (set: PodSet): number => set.available - undrained(set).length - (going.get(set)?.size ?? 0) - 1
+  const waits = (set: PodSet): boolean =>
+    set.mustStay > 0 && leftAfterNext(set) < set.mustStay && (going.has(set) || set.expected > 0)
+  const keeps = (set: PodSet): boolean =>
+    (set.floor !== undefined && leftAfterNext(set) < set.floor.count) || waits(set)
+  const problemOf = (pod: TrimmedPod, set: PodSet, more?: string): Problem | undefined => {
+    if (set.awaited !== undefined) return untilSuccessor(facts, pod, set.awaited, more)
     return going.has(set) ? undefined : set.floor && mustStay(pod, set.floor.why)
   }
+  if (candidates.length > 0) pendingVictims(facts).forEach(take)
   return candidates
-    .toSorted((a, b) => rank(a) - rank(b) || (podName(a) < podName(b) ? -1 : 1))
+    .toSorted((a, b) => rank(a) - rank(b) || priorityOf(b) - priorityOf(a) || (podName(a) < podName(b) ? -1 : 1))
     .flatMap((pod) => {
-      const sets = setsOf(facts, pod)
-      const set = sets.find(keeps)
+      const set = setsOf(facts, pod).find(keeps)
       if (set !== undefined) return { pod, problem: problemOf(pod, set) }
-      for (const one of sets) going.set(one, (going.get(one) ?? 0) + 1)
+      const victims = readyVictimsOf(facts, pod)
+      const atRisk = victims.flatMap((victim) => setsOf(facts, victim)).find(waits)
+      if (atRisk !== undefined)
+        return { pod, problem: problemOf(pod, atRisk, `; its own successor would preempt a pod of ${atRisk.name}`) }
+      for (const one of [pod, ...victims]) take(one)
       return []
     })
 }

@@ -154,8 +154,8 @@ function countStarting(facts: RunFacts, pods: PodsByState): number {
   return Math.min(shortfall(pods, pods.workload.wanted), starting.length + countReplacing(pods, facts.now))
 }
 
-/** With `allowPendingPods`, this is how long a successor may take to be created and scheduled. */
-const SCHEDULING_MS = 30_000
+/** How long a successor may take to be created and scheduled, where a drain must not wait for it indefinitely. */
+export const SCHEDULING_MS = 30_000
 
 function countAwaitedSuccessors(facts: RunFacts, pods: PodsByState, baseline: number): number {
   const count = shortfall(pods, baseline, (pod) => !isAwaited(facts, pod))
