@@ -71,14 +71,12 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   access: ['src/http/server/**'],
 }
 
-export function partsFor(changed: readonly string[]): string[] {
-  const callsFor = (part: string, patterns: readonly string[]) => (path: string) =>
-    (path.startsWith('test/release/') && isInSuite(path, `${part}/`)) ||
-    patterns.some((pattern) => matchesGlob(path, pattern))
-  return Object.entries(RELEASE_PARTS).flatMap(([part, patterns]) =>
-    changed.some(callsFor(part, patterns)) ? part : [],
-  )
-}
+const callsFor = (part: string, path: string): boolean =>
+  (path.startsWith('test/release/') && isInSuite(path, `${part}/`)) ||
+  (RELEASE_PARTS[part] ?? []).some((pattern) => matchesGlob(path, pattern))
+
+export const partsFor = (changed: readonly string[]): string[] =>
+  Object.keys(RELEASE_PARTS).filter((part) => changed.some((path) => callsFor(part, path)))
 
 /** Without `since`, the changes are those that the remote lacks, or else those of the last commit. */
 export function releaseAdvice(since?: string, cwd = ROOT): string {
@@ -104,7 +102,7 @@ const FULL_RUN = 'all'
 export const fullRunPart = (shard?: string): string => (shard === undefined ? FULL_RUN : `${FULL_RUN} ${shard}`)
 
 function concerns(part: string, path: string): boolean {
-  if (Object.hasOwn(RELEASE_PARTS, part)) return partsFor([path]).includes(part)
+  if (Object.hasOwn(RELEASE_PARTS, part)) return callsFor(part, path)
   // The recorded times decide which files a shard has.
   return join(ROOT, path) === RECORD ? part !== FULL_RUN : join(ROOT, path) !== PASSES
 }
