@@ -1,6 +1,6 @@
 /** What `kobe up` does after a damaged write-ahead log has lost writes. */
 
-import { existsSync, readdirSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -13,6 +13,8 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
+import { EXIT, UserError } from '../user-error.ts'
+import type { OnStop } from './with-stops.ts'
 
 /** Returns when the loss was found, until the user deletes the damaged log. */
 const lostAt = (folder: string): Date | undefined =>
@@ -20,7 +22,7 @@ const lostAt = (folder: string): Date | undefined =>
 
 const copiesFolder = (dir: StateDir): string => join(dir.host, `members-at-loss-${lostAt(dir.host)?.getTime()}`)
 
-const memberNames = ({ members }: StateDir): string[] =>
+export const memberNames = ({ members }: StateDir): string[] =>
   (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
@@ -53,6 +55,29 @@ export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, n
     `Their files are copied to ${copies}. The crash may have cost them writes too, and what was in memory or in containers is lost.`,
     `The entries lease.bound in ${dir.operatorLog} say who held which cluster.`,
   ]
+}
+
+const WATCH_INTERVAL_MS = 100
+
+/**
+ * A host that crashes is restarted at once, and can come back with a loss. The returned signal then aborts with the error that ends
+ * `kobe up`, because members cannot be retired safely while the operator leases them.
+ */
+export function watchForLostWrites(dir: StateDir, onStop: OnStop): AbortSignal {
+  const loss = new AbortController()
+  const path = join(dir.host, memberFile.damagedLog)
+  watchFile(path, { interval: WATCH_INTERVAL_MS }, (now, before) => {
+    if (now.mtimeMs <= before.mtimeMs) return
+    loss.abort(
+      new UserError('Kobe has stopped, because the host API has crashed and lost its latest writes', {
+        why: 'leases may be among those writes, so a used cluster could be leased again',
+        fix: 'check the disk, and start Kobe again. The clusters are still running, and the start copies and replaces those without a lease',
+        exitCode: EXIT.unavailable,
+      }),
+    )
+  })
+  onStop(() => unwatchFile(path))
+  return loss.signal
 }
 
 export function lostWritesAttention(dir: StateDir): Attention[] {

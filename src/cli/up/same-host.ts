@@ -1,9 +1,10 @@
 /** The operator destroys the members that its host does not know, so a start with another host would destroy all of them. */
-import { existsSync, readdirSync } from 'node:fs'
+
 import { openMemberFolder } from '../../backends/embedded/records/member-folder.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
 import { EXIT, UserError } from '../user-error.ts'
+import { memberNames } from './lost-writes.ts'
 import type { UpSettings } from './settings.ts'
 import type { UpContext } from './up-options.ts'
 
@@ -11,8 +12,7 @@ type Start = Pick<UpContext, 'options' | 'dir'>
 
 /** Throws if there are members and the embedded host is missing. Starting the host would create an empty one. */
 export async function requireEmbeddedHost({ options, dir }: Start, settings: UpSettings): Promise<void> {
-  if (options.hostKubeconfig !== undefined || settings.storage === 'memory' || !existsSync(dir.members)) return
-  if (!readdirSync(dir.members, { withFileTypes: true }).some((entry) => entry.isDirectory())) return
+  if (options.hostKubeconfig !== undefined || settings.storage === 'memory' || memberNames(dir).length === 0) return
   if ((await openMemberFolder(dir.host).readRecord()) !== undefined) return
   throw otherHostError(
     dir,

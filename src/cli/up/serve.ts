@@ -1,5 +1,6 @@
 /** The serving phase of `kobe up`: seed, warm up, print the summary, wait for Ctrl-C. */
 
+import { once } from 'node:events'
 import { rmSync } from 'node:fs'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import type { HostHandle } from '../../backends/embedded/host-process.ts'
@@ -55,7 +56,10 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     onCaChange: writeClientFile,
   })
   try {
-    await Promise.race([refreshing, announceAndWait(up, served, { httpsEndpoint, seedsPool, token })])
+    up.lostWrites.throwIfAborted()
+    const serving = announceAndWait(up, served, { httpsEndpoint, seedsPool, token })
+    await Promise.race([refreshing, serving, once(up.lostWrites, 'abort')])
+    up.lostWrites.throwIfAborted()
   } finally {
     stopRecording()
     stopped.abort()

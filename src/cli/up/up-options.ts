@@ -104,5 +104,7 @@ export interface UpContext {
   readonly log: Log
   /** Aborts when the disk first fills up. This cancels a startup, but does not stop a running server. */
   readonly diskFull: AbortSignal
+  /** Aborts when the host loses writes. This stops the server. */
+  readonly lostWrites: AbortSignal
   readonly startedAt: number
 }

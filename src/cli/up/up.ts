@@ -28,7 +28,7 @@ import { prepareContainers } from './containers.ts'
 import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
-import { lostWritesAttention, retireUnleasedMembers } from './lost-writes.ts'
+import { lostWritesAttention, retireUnleasedMembers, watchForLostWrites } from './lost-writes.ts'
 import { settleOperations } from './node-work.ts'
 import { readPoolFile } from './pool-file.ts'
 import { choosePorts } from './ports.ts'
@@ -134,8 +134,9 @@ async function startParts(
   })
   onStop(backends.close)
   await requireSameGivenHost(given, backends)
-  // A refused start leaves the members running, because those in memory would lose their data.
-  onStop(backends.stopLocalMembers)
+  const lostWrites = watchForLostWrites(dir, onStop)
+  // A refused start or a loss of writes leaves the members running, because those in memory would lose their data.
+  onStop(() => lostWrites.aborted || backends.stopLocalMembers())
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
   const retired = await retireUnleasedMembers(client, dir, namespace)
@@ -180,7 +181,7 @@ async function startParts(
   const simulation = await startSimulation(options, client, log)
   onStop(() => simulation?.stop())
   await seedAndServe(
-    { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal },
+    { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal, lostWrites },
     { host, settings, storage, client, operator, backends, loginLinks, poolFile },
   )
 }

@@ -1,4 +1,5 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
+import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -38,6 +39,17 @@ async function startEmptyHost(dir: string) {
   const kubeconfig = join(dir, 'empty.kubeconfig')
   writeFileSync(kubeconfig, renderAdminKubeconfig('empty', { url: server.controlPlane.url, pki: server.pki }))
   return { kubeconfig, [Symbol.asyncDispose]: () => server.close() }
+}
+
+const processOf = (folder: string) => JSON.parse(readFileSync(join(folder, 'ready.json'), 'utf8')).process
+
+/** Kills the API server of the folder, and cuts its write-ahead log at the object of this name. */
+async function crashBeforeWriteOf(name: string, folder: string): Promise<void> {
+  const identity = processOf(folder)
+  await signalProcess(identity, 'SIGKILL')
+  await eventually('its process has ended', 30_000, async () => !(await isAlive(identity)))
+  const log = join(folder, 'data.sqlite-wal')
+  truncateSync(log, readFileSync(log).indexOf(`"name":"${name}"`))
 }
 
 describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged bytes', () => {
@@ -157,13 +169,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     up.child.kill('SIGKILL')
     await up.exited
     const folders = [join(kobe.stateDir, 'host'), join(kobe.stateDir, 'members', member)]
-    for (const folder of folders) {
-      const identity = JSON.parse(readFileSync(join(folder, 'ready.json'), 'utf8')).process
-      await signalProcess(identity, 'SIGKILL')
-      await eventually('its process has ended', 30_000, async () => !(await isAlive(identity)))
-      const log = join(folder, 'data.sqlite-wal')
-      truncateSync(log, readFileSync(log).indexOf('"name":"last"'))
-    }
+    for (const folder of folders) await crashBeforeWriteOf('last', folder)
     up = await kobe.up()
     for (const folder of folders)
       await expect.poll(up.output, { timeout: 30_000 }).toContain(join(folder, 'data.sqlite.damaged-log'))
@@ -187,6 +193,29 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await interrupt(up)
     up = await kobe.up()
     expect(up.output()).not.toContain('replaces every cluster')
+    await interrupt(up)
+  })
+
+  test('a host that loses writes while Kobe runs ends Kobe, and a backup keeps the loss for its first start', async () => {
+    up = await kobe.up()
+    await eventually('a member is free', 60_000, async () => (await freeMembers()).length > 0)
+    await host('create', 'configmap', 'later')
+    const forgotten: typeof healthy = await kobe.json('lease', 'ci-small')
+    const used = await host('get', 'clusterlease', forgotten.id, '-o=jsonpath={.status.clusterName}')
+    // A paused Kobe cannot restart the host before its log is cut.
+    up.child.kill('SIGSTOP')
+    await crashBeforeWriteOf('later', join(kobe.stateDir, 'host')).finally(() => up.child.kill('SIGCONT'))
+    expect(await up.exited).toBe(6)
+    expect(up.output()).toContain('the host API has crashed and lost its latest writes')
+    expect(await isAlive(processOf(join(kobe.stateDir, 'members', used)))).toBe(true)
+
+    const backup = join(kobe.dir, 'after-loss.tgz')
+    await kobe.cliOk('backup', backup)
+    await kobe.cliOk('down')
+    rmSync(kobe.stateDir, { recursive: true })
+    execFileSync('tar', ['-xzf', backup], { cwd: kobe.dir })
+    up = await kobe.up()
+    expect(up.output()).toMatch(new RegExp(`replaces every cluster that has no lease now: .*${used}\\b`))
     await interrupt(up)
   })
 

@@ -32,8 +32,9 @@ export async function backUpMember(from: string, to: string): Promise<void> {
 async function copyFiles(from: string, to: string): Promise<boolean> {
   try {
     const before = await generationOf(from)
-    for (const name of [memberFile.pki, memberFile.copy, memberFile.data, WAL])
-      if (existsSync(join(from, name))) await cp(join(from, name), join(to, name), { recursive: true })
+    for (const name of [memberFile.pki, memberFile.copy, memberFile.data, WAL, memberFile.damagedLog])
+      if (existsSync(join(from, name)))
+        await cp(join(from, name), join(to, name), { recursive: true, preserveTimestamps: true })
     return before === (await generationOf(from)) && existsSync(join(from, memberFile.record))
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return false
