@@ -22,10 +22,10 @@ function parse(text: string): unknown {
 }
 
 interface Level {
-  /** Keys so far; absent for a list. */
-  readonly keys?: Set<string>
+  /** The keys so far, if there are any. */
+  keys?: Set<string>
   /** The key or index that is being read. */
-  at: string
+  at: string | number
   /** The next string is a key. */
   expectsKey: boolean
 }
@@ -62,14 +62,14 @@ function moveOn(char: string, levels: Level[], fields: FieldCounts): void {
   else if (char === '{' || char === '[') enter(char, levels)
   else if (char === '}' || char === ']') levels.pop()
   else if (char === ',' && level !== undefined) {
-    if (level.keys === undefined) level.at = String(Number(level.at) + 1)
+    if (typeof level.at === 'number') level.at += 1
     else level.expectsKey = true
   }
 }
 
 function enter(char: '{' | '[', levels: Level[]): void {
   if (levels.length >= DEEPEST) refuse(levels, `is nested deeper than ${DEEPEST} levels`)
-  levels.push(char === '{' ? { keys: new Set(), at: '', expectsKey: true } : { at: '0', expectsKey: false })
+  levels.push(char === '{' ? { at: '', expectsKey: true } : { at: 0, expectsKey: false })
 }
 
 /** Returns the index after the string. */
@@ -77,19 +77,24 @@ function readString(text: string, start: number, levels: Level[]): number {
   let end = start + 1
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
   const level = levels.at(-1)
-  if (level?.keys === undefined || !level.expectsKey) return end + 1
+  if (!level?.expectsKey) return end + 1
   // Escapes are decoded first, because "a" and "\u0061" are the same key.
   const key = String(parse(text.slice(start, end + 1)))
   level.at = key
   level.expectsKey = false
+  level.keys ??= new Set()
   if (level.keys.has(key)) refuse(levels, 'stands twice')
   level.keys.add(key)
   return end + 1
 }
 
 const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y
+/** Such a number needs no check. A body can hold half a million of them, so they are skipped without an allocation. */
+const SHORT_NUMBER = /-?\d{1,15}(?:\.\d+)?(?![\d.eE])/y
 
 function readNumber(text: string, start: number, levels: Level[]): number {
+  SHORT_NUMBER.lastIndex = start
+  if (SHORT_NUMBER.test(text)) return SHORT_NUMBER.lastIndex
   NUMBER.lastIndex = start
   const [literal = '', fraction, exponent] = NUMBER.exec(text) ?? ['0']
   const value = Number(literal)
