@@ -129,8 +129,10 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     { schema: PLAN_SETTINGS_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
       requireFieldsOfType(request.body.type ?? 'Rollout', request.body)
+      // Unknown fields are not validated, so they must not reach the spec of the previewed operation.
+      const known = Object.entries(request.body).filter(([field]) => Object.hasOwn(PlanBody.properties, field))
       const asked: RolloutRequest = omitUndefined({
-        ...request.body,
+        ...Object.fromEntries(known),
         maxUnavailable: amountOf(request.body.maxUnavailable),
       })
       const cluster = await visible(request)
