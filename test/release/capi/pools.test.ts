@@ -44,6 +44,9 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
     await world.host.kubectl('apply', '-f', join(ROOT, 'deploy/rbac/cluster-api.yaml'))
   }
   const objectsOf = (pool: string) => world.objects(`pool-${pool}-`)
+  /** The pool stores its template whether or not a member can be created from it. */
+  const objectsOfMembers = async (pool: string) =>
+    (await objectsOf(pool)).filter((name) => !name.startsWith(`secret/pool-${pool}-template-`))
   async function expectGone(pool: string, member: string): Promise<void> {
     await world.until(`${member} is gone`, () => !world.members(pool).includes(member))
     await world.until('its API server has stopped', () => world.host.standIn.guest(`${member}-capi`) === undefined)
@@ -144,7 +147,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
     test('a missing class shows its cause and creates nothing, until the class exists', async () => {
       await world.applyPool('late', fromClass({}, 'late'))
       await world.shows('late', 'ClassOrKindMissing', 'ClusterClass default/late does not exist')
-      expect(await objectsOf('late')).toEqual([])
+      expect(await objectsOfMembers('late')).toEqual([])
       await world.host.apply(...standInClass({ namespace: 'default', name: 'late' }))
       await world.ready('late')
       await remove('late')
@@ -162,7 +165,7 @@ describe.runIf(needs('cluster-api', 'controller-manager', 'kubectl'))('capi pool
     ])('an unknown %s shows its cause and creates nothing', async (pool, capi, reason, text) => {
       await world.applyPool(pool, capi)
       await world.shows(pool, reason, text)
-      expect(await objectsOf(pool)).toEqual([])
+      expect(await objectsOfMembers(pool)).toEqual([])
       await remove(pool)
     })
 
