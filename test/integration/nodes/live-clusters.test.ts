@@ -83,10 +83,10 @@ test('preempted pods are waited for like evicted ones', () => {
 })
 
 /** The Service has a pod on worker-2, beside the preemptor, and one on the only other node that can take the preemptor. */
-function splitService(preemptor: string, right: Partial<App> = {}): App[] {
+function splitService(preemptor: string, right: Partial<App> = {}, victims = 1): App[] {
   const [low, high, other] = crowdedWorkers('shop', 'movable')
   return [
-    { ...low!, name: 'left', replicas: 1, service: 'shop' },
+    { ...low!, name: 'left', replicas: victims, service: 'shop' },
     app('right', { service: 'shop', on: 2, ...right }),
     { ...high!, name: preemptor },
     other!,
@@ -102,13 +102,19 @@ test.for(['a-high', 'z-high'])('a replica stays while the successor of %s preemp
   })
 })
 
-test('a pod stays while its successor would preempt the only Ready pod of a Service that expects another', () => {
-  const budget = { name: 'right', spec: { minAvailable: 0 } }
-  return watching(restartOf({ apps: splitService('high', { budget }) }), async ({ operate, status, evictions }) => {
-    expect([(await operate(only('worker-2'))).phase, evictions]).toEqual(['Succeeded', ['right', 'high']])
-    expect(status().gaps.items).not.toContainEqual(expect.objectContaining({ name: 'Service default/shop' }))
-  })
-})
+test.for([1, 2])(
+  'a pod stays while its successor would preempt all %i Ready pods of a recovering Service',
+  (victims) => {
+    const budget = { name: 'right', spec: { minAvailable: 0 } }
+    return watching(
+      restartOf({ apps: splitService('high', { budget }, victims) }),
+      async ({ operate, status, evictions }) => {
+        expect([(await operate(only('worker-2'))).phase, evictions]).toEqual(['Succeeded', ['right', 'high']])
+        expect(status().gaps.items).not.toContainEqual(expect.objectContaining({ name: 'Service default/shop' }))
+      },
+    )
+  },
+)
 
 test.for([
   ['quota', 'ResourceQuota default/team requires requests.cpu'],

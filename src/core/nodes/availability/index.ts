@@ -11,7 +11,7 @@
  * 3. Its StatefulSet has no PodDisruptionBudget, and would not recreate it, because an earlier member on another node is not Ready.
  * 4. Its budget was open earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
  * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that a successor will preempt counts
- *    as evicted (`preempted-pods.ts`), so the pod also stays while the sets of its successor's victims are at their `mustStay`.
+ *    as evicted (`preempted-pods.ts`), so the pod also stays while its successor's victims would take a set below its `mustStay`.
  * 6. Moved pods fail on changed nodes, or the first of them has yet to stay Ready there for the soak time (`proof.ts`).
  *
  *   set                                      `mustStay`, while pods are expected     `floor`, always
@@ -115,15 +115,15 @@ function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] 
   const rank = (pod: TrimmedPod): number =>
     4 * Number(isCritical(pod)) + 2 * Number(isPrimary(facts, pod)) + Number(budgetsCovering(facts, pod).length === 0)
   const going = new Map<PodSet, Set<TrimmedPod>>()
+  const ownSets = memoize((pod: TrimmedPod) => setsOf(facts, pod))
   const take = (pod: TrimmedPod): void => {
-    for (const set of setsOf(facts, pod)) going.set(set, (going.get(set) ?? new Set()).add(pod))
+    for (const set of ownSets(pod)) going.set(set, (going.get(set) ?? new Set()).add(pod))
   }
   const undrained = memoize((set: PodSet) => set.ready.filter((pod) => isLeaving(facts, pod) && !needsNewPlace(pod)))
-  const leftAfterNext = (set: PodSet): number => set.available - undrained(set).length - (going.get(set)?.size ?? 0) - 1
-  const waits = (set: PodSet): boolean =>
-    set.mustStay > 0 && leftAfterNext(set) < set.mustStay && (going.has(set) || set.expected > 0)
-  const keeps = (set: PodSet): boolean =>
-    (set.floor !== undefined && leftAfterNext(set) < set.floor.count) || waits(set)
+  const left = (set: PodSet): number => set.available - undrained(set).length - (going.get(set)?.size ?? 0)
+  const waits = (set: PodSet, lost: number): boolean =>
+    set.mustStay > 0 && left(set) - lost < set.mustStay && (going.has(set) || set.expected > 0)
+  const keeps = (set: PodSet): boolean => (set.floor !== undefined && left(set) <= set.floor.count) || waits(set, 1)
   const problemOf = (pod: TrimmedPod, set: PodSet, more?: string): Problem | undefined => {
     if (set.awaited !== undefined) return untilSuccessor(facts, pod, set.awaited, more)
     return going.has(set) ? undefined : set.floor && mustStay(pod, set.floor.why)
@@ -132,13 +132,14 @@ function keptBySets(facts: RunFacts, candidates: readonly TrimmedPod[]): Kept[] 
   return candidates
     .toSorted((a, b) => rank(a) - rank(b) || priorityOf(b) - priorityOf(a) || (podName(a) < podName(b) ? -1 : 1))
     .flatMap((pod) => {
-      const set = setsOf(facts, pod).find(keeps)
+      const set = ownSets(pod).find(keeps)
       if (set !== undefined) return { pod, problem: problemOf(pod, set) }
-      const victims = readyVictimsOf(facts, pod)
-      const atRisk = victims.flatMap((victim) => setsOf(facts, victim)).find(waits)
+      const lost = [pod, ...readyVictimsOf(facts, pod)]
+      const touched = lost.flatMap(ownSets)
+      const atRisk = touched.find((one) => waits(one, touched.filter((other) => other === one).length))
       if (atRisk !== undefined)
         return { pod, problem: problemOf(pod, atRisk, `; its own successor would preempt a pod of ${atRisk.name}`) }
-      for (const one of [pod, ...victims]) take(one)
+      lost.forEach(take)
       return []
     })
 }
