@@ -26,6 +26,16 @@ export interface Found {
   readonly host?: Host
 }
 
+/** Returns the entries of `Search.closed` for the nodes with these names. */
+export function closeNodes(
+  snapshot: Snapshot,
+  names: Iterable<string>,
+  reason: string,
+): Map<number, readonly string[]> {
+  const reasons = [reason]
+  return new Map([...names].flatMap((name) => snapshot.host(name) ?? []).map(({ at }) => [at, reasons]))
+}
+
 export function checkIn(snapshot: Snapshot, pod: TrimmedPod, search: Search): NodeCheck {
   const filters = checkFor(pod, snapshot)
   // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.

@@ -17,7 +17,7 @@ import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
 import { belongsToNode, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { checkFor, UNSCHEDULABLE } from './filters.ts'
-import { type Found, findPlace, type Search } from './find-place.ts'
+import { closeNodes, type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
 import type { Judgement, PlacementNode, PodPlacement, Preemption, SchedulingFacts } from './model.ts'
 import { affinityOf } from './pod-affinity.ts'
@@ -54,7 +54,7 @@ export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, requ
   const snapshot = snapshotOf(facts)
   return snapshot.trial(() => {
     const { leaving, coming = [], notInService = [] } = request
-    const closed = close(snapshot, [...leaving, ...notInService], UNSCHEDULABLE)
+    const closed = closeNodes(snapshot, [...leaving, ...notInService], UNSCHEDULABLE)
     return findPlace(snapshot, pod, { closed, preferred: coming.map((node) => addNode(snapshot, node)), before: 0 })
       .judgement
   })
@@ -84,7 +84,7 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   const leaving = request.leaving.flatMap((name) => snapshot.host(name) ?? [])
   const { coming = [], afterwards = [], notInService = [] } = request
   uncordon(snapshot, request.uncordoned)
-  const closed = close(snapshot, notInService, 'node(s) were not in service')
+  const closed = closeNodes(snapshot, notInService, 'node(s) were not in service')
   const before = leaving[0]?.at ?? 0
   const joined = coming.map((node) => addNode(snapshot, node))
   for (const pod of request.queued ?? []) {
@@ -93,7 +93,7 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
     if (host !== undefined) snapshot.addPod(pod, host)
   }
   const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
-  const duringDrain = new Map([...closed, ...close(snapshot, request.leaving, UNSCHEDULABLE)])
+  const duringDrain = new Map([...closed, ...closeNodes(snapshot, request.leaving, UNSCHEDULABLE)])
   const search = { closed: duringDrain, preferred: joined, before }
   const victims = preemptFor(facts, placeAll(snapshot, movers, search), movers, search)
   const unplaced = [...new Set([...movers, ...victims])].filter(({ resident }) => resident.host === undefined)
@@ -104,11 +104,6 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   letWait(snapshot, unplaced, { closed, preferred: back, before })
   enforceBudgets(unplaced, facts.budgets, request)
   return movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
-}
-
-function close(snapshot: Snapshot, names: Iterable<string>, reason: string): Map<number, readonly string[]> {
-  const reasons = [reason]
-  return new Map([...names].flatMap((name) => snapshot.host(name) ?? []).map(({ at }) => [at, reasons]))
 }
 
 export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void {

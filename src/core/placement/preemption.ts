@@ -10,7 +10,8 @@ import { isDeleting } from '../../api/resource.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
 import { podsByService, servicesOf } from '../drain/services.ts'
-import { checkIn, findPlace, fitsByPreemption, priorityOf, type Search, whyUnknown } from './find-place.ts'
+import { UNSCHEDULABLE } from './filters.ts'
+import { checkIn, closeNodes, findPlace, fitsByPreemption, priorityOf, type Search, whyUnknown } from './find-place.ts'
 import type { Preemption, SchedulingFacts } from './model.ts'
 import { type Host, type NodeCheck, type Resident, snapshotOf } from './snapshot.ts'
 
@@ -63,8 +64,7 @@ export function victimsOfPod(
   // Such a pod could preempt only placeholders, and most pods are of this kind.
   if (priorityOf(pod) <= 0) return []
   const snapshot = snapshotOf(facts)
-  const closed = new Map([...leaving].flatMap((name) => snapshot.host(name) ?? []).map(({ at }) => [at, []]))
-  const search = { closed, preferred: [], before: 0 }
+  const search = { closed: closeNodes(snapshot, leaving, UNSCHEDULABLE), preferred: [], before: 0 }
   return snapshot.trial(() => {
     snapshot.removePod(pod)
     if (findPlace(snapshot, pod, search).host !== undefined) return []
