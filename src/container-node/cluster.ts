@@ -9,6 +9,7 @@ import { readHostDns } from '../cluster-dns/upstream.ts'
 import { createPki, issueServingCertificate, type Pki } from '../pki/index.ts'
 import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
 import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import { reportAwaited } from './link.ts'
 import { type ServiceRange, serviceRangeWithout } from './service-range.ts'
 
 export const CLUSTER_DOMAIN = 'cluster.local'
@@ -91,8 +92,9 @@ export async function prepareCluster({ record, pki }: NodeStart): Promise<Cluste
   }
 }
 
-/** Repeats a check until it throws no more. It gives up before the launcher does, which could not say why. */
+/** Repeats a check until it throws no more. It usually gives up before the launcher does, which knows the step but not the error. */
 export async function untilStarted(what: string, check: () => unknown): Promise<void> {
+  reportAwaited(what)
   for (;;) {
     try {
       await check()

@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers'
 import { NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
 import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import {
+  AWAITED_HEADER,
   joinStreams,
   LINK_OPTIONS,
   MAX_SILENCE_SECONDS,
@@ -14,6 +15,13 @@ import {
   widenWindow,
 } from '../backends/embedded/records/node-link.ts'
 import { fail } from './log.ts'
+
+let startRequest: ServerHttp2Stream | undefined
+
+/** Tells Kobe what the start waits for, so that it can say where a slow or stuck start is. */
+export function reportAwaited(what: string): void {
+  if (startRequest?.closed === false) startRequest.additionalHeaders({ ':status': 102, [AWAITED_HEADER]: what })
+}
 
 /** `start` resolves when the node is Ready. */
 export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
@@ -28,7 +36,9 @@ export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
     const settings: NodeStart = JSON.parse(await text(stream.iterator({ destroyOnReturn: false })))
     // A member of `kobe up` outlasts an outage of the network.
     if (!settings.isAttached) stopWatching()
+    startRequest = stream
     await start(settings)
+    startRequest = undefined
     stream.respond({}, { endStream: true })
   }
 

@@ -21,7 +21,7 @@ import { createManager } from '../workload-controllers/manager.ts'
 import { CLUSTER_DOMAIN, type Cluster, prepareCluster, untilStarted } from './cluster.ts'
 import { createFirstObjects } from './first-objects.ts'
 import { JobReview } from './job-review.ts'
-import { serveLink } from './link.ts'
+import { reportAwaited, serveLink } from './link.ts'
 import { fail, log } from './log.ts'
 import { kubeletMetrics } from './metrics.ts'
 import { serveOwnApis } from './own-apis.ts'
@@ -37,6 +37,7 @@ async function startNode(settings: NodeStart): Promise<void> {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, text, { mode: 0o600 })
   }
+  reportAwaited('the control plane')
   const cluster = await prepareCluster(settings)
   const { control, machines } = cluster
   const review = new JobReview(settings)
@@ -50,6 +51,7 @@ async function startNode(settings: NodeStart): Promise<void> {
       : (await import('./embedded-control-plane.ts')).startEmbedded(cluster, review),
     ...[...workers.values()].map((worker) => worker.install(control.address)),
   ])
+  reportAwaited('DNS and the controllers')
   const client = createKubeClient({
     kubeconfig: await plane.kubeconfigOf('manager', control),
     userAgent: 'kobe-controllers',

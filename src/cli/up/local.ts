@@ -10,6 +10,8 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 import { removeContainersOf } from '../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
+import { SLOW_START } from '../../backends/embedded/lifecycle/member-plan.ts'
+import { NODE_CONTAINER } from '../../backends/embedded/records/member-record.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { createApi, type Input, type KobeApi } from '../../client/api.ts'
@@ -46,6 +48,8 @@ interface LocalKobe {
 const namespace = 'kobe-system'
 /** A member is created when a lease asks for one, so no time is spent on a replacement that nobody will use. */
 const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
+/** The lease outlasts the start limit of a container, so that the job learns why the start failed. */
+const CONTAINER_QUEUE_TIMEOUT = `${(2 * NODE_CONTAINER.startTimeoutMs) / 60_000}m`
 /** Most commands that are this short never need the operator. */
 const OPERATOR_DELAY_MS = 3_000
 
@@ -91,7 +95,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
   const placement = {
     namespace,
     storage: 'memory',
-    sizing: ON_DEMAND,
+    sizing: containers ? { ...ON_DEMAND, queueTimeout: CONTAINER_QUEUE_TIMEOUT } : ON_DEMAND,
     ...choice,
   } as const
   const pool = firstPool({ ...placement, version: EMBEDDED_VERSION })
@@ -178,10 +182,18 @@ async function serveOnDemand(
     const pool = operator?.caches.pools.list()[0]
     const mistake = pool && mistakeIn(pool, chosen)
     if (mistake !== undefined) throw mistake
+    const step = operator?.caches.instances
+      .list()
+      .map(({ status }) => status?.message)
+      .find((message) => message?.startsWith(SLOW_START))
     // The pool's advice about its size and queue does not apply to a run that has no pool file.
-    return chosen
-      ? answer
-      : { id: answer['id'], profile: answer['profile'], phase: 'Pending', message: 'the cluster is starting' }
+    if (chosen && step === undefined) return answer
+    return {
+      id: answer['id'],
+      profile: answer['profile'],
+      phase: 'Pending',
+      message: step ?? 'the cluster is starting',
+    }
   }
   return { ...api, call: call as KobeApi['call'] }
 }

@@ -71,6 +71,15 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   if (engine !== 'docker') return
 
+  test("a job's log names the step at which the start is stuck", async () => {
+    const output = await world.sh(`kobe with-lease --local --kubernetes 1.34 -- echo leased &>slow.log & job=$!
+      signal() { docker exec $(docker ps --quiet) sh -c "until kill -$1 \\$(pidof kubelet); do :; done" 2>/dev/null; }
+      until signal STOP; do kill -0 $job; done
+      until grep -q 'waits for the node' slow.log; do kill -0 $job; sleep 1; done
+      signal CONT; wait $job; cat slow.log`)
+    expect(output).toMatch(/waiting - the cluster is starting, and waits for the node \S+\n.*^leased/ms)
+  })
+
   test('the guide deploys from a local registry', async () => {
     // Debian's build of the same program stands in for the image.
     await world.sh(`cd $(mktemp -d); cp /usr/bin/docker-registry .; sed s/192.0.2.1// /work/registry.json > config.json

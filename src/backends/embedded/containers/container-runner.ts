@@ -2,6 +2,7 @@
  * `workloads: containers`: each member is one container. Its link runs for as long as the container does, and counts as the
  * member's process, so observing a running member needs no call of the engine.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
@@ -16,6 +17,7 @@ import { livingProcess } from '../processes/process-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
 import { memberFile, NODE_CONTAINER, type ReadyRecord } from '../records/member-record.ts'
+import { WAITING_FOR } from '../records/node-link.ts'
 import {
   containerName,
   labelsOf,
@@ -65,7 +67,7 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
       onChange(name)
     }
     // The observation that follows reports an error.
-    const check = () => announcementOf(folder).then((isReady) => isReady && wake(), wake)
+    const check = () => announcementOf(folder).then(({ address }) => address && wake(), wake)
     polls.set(launch.id, setInterval(check, READY_POLL_MS))
   }
 
@@ -93,8 +95,9 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
       processes.watch(link, () => onChange(record.name))
       const ready = (await folder.readReady(record.launch.id)) ?? (await recordReady(folder, record, link))
       if (ready !== undefined) return { liveness: 'Ready', ready }
+      const { awaited } = await announcementOf(folder)
       pollUntilReady(folder, record)
-      return { liveness: 'Starting' }
+      return { liveness: 'Starting', awaited }
     },
     async stop(folder, record, force) {
       stopPolling(record.launch.id)
@@ -140,8 +143,12 @@ async function endAttached(link: ChildProcess): Promise<void> {
   clearTimeout(timer)
 }
 
-const announcementOf = (folder: MemberFolder): Promise<string | undefined> =>
-  readTextIfThere(join(folder.path, memberFile.announcement))
+/** Returns the link's last line, which is either a step of the start or the address of the ready node. */
+async function announcementOf(folder: MemberFolder): Promise<{ awaited?: string; address?: string }> {
+  const line = (await readTextIfThere(join(folder.path, memberFile.announcement)))?.trim().split('\n').at(-1)
+  if (!line) return {}
+  return line.startsWith(WAITING_FOR) ? { awaited: line.slice(WAITING_FOR.length) } : { address: line }
+}
 
 /** The caller tries again at once, which an engine that is down must not turn into a busy loop. */
 async function pauseAfter(error: unknown): Promise<EngineError> {
@@ -155,7 +162,7 @@ async function recordReady(
   record: LaunchedRecord,
   link: ProcessIdentity,
 ): Promise<ReadyRecord | undefined> {
-  const announced = await announcementOf(folder)
+  const { address: announced } = await announcementOf(folder)
   if (!announced) return undefined
   const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
   const address = await recordVolume(folder.path, record)

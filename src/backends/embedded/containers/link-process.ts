@@ -18,7 +18,15 @@ import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { openMemberFolder } from '../records/member-folder.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 import type { NodeStart } from '../records/node-link.ts'
-import { joinStreams, LINK_OPTIONS, MAX_SILENCE_SECONDS, watchSilence, widenWindow } from '../records/node-link.ts'
+import {
+  AWAITED_HEADER,
+  joinStreams,
+  LINK_OPTIONS,
+  MAX_SILENCE_SECONDS,
+  WAITING_FOR,
+  watchSilence,
+  widenWindow,
+} from '../records/node-link.ts'
 import { labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
 import { registryFiles } from './registry-files.ts'
 
@@ -83,8 +91,11 @@ async function forward(session: ClientHttp2Session): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
+const announceAwaited = (what: string): boolean => process.stdout.write(`${WAITING_FOR}${what}\n`)
+
 async function main(): Promise<void> {
   const record = (await ownRecord()) ?? fail("the member's folder is gone")
+  announceAwaited(`${nodeOf(record).engine.name} to start the container`)
   const { stdin, stdout } = startClient(record)
   // The tar of BusyBox cannot exclude files.
   const names = globSync(['package.json', 'dist/**/*.*'], { cwd: ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
@@ -108,6 +119,7 @@ async function main(): Promise<void> {
   const port = await forward(session)
   if (session.destroyed) return
   const request = session.request({ ':method': 'POST' }).on('error', end)
+  request.on('headers', (headers) => announceAwaited(String(headers[AWAITED_HEADER])))
   request.end(JSON.stringify(start)).on('response', () => {
     process.stdout.write(`${port}\n`)
     if (isAttached) watchSilence(session, stdout, () => fail(`the engine has been silent for ${MAX_SILENCE_SECONDS} s`))

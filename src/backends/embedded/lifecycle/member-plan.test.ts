@@ -48,6 +48,15 @@ describe('starting', () => {
     expect(step).toMatchObject({ state: 'Provisioning', action: 'Kill' })
   })
 
+  test.for([
+    [1_000, 'its process is starting'],
+    [15_000, 'the cluster is starting, and waits for etcd'],
+    [300_000, 'its process did not answer within 300 s of its start and is stopped; it was waiting for etcd'],
+  ] as const)('after %i ms, a container that still starts reports: %s', ([age, message]) => {
+    const observed = { liveness: 'Starting', awaited: 'etcd' } as const
+    expect(planMember(member({ launch, isolation: 'container' }), observed, launch.at + age).message).toBe(message)
+  })
+
   test('records the port when the member first becomes ready', () => {
     const step = planMember(member({ launch }), { liveness: 'Ready', ready }, now)
     expect(step).toMatchObject({ state: 'Running', action: 'None', record: { port: 4321, everReady: true } })

@@ -25,6 +25,8 @@ export interface MemberObservation {
   readonly liveness: Liveness
   readonly ready?: ReadyRecord
   readonly failure?: FailureRecord
+  /** What its start waits for, such as `etcd`. */
+  readonly awaited?: string | undefined
   /** Last line of its log. */
   readonly lastLogLine?: string
 }
@@ -44,6 +46,9 @@ export interface MemberStep {
 
 /** A process that is not ready within this time is stuck. */
 export const startTimeoutMs = 30_000
+/** The steps of a faster start are not worth a write to the status, or a line in a job's log. */
+const slowStartMs = 15_000
+export const SLOW_START = 'the cluster is starting, and waits for'
 /** A launch that runs this long resets the crash count. */
 export const lastedAfterMs = 60_000
 /** A restart would fail the same way, and must not touch the file. */
@@ -65,7 +70,7 @@ export function planMember(record: MemberRecord, observed: MemberObservation, no
   if (record.launch === undefined) return losesData(record) ? dataLost(record) : planStart(record, now)
   if (observed.liveness === 'Ready' && observed.ready !== undefined)
     return running(record, record.launch, observed.ready)
-  if (observed.liveness !== 'Absent') return starting(record, record.launch.at, now)
+  if (observed.liveness !== 'Absent') return starting(record, record.launch.at, observed.awaited, now)
   return ended(record, observed, now)
 }
 
@@ -83,13 +88,15 @@ function running(record: MemberRecord, launch: Launch, ready: ReadyRecord): Memb
   })
 }
 
-function starting(record: MemberRecord, startedAt: number, now: number): MemberStep {
+function starting(record: MemberRecord, startedAt: number, awaited: string | undefined, now: number): MemberStep {
   const timeoutMs = record.isolation === 'container' ? NODE_CONTAINER.startTimeoutMs : startTimeoutMs
   const deadline = startedAt + timeoutMs
-  if (now < deadline)
-    return { state: 'Provisioning', message: startingMessage(record), action: 'None', record, lookAgainAt: deadline }
+  if (now < deadline) {
+    const message = awaited && now >= startedAt + slowStartMs ? `${SLOW_START} ${awaited}` : startingMessage(record)
+    return { state: 'Provisioning', message, action: 'None', record, lookAgainAt: deadline }
+  }
   const seconds = timeoutMs / 1000
-  const message = `its process did not answer within ${seconds} s of its start and is stopped`
+  const message = `its process did not answer within ${seconds} s of its start and is stopped${awaited ? `; it was waiting for ${awaited}` : ''}`
   const lastCrash = { code: 'StartFailed', message } as const
   return { state: 'Provisioning', message, action: 'Kill', record: { ...record, lastCrash } }
 }

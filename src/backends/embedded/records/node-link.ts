@@ -19,6 +19,11 @@ export interface NodeStart {
 
 export const LINK_OPTIONS: SessionOptions = { settings: { initialWindowSize: 1 << 20 }, maxSessionMemory: 1024 }
 
+/** Until the node answers the start request, informational responses name in this header what it waits for. */
+export const AWAITED_HEADER = 'kobe-awaited'
+/** The link announces each such step in a line that begins like this, and then its port. */
+export const WAITING_FOR = 'waiting for '
+
 export const MAX_SILENCE_SECONDS = 60
 const BEAT_SECONDS = 5
 
