@@ -14,6 +14,7 @@ import type { StateDir } from '../../operator/start/state-dir.ts'
 import type { HeldLease } from './settings.ts'
 
 const HOST_TIMEOUT_MS = 5_000
+const KEEP_AFTER_LOSS_MS = 3_600_000
 
 /** Runs `use` with the host of this state directory. Returns undefined if there is none. @throws KubeError, KubeconfigError */
 export async function withHost<T>(dir: StateDir, use: (client: KubeClient) => Promise<T>): Promise<T | undefined> {
@@ -65,10 +66,15 @@ export const describeLeases = (leases: readonly HeldLease[], sentence: (count: s
   ...leases.map(({ id, holder, pool, expiresAt }) => `  ${id} of ${holder}, pool ${pool}, until ${expiresAt}`),
 ]
 
+interface Settling {
+  readonly namespace: string
+  readonly keepExpiredMs?: number
+}
+
 /** Call it before the operator starts, which ends such leases at once. Returns the lines of a note, if there are any. */
 export async function settleExpiredLeases(
   client: KubeClient,
-  { namespace, keepExpiredMs }: { readonly namespace: string; readonly keepExpiredMs?: number },
+  { namespace, keepExpiredMs }: Settling,
   now: number,
 ): Promise<string[] | undefined> {
   const expired = expiredAmong(await listHeldLeases(client, namespace), now)
@@ -80,10 +86,38 @@ export async function settleExpiredLeases(
     )
     return [...lines, 'To keep such clusters for a while, start with --keep-expired 1h.']
   }
-  const expiresAt = formatTimestamp(now + keepExpiredMs)
-  const patch = { type: 'merge', body: { status: { expiresAt } } } as const
-  for (const { id: name } of expired)
-    await client.patch(CLUSTER_LEASES, { namespace, name }, patch, { subresource: 'status' })
-  const kept = expired.map((lease) => ({ ...lease, expiresAt }))
+  const kept = await keepUntil(client, namespace, expired, now + keepExpiredMs)
   return describeLeases(kept, (count) => `Kobe keeps ${count} that had expired, for \`kobe extend\` or \`kobe save\``)
+}
+
+/** Replaces `settleExpiredLeases` after the host has lost writes, because a lease's extension can be among them. */
+export async function keepLeasesAfterLoss(
+  client: KubeClient,
+  { namespace, keepExpiredMs = KEEP_AFTER_LOSS_MS }: Settling,
+  now: number,
+): Promise<string[] | undefined> {
+  const held = await listHeldLeases(client, namespace)
+  if (held.length === 0) return undefined
+  const until = now + keepExpiredMs
+  // Clusters in memory count too, because a Kobe that stops for a loss leaves them running.
+  const { soon = [], later = [] } = Object.groupBy(held, ({ expiresAt }) =>
+    (parseTimestamp(expiresAt) ?? until) < until ? 'soon' : 'later',
+  )
+  return describeLeases(
+    [...(await keepUntil(client, namespace, soon, until)), ...later],
+    (count) => `Extensions may be among the lost writes, so repeat \`kobe extend\` where needed. Kobe keeps ${count}`,
+  )
+}
+
+async function keepUntil(
+  client: KubeClient,
+  namespace: string,
+  leases: readonly HeldLease[],
+  until: number,
+): Promise<HeldLease[]> {
+  const expiresAt = formatTimestamp(until)
+  const patch = { type: 'merge', body: { status: { expiresAt } } } as const
+  for (const { id: name } of leases)
+    await client.patch(CLUSTER_LEASES, { namespace, name }, patch, { subresource: 'status' })
+  return leases.map((lease) => ({ ...lease, expiresAt }))
 }

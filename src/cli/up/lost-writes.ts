@@ -20,7 +20,14 @@ import type { OnStop } from './with-stops.ts'
 const lostAt = (folder: string): Date | undefined =>
   statSync(join(folder, memberFile.damagedLog), { throwIfNoEntry: false })?.mtime
 
-const copiesFolder = (dir: StateDir): string => join(dir.host, `members-at-loss-${lostAt(dir.host)?.getTime()}`)
+export const COPIES_PREFIX = 'members-at-loss-'
+
+/** The time is in whole seconds, because a backup keeps no more of it. */
+const copiesFolder = (dir: StateDir): string =>
+  join(dir.host, `${COPIES_PREFIX}${Math.floor(Number(lostAt(dir.host)) / 1000)}`)
+
+/** Whether the host has lost writes, and no start has dealt with that yet. */
+export const hasNewLoss = (dir: StateDir): boolean => lostAt(dir.host) !== undefined && !existsSync(copiesFolder(dir))
 
 export const memberNames = ({ members }: StateDir): string[] =>
   (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
@@ -33,8 +40,8 @@ export const memberNames = ({ members }: StateDir): string[] =>
  * IMPORTANT: call it before the operator starts, which would lease the free ones and destroy the orphans.
  */
 export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, namespace: string): Promise<string[]> {
+  if (!hasNewLoss(dir)) return []
   const copies = copiesFolder(dir)
-  if (lostAt(dir.host) === undefined || existsSync(copies)) return []
   // The CRDs can be among the lost writes.
   const instances = (await ignoreNotFound(client.list(CLUSTER_INSTANCES, { namespace })))?.items ?? []
   const leases = (await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace })))?.items ?? []

@@ -1,9 +1,11 @@
 /** What `kobe up` asks on a terminal. The questions come before the start, because a Kobe in the background has no terminal. */
+
 import { stateDirAt } from '../../operator/start/state-dir.ts'
 import { confirm } from '../choose.ts'
 import type { CommandContext, CommandInput } from '../define-command.ts'
 import { UserError } from '../user-error.ts'
 import { describeLeases, expiredAmong } from './held-leases.ts'
+import { hasNewLoss } from './lost-writes.ts'
 import { describeOperations } from './node-work.ts'
 import { runningProcess } from './run-lock.ts'
 import { settingsIfReadable } from './settings.ts'
@@ -25,7 +27,7 @@ export async function askBeforeStart(
       throw new UserError('Kobe was not started', { fix: 'to start it and cancel that work, add --cancel-operations' })
   }
   const expired = expiredAmong(leases, Date.now())
-  if (expired.length === 0 || options.keepExpiredMs !== undefined) return input
+  if (expired.length === 0 || options.keepExpiredMs !== undefined || hasNewLoss(dir)) return input
   context.output.note(describeLeases(expired, (count) => `${count} expired while Kobe was stopped`))
   if (await confirm(context, 'Destroy their clusters now? Otherwise they are kept for an hour.')) return input
   return { ...input, options: { ...input.options, keepExpired: '1h' } }

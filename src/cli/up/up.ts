@@ -26,9 +26,9 @@ import type { CommandContext } from '../define-command.ts'
 import { listenError } from '../operator/listen-error.ts'
 import { prepareContainers } from './containers.ts'
 import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
-import { settleExpiredLeases } from './held-leases.ts'
+import { keepLeasesAfterLoss, settleExpiredLeases } from './held-leases.ts'
 import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
-import { lostWritesAttention, retireUnleasedMembers, watchForLostWrites } from './lost-writes.ts'
+import { hasNewLoss, lostWritesAttention, retireUnleasedMembers, watchForLostWrites } from './lost-writes.ts'
 import { settleOperations } from './node-work.ts'
 import { readPoolFile } from './pool-file.ts'
 import { choosePorts } from './ports.ts'
@@ -139,10 +139,11 @@ async function startParts(
   onStop(() => lostWrites.aborted || backends.stopLocalMembers())
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
+  // The leases come first, because retiring the members marks the loss as handled.
+  const expired = await (hasNewLoss(dir) ? keepLeasesAfterLoss : settleExpiredLeases)(client, options, clock.now())
+  if (expired !== undefined) output.note(expired)
   const retired = await retireUnleasedMembers(client, dir, namespace)
   if (retired.length > 0) output.note(retired)
-  const expired = await settleExpiredLeases(client, options, clock.now())
-  if (expired !== undefined) output.note(expired)
   const unfinished = await settleOperations(client, options)
   if (unfinished.length > 0) output.note(unfinished)
 
