@@ -28,3 +28,8 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
 export async function yamlToJson(text: string): Promise<string> {
   return await (await import('./yaml/yaml-json.ts')).convert('toJson', text)
 }
+
+/** Whether a start would lose committed writes, because this write-ahead log is damaged. */
+export async function isDamagedLog(log: Buffer): Promise<boolean> {
+  return (await import('./store/sqlite-log.ts')).dropsCommits(log)
+}

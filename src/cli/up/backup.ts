@@ -2,13 +2,14 @@
  * `kobe backup`: copies the state directory into a private folder beside the archive, packs that, and renames the result. The copy looks
  * like the state of a Kobe that has stopped, so a restore adopts none of the processes of the original.
  */
+
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
-import { backUpMember } from '../../backends/embedded/records/back-up-member.ts'
+import { backUpMember, hasDamagedLog } from '../../backends/embedded/records/back-up-member.ts'
 import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { linkTarget } from '../../client/save-file.ts'
@@ -18,6 +19,7 @@ import { IGNORE_ALL, isKobeState } from '../../operator/start/state-owner.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { describeLeases, listHeldLeases, withHost } from './held-leases.ts'
+import { COPIES_PREFIX, memberNames } from './lost-writes.ts'
 import { describeOperations, readNodeWork } from './node-work.ts'
 import { runningProcess } from './run-lock.ts'
 import { readSettings, type UpSettings, writeSettings } from './settings.ts'
@@ -34,8 +36,12 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
     const copy = stateDirAt(join(work, 'state', basename(dir.path)))
     const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
     writeSettings(copy.settingsFile, { ...settings, leases, nodeWork })
+    const damage = await describeDamage(dir, copy)
+    if (damage !== undefined && existsSync(target))
+      throw new Error(`${damage}. Such a backup must not replace an earlier one, so choose a new file name`)
     const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
     await rename(join(work, 'archive'), target)
+    if (damage !== undefined) context.output.note(`warning: ${damage}. Keep your earlier backups, and check the disk`)
     const missing = leases.filter(({ storage }) => storage !== 'sqlite')
     if (missing.length > 0)
       context.output.note(
@@ -59,6 +65,17 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   } finally {
     await rm(work, { recursive: true, force: true })
   }
+}
+
+/** The original is checked too, because a log that is written during the copy can look damaged. */
+async function describeDamage(dir: StateDir, copy: StateDir): Promise<string | undefined> {
+  const damaged: string[] = []
+  for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))]) {
+    const original = join(dir.path, relative(copy.path, folder))
+    if ((await hasDamagedLog(folder)) && (await hasDamagedLog(original))) damaged.push(original)
+  }
+  if (damaged.length === 0) return undefined
+  return `the write-ahead log is damaged in ${damaged.join(', ')}, so a restore would lose the latest writes`
 }
 
 const notWritten =
@@ -91,6 +108,8 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     await copyFixedEntries(dir, copy)
     const before = await observe()
     await backUpMember(dir.host, copy.host)
+    for (const name of globSync(`${COPIES_PREFIX}*[0-9]`, { cwd: dir.host }))
+      await cp(join(dir.host, name), join(copy.host, name), { recursive: true })
     const members = await copyMembers(dir, copy, signal)
     const after = await observe()
     if ((before === undefined) !== (after === undefined)) continue

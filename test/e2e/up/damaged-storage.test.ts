@@ -1,6 +1,7 @@
 /** Damaged bytes in the state folder of `kobe up`: the objects are named, everything else starts, and Ctrl-C works. */
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
@@ -60,6 +61,15 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
   const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })
   const guest = (args: string) => kubectl(healthy.kubeconfigPath, args.split(' '), { env: kobe.env })
   const freeMembers = async () => (await host('get', 'clusterinstances', '-o=jsonpath={..phase}')).match(/Ready/g) ?? []
+
+  async function backUpAndRestore(): Promise<void> {
+    const backup = join(kobe.dir, 'after-loss.tgz')
+    await kobe.cliOk('backup', '--force', backup)
+    await kobe.cliOk('down')
+    rmSync(kobe.stateDir, { recursive: true })
+    execFileSync('tar', ['-xzf', backup], { cwd: kobe.dir })
+    up = await kobe.up()
+  }
 
   beforeAll(async () => {
     kobe = createTestKobe()
@@ -199,7 +209,10 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
   test('a host that loses writes while Kobe runs ends Kobe, and a backup keeps the loss for its first start', async () => {
     up = await kobe.up()
     await eventually('a member is free', 60_000, async () => (await freeMembers()).length > 0)
+    const extended: typeof healthy = await kobe.json('lease', 'ci-small', '--ttl', '10m')
+    await eventually('a member is free again', 60_000, async () => (await freeMembers()).length > 0)
     await host('create', 'configmap', 'later')
+    await kobe.cliOk('extend', extended.id, '--ttl', '30m')
     const forgotten: typeof healthy = await kobe.json('lease', 'ci-small')
     const used = await host('get', 'clusterlease', forgotten.id, '-o=jsonpath={.status.clusterName}')
     // A paused Kobe cannot restart the host before its log is cut.
@@ -209,13 +222,33 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     expect(up.output()).toContain('the host API has crashed and lost its latest writes')
     expect(await isAlive(processOf(join(kobe.stateDir, 'members', used)))).toBe(true)
 
-    const backup = join(kobe.dir, 'after-loss.tgz')
-    await kobe.cliOk('backup', backup)
-    await kobe.cliOk('down')
-    rmSync(kobe.stateDir, { recursive: true })
-    execFileSync('tar', ['-xzf', backup], { cwd: kobe.dir })
-    up = await kobe.up()
+    await backUpAndRestore()
     expect(up.output()).toMatch(new RegExp(`replaces every cluster that has no lease now: .*${used}\\b`))
+    expect(up.output()).toMatch(new RegExp(`Extensions may be among the lost writes[^]*${extended.id}`))
+    const expiresAt = await host('get', 'clusterlease', extended.id, '-o=jsonpath={.status.expiresAt}')
+    expect(Date.parse(expiresAt) - Date.now()).toBeGreaterThan(50 * 60_000)
+
+    // A later backup has the copies, and its restore retires nothing.
+    const copies = /copied to (\S+)\./.exec(up.output())![1]!
+    await backUpAndRestore()
+    expect(readdirSync(copies)).toContain(used)
+    expect(up.output()).not.toContain('may be among the lost writes')
+    await interrupt(up)
+  })
+
+  test('a backup of a damaged log warns, and does not replace an earlier one', async () => {
+    up = await kobe.up()
+    for (const name of ['rotten', 'second', 'third']) await host('create', 'configmap', name)
+    const good = join(kobe.dir, 'good.tgz')
+    expect(await kobe.cli('backup', good)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('damaged') })
+    const before = readFileSync(good)
+    const log = join(kobe.stateDir, 'host', 'data.sqlite-wal')
+    await using file = await open(log, 'r+')
+    await file.write('damage', readFileSync(log).indexOf('"name":"rotten"'))
+    const stderr = expect.stringMatching(/log is damaged in \S+host/)
+    expect(await kobe.cli('backup', '--force', good)).toMatchObject({ code: 1, stderr })
+    expect(readFileSync(good).equals(before)).toBe(true)
+    expect(await kobe.cli('backup', join(kobe.dir, 'new.tgz'))).toMatchObject({ code: 0, stderr })
     await interrupt(up)
   })
 

@@ -1,8 +1,10 @@
 /** Copies the folder of a member or a host that may be running. Its process holds an exclusive lock, so SQLite's own backup cannot be used. */
-import { existsSync } from 'node:fs'
+
+import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdir, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
+import { isDamagedLog } from '../../../control-plane/index.ts'
 import { openMemberFolder } from './member-folder.ts'
 import { memberFile } from './member-record.ts'
 
@@ -24,6 +26,10 @@ export async function backUpMember(from: string, to: string): Promise<void> {
   }
   throw new Error(`${from} is written too fast to be copied; stop Kobe first`)
 }
+
+/** Whether a start from this folder would lose writes. A running server does not notice damage to its log. */
+export const hasDamagedLog = async (folder: string): Promise<boolean> =>
+  existsSync(join(folder, WAL)) && (await isDamagedLog(readFileSync(join(folder, WAL))))
 
 /**
  * Returns whether the copy is consistent. IMPORTANT: the database comes before its log. Every page that a checkpoint changes meanwhile is
