@@ -32,10 +32,11 @@ export async function withHost<T>(dir: StateDir, use: (client: KubeClient) => Pr
 }
 
 export async function listHeldLeases(client: KubeClient, namespace: string): Promise<HeldLease[]> {
-  // A new host has no CRDs yet.
+  // A new host has no CRDs yet, and a damaged one is missing until the operator installs it again.
   const leases = await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace }))
   const bound = leases?.items.filter(({ status }) => status?.phase === 'Bound') ?? []
-  const members = bound.length === 0 ? [] : (await client.list(CLUSTER_INSTANCES, { namespace })).items
+  const members =
+    bound.length === 0 ? [] : ((await ignoreNotFound(client.list(CLUSTER_INSTANCES, { namespace })))?.items ?? [])
   return bound.map(({ metadata, spec, status }) => {
     const backend = members.find((member) => member.metadata.name === status?.clusterName)?.status?.createdWith?.backend
     return {

@@ -80,7 +80,7 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await guest('create configmap kept --from-literal=a=b')
     const victims = [
       `clusterlease/${damaged.id}`,
-
+      'crd/clusterinstances.kobe.kunobi.ninja',
       'crd/clusterpools.kobe.kunobi.ninja',
     ]
     await host('annotate', ...victims, 'note=damage-here')
