@@ -14,6 +14,12 @@ import { freePorts } from './real-pair.ts'
 export const VM_STEP_MS = 900_000
 export const OUTER_LOOPBACK = '10.0.2.2'
 
+/**
+ * QEMU reuses translated code only at the same address, so address randomization makes it translate each new process again.
+ * The kernel must also keep the TSC after a stall, because reading any other clock is an emulated device access.
+ */
+const FASTER_EMULATION = 'norandmaps tsc=reliable init_on_alloc=0 mitigations=off'
+
 export type VirtualMachine = Awaited<ReturnType<typeof startVirtualMachine>>
 
 /** `hardware` are further options of QEMU. */
@@ -24,7 +30,7 @@ export async function startVirtualMachine(cleanup: AsyncDisposableStack, hardwar
   const qemu = start('qemu-system-x86_64', [
     ...['-accel', 'tcg', '-cpu', 'Nehalem', '-m', '3G', '-nographic', '-nodefaults', '-serial', 'stdio'],
     ...['-kernel', file('kernel'), '-initrd', file('initrd')],
-    ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off'],
+    ...['-append', `root=/dev/vda rw console=ttyS0 quiet ${FASTER_EMULATION}`],
     ...['-drive', `file=${file('disk')},format=raw,if=virtio,snapshot=on`],
     ...['-nic', `user,model=virtio,hostfwd=tcp:127.0.0.1:${port}-10.0.2.15:2000`],
     ...hardware,
