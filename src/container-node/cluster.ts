@@ -4,6 +4,7 @@ import { networkInterfaces } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type MemberRecord, NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
 import type { NodeStart } from '../backends/embedded/records/node-link.ts'
+import { startPollMs } from '../backends/embedded/records/node-link.ts'
 import { errorMessage } from '../base/error-message.ts'
 import { readHostDns } from '../cluster-dns/upstream.ts'
 import { createPki, issueServingCertificate, type Pki } from '../pki/index.ts'
@@ -102,7 +103,7 @@ export async function untilStarted(what: string, check: () => unknown): Promise<
     } catch (cause) {
       if (performance.now() > NODE_CONTAINER.startTimeoutMs * 0.8)
         throw new Error(`${what} is not ready: ${errorMessage(cause)}`, { cause })
-      await pause(100)
+      await pause(startPollMs(100, performance.now()))
     }
   }
 }

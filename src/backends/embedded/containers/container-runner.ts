@@ -17,7 +17,7 @@ import { livingProcess } from '../processes/process-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
 import { memberFile, NODE_CONTAINER, type ReadyRecord } from '../records/member-record.ts'
-import { WAITING_FOR } from '../records/node-link.ts'
+import { startPollMs, WAITING_FOR } from '../records/node-link.ts'
 import {
   containerName,
   labelsOf,
@@ -68,7 +68,7 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
     }
     // The observation that follows reports an error.
     const check = () => announcementOf(folder).then(({ address }) => address && wake(), wake)
-    polls.set(launch.id, setInterval(check, READY_POLL_MS))
+    polls.set(launch.id, setInterval(check, startPollMs(READY_POLL_MS, Date.now() - launch.at)))
   }
 
   return {

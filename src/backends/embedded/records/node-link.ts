@@ -24,6 +24,9 @@ export const AWAITED_HEADER = 'kobe-awaited'
 /** The link announces each such step in a line that begins like this, and then its port. */
 export const WAITING_FOR = 'waiting for '
 
+/** On a slow machine, frequent checks take the processor from the start itself. Rarer ones delay each step by 1% of the time so far. */
+export const startPollMs = (shortestMs: number, elapsedMs: number): number => Math.max(shortestMs, elapsedMs / 100)
+
 export const MAX_SILENCE_SECONDS = 60
 const BEAT_SECONDS = 5
 
