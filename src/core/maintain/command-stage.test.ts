@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { Node } from '../../api/builtin/node.ts'
-import { mayStillRun, meaningOfHeartbeat, stageOf } from './command-stage.ts'
+import { hasHeartbeat, mayStillRun, meaningOfHeartbeat, stageOf } from './command-stage.ts'
 import { withVanishedNodes } from './node-changes.ts'
 import type { CommandRecord, RunOptions, RunRecord } from './record.ts'
 import { resumedRecord } from './resume.ts'
@@ -36,6 +36,21 @@ test.each([
   expect(meaningOfHeartbeat(run, subject, after(seconds))).toBe(meaning)
   const resumed = resumedRecord(run, [subject], RESUME, after(seconds))
   expect(mayStillRun(resumed.commands.get('b')!)).toBe(meaning === 'unknown')
+})
+
+test.each([
+  ['no renewal', [0], 'new', false],
+  ['a renewal on schedule', [0, 10.4], 'old', true],
+  ['a late renewal, as after a reboot', [0, 25], 'old', false],
+  ['an early renewal, as after a very quick reboot', [0, 6], 'old', false],
+  ['a late renewal with a new boot ID', [0, 25], 'new', true],
+  ['two renewals at any pace', [0, 25, 26], 'old', true],
+])('whether the kubelet is back after %s', (...[, seconds, bootId, isBack]) => {
+  const leases = seconds.map((second) => ({
+    metadata: { name: 'b', uid: 'b' },
+    spec: { leaseDurationSeconds: 40, renewTime: new Date(after(second)).toISOString().replace('Z', '123Z') },
+  }))
+  expect(hasHeartbeat(ended, node(bootId), leases)).toBe(isBack)
 })
 
 test('an unknown outcome fails the node, which stays cordoned', () => {

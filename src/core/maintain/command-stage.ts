@@ -4,6 +4,7 @@
  *   Due -> Running -> Failed
  *                  -> Waiting: for a reboot if one is expected or possible, then for its Lease -> Back -> Done
  */
+import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
@@ -83,6 +84,24 @@ export function meaningOfHeartbeat(record: RunRecord, node: Node, now: number): 
   if (command === undefined || command.alive || command.vanished || !hasSucceeded(command)) return undefined
   if (isRebootOverdue(record.options, command, node, now)) return 'unknown'
   return awaitedReboot(record, command, node, now) === undefined ? 'alive' : undefined
+}
+
+/** A running kubelet renews its Lease after a quarter of the Lease's duration, plus up to 4% of jitter and the time of the request. */
+function isScheduledRenewal(before: CoordinationLease, { spec }: CoordinationLease): boolean {
+  const intervalMs = ((spec?.leaseDurationSeconds ?? 0) * 1000) / 4
+  const elapsedMs = Date.parse(spec?.renewTime ?? '') - Date.parse(before.spec?.renewTime ?? '')
+  return elapsedMs >= intervalMs && elapsedMs <= intervalMs * 1.1
+}
+
+/**
+ * Whether the kubelet is running and its Node is current. `leases` are the versions of its Lease that this process has seen, oldest first.
+ * IMPORTANT: a kubelet that starts can renew its Lease before it posts its status. After a quick reboot, the Node is then still Ready
+ * under the old boot ID. So a renewal that is off schedule counts only with a new boot ID, or once another has followed.
+ */
+export function hasHeartbeat(command: CommandRecord, node: Node, leases: readonly CoordinationLease[]): boolean {
+  const [first, second, third] = leases
+  if (first === undefined || second === undefined) return false
+  return third !== undefined || currentBootId(node) !== command.bootId || isScheduledRenewal(first, second)
 }
 
 type Stage = Pick<ListedMachine, 'state' | 'activity'> & { readonly command: CommandFacts }

@@ -2,10 +2,10 @@
  * The provider of `kobe node maintain`: it "restarts" a node by running the user's command once.
  * IMPORTANT: it is in no operator's catalog, and gets the command as a function. No object can name a program.
  */
-import { LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
+import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
-import { meaningOfHeartbeat, stageOf } from '../../core/maintain/command-stage.ts'
+import { hasHeartbeat, meaningOfHeartbeat, stageOf } from '../../core/maintain/command-stage.ts'
 import { nodesByName, withStartedCommand, withVanishedNodes } from '../../core/maintain/node-changes.ts'
 import {
   type CommandOutcome,
@@ -47,8 +47,8 @@ export function createCommandProvider({ store, leftOut, until, run, clock }: Com
   const running = new Map<string, Promise<void>>()
   /** A command may delete its Node and register it again. Meanwhile, the node must not count as gone. */
   const started = new Map<string, Node>()
-  /** Clocks differ, so a Lease is compared only with its own earlier value. */
-  const firstRenewals = new Map<string, string>()
+  /** Clocks differ, so a Lease is compared only with its own earlier versions. */
+  const seenLeases = new Map<string, CoordinationLease[]>()
   const timestamp = (): string => new Date(clock.now()).toISOString()
   const set = (name: string, command: CommandRecord | undefined): void => {
     store.record = withCommand(store.record, name, command)
@@ -90,6 +90,13 @@ export function createCommandProvider({ store, leftOut, until, run, clock }: Com
     await saved
   }
 
+  function recordLease(key: string, lease: CoordinationLease | undefined): CoordinationLease[] {
+    const seen = seenLeases.get(key) ?? []
+    if (lease?.spec?.renewTime && lease.spec.renewTime !== seen.at(-1)?.spec?.renewTime) seen.push(lease)
+    seenLeases.set(key, seen)
+    return seen
+  }
+
   const refuse = () => Promise.reject(new ProviderError('Refused', '`kobe node maintain` only runs its command'))
   return {
     type: COMMAND_PROVIDER,
@@ -115,12 +122,10 @@ export function createCommandProvider({ store, leftOut, until, run, clock }: Com
       const poll = async ([name, command]: [string, CommandRecord]): Promise<void> => {
         const node = present.get(name)
         const meaning = node && meaningOfHeartbeat(store.record, node, clock.now())
-        if (meaning === undefined) return
+        if (node === undefined || meaning === undefined) return
         const lease = await getIfPresent(client, LEASES, { namespace: NODE_LEASE_NAMESPACE, name })
-        const renewal = lease?.spec?.renewTime ?? ''
-        const first = firstRenewals.get(`${name} ${meaning}`) ?? renewal
-        firstRenewals.set(`${name} ${meaning}`, first)
-        if (renewal !== '' && renewal !== first) set(name, { ...command, [meaning]: true })
+        const seen = recordLease(`${name} ${meaning}`, lease)
+        if (hasHeartbeat(command, node, seen)) set(name, { ...command, [meaning]: true })
       }
       await Promise.all(unfinishedCommands(store.record).map(poll))
     },

@@ -1,7 +1,7 @@
 /** `kobe node maintain` from the built package, on simulated nodes. The tests mostly wait, so they run side by side. */
 import { beforeAll, describe, expect, test } from 'vitest'
 import { parseAllDocuments, stringify } from 'yaml'
-import { LEASES } from '../../../src/api/builtin/coordination.ts'
+import { LEASES, NODE_LEASE_NAMESPACE } from '../../../src/api/builtin/coordination.ts'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
@@ -44,6 +44,17 @@ const addBarePod = ({ client }: MaintainWorld, nodeName: string) =>
     metadata: { name: 'bare', namespace: 'default' },
     spec: { nodeName, containers: [{ name: 'bare', image: 'bare' }] },
   })
+
+/** Each poll stores the record, restores a missing owner mark, and then reads the Leases. So the second mark follows a whole poll. */
+async function awaitPoll(world: MaintainWorld, run: MaintainRun): Promise<void> {
+  for (const _ of [1, 2]) {
+    await world.annotate('worker-3', { [Annotation.rolloutOwner]: null })
+    await run.reaches(
+      'the owner mark is back',
+      async () => (await world.node('worker-3')).metadata.annotations?.[Annotation.rolloutOwner],
+    )
+  }
+}
 
 const WITH_RETRY = ['worker-1', 'worker-2', 'worker-2', 'worker-3']
 
@@ -127,6 +138,11 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await kill(run)
     const resumed = world.maintain('--resume')
     await resumed.says('worker-2  waiting: its kubelet has not renewed its Lease yet')
+    // A kubelet that starts can renew its Lease before it reports the new boot ID.
+    const body = { spec: { renewTime: new Date().toISOString().replace('Z', '000Z') } }
+    await world.client.patch(LEASES, { namespace: NODE_LEASE_NAMESPACE, name: 'worker-2' }, { type: 'merge', body })
+    await awaitPoll(world, resumed)
+    expect((await readRun(world.client))?.record?.commands.get('worker-2')).not.toHaveProperty('alive')
     expect(await world.cordoned()).toEqual(['worker-2'])
     await world.power('worker-2', 'on')
     await expectFinished(world, resumed)
