@@ -152,8 +152,11 @@ export class Engine {
         resumedStatus(record, nodes, operation.metadata, clock.now()),
       )
     }
-    if (record.operation !== undefined && !hasEnded({ ...operation, status: record.operation }))
-      await patchStatus(client, caches.operations, operation, record.operation)
+    if (record.operation !== undefined && !hasEnded({ ...operation, status: record.operation })) {
+      // The stored steps can be seconds behind the commands. They would show a finished command as running again.
+      const { nodes: _derivedAnew, ...status } = record.operation
+      await patchStatus(client, caches.operations, operation, status)
+    }
     this.#announce()
     const deps = { ...this.#deps, recorder: { ...recorder, record: onEvent } }
     this.#controller = createOperationController(deps, STATUS_INTERVAL_MS).run(this.#halting.signal)
