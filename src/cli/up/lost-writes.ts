@@ -1,6 +1,6 @@
 /** What `kobe up` does after a damaged write-ahead log has lost writes. */
 
-import { existsSync, readdirSync, statSync, unwatchFile, watchFile } from 'node:fs'
+import { existsSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -12,7 +12,7 @@ import type { Attention } from '../../core/attention/entry.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
-import type { StateDir } from '../../operator/start/state-dir.ts'
+import { memberNames, type StateDir } from '../../operator/start/state-dir.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import type { OnStop } from './with-stops.ts'
 
@@ -28,11 +28,6 @@ const copiesFolder = (dir: StateDir): string =>
 
 /** Whether the host has lost writes, and no start has dealt with that yet. */
 export const hasNewLoss = (dir: StateDir): boolean => lostAt(dir.host) !== undefined && !existsSync(copiesFolder(dir))
-
-export const memberNames = ({ members }: StateDir): string[] =>
-  (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
-    .filter((entry) => entry.isDirectory())
-    .map(({ name }) => name)
 
 /**
  * A host that has lost writes may have forgotten leases, so a member that looks free or orphaned can hold somebody's data. This copies

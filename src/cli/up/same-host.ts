@@ -3,8 +3,8 @@
 import { openMemberFolder } from '../../backends/embedded/records/member-folder.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
+import { memberNames } from '../../operator/start/state-dir.ts'
 import { EXIT, UserError } from '../user-error.ts'
-import { memberNames } from './lost-writes.ts'
 import type { UpSettings } from './settings.ts'
 import type { UpContext } from './up-options.ts'
 

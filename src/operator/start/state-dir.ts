@@ -128,6 +128,11 @@ function createIfPossible(path: string, text: string): void {
   }
 }
 
+export const memberNames = ({ members }: StateDir): string[] =>
+  (existsSync(members) ? readdirSync(members, { withFileTypes: true }) : [])
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => name)
+
 /** The paths alone; nothing is read or written. */
 export function stateDirAt(path: string): StateDir {
   const root = resolve(path)
