@@ -93,9 +93,11 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
       const link = await livingProcess(started, folder, record)
       if (link === undefined) return await describeEnd(folder, record)
       processes.watch(link, () => onChange(record.name))
-      const ready = (await folder.readReady(record.launch.id)) ?? (await recordReady(folder, record, link))
+      const recorded = await folder.readReady(record.launch.id)
+      if (recorded !== undefined) return { liveness: 'Ready', ready: recorded }
+      const { awaited, address } = await announcementOf(folder)
+      const ready = address === undefined ? undefined : await recordReady(folder, record, link, address)
       if (ready !== undefined) return { liveness: 'Ready', ready }
-      const { awaited } = await announcementOf(folder)
       pollUntilReady(folder, record)
       return { liveness: 'Starting', awaited }
     },
@@ -161,9 +163,8 @@ async function recordReady(
   folder: MemberFolder,
   record: LaunchedRecord,
   link: ProcessIdentity,
+  announced: string,
 ): Promise<ReadyRecord | undefined> {
-  const { address: announced } = await announcementOf(folder)
-  if (!announced) return undefined
   const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
   const address = await recordVolume(folder.path, record)
     // The container of an earlier release announces no port, because the engine publishes one.
