@@ -4,7 +4,7 @@
  */
 
 import { execFile } from 'node:child_process'
-import { existsSync, globSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { promisify } from 'node:util'
@@ -19,7 +19,7 @@ import { IGNORE_ALL, isKobeState } from '../../operator/start/state-owner.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { describeLeases, listHeldLeases, withHost } from './held-leases.ts'
-import { COPIES_PREFIX } from './lost-writes.ts'
+import { entriesOfLosses } from './lost-writes.ts'
 import { describeOperations, readNodeWork } from './node-work.ts'
 import { runningProcess } from './run-lock.ts'
 import { readSettings, type UpSettings, writeSettings } from './settings.ts'
@@ -108,8 +108,7 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     await copyFixedEntries(dir, copy)
     const before = await observe()
     await backUpMember(dir.host, copy.host)
-    for (const name of globSync(`${COPIES_PREFIX}*[0-9]`, { cwd: dir.host }))
-      await cp(join(dir.host, name), join(copy.host, name), { recursive: true })
+    for (const name of entriesOfLosses(dir)) await cp(join(dir.host, name), join(copy.host, name), { recursive: true })
     const members = await copyMembers(dir, copy, signal)
     const after = await observe()
     if ((before === undefined) !== (after === undefined)) continue

@@ -1,7 +1,7 @@
 /** What `kobe up` does after a damaged write-ahead log has lost writes. */
 
-import { existsSync, statSync, unwatchFile, watchFile } from 'node:fs'
-import { mkdir, rename } from 'node:fs/promises'
+import { existsSync, globSync, statSync, unwatchFile, watchFile } from 'node:fs'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
@@ -20,14 +20,23 @@ import type { OnStop } from './with-stops.ts'
 const lostAt = (folder: string): Date | undefined =>
   statSync(join(folder, memberFile.damagedLog), { throwIfNoEntry: false })?.mtime
 
-export const COPIES_PREFIX = 'members-at-loss-'
+const COPIES_PREFIX = 'members-at-loss-'
+/** An empty file records that a start has dealt with a loss, because users delete the copies, which hold Secrets. */
+const HANDLED_PREFIX = 'handled-loss-'
 
 /** The time is in whole seconds, because a backup keeps no more of it. */
-const copiesFolder = (dir: StateDir): string =>
-  join(dir.host, `${COPIES_PREFIX}${Math.floor(Number(lostAt(dir.host)) / 1000)}`)
+const pathForLoss = (dir: StateDir, prefix: string): string =>
+  join(dir.host, `${prefix}${Math.floor(Number(lostAt(dir.host)) / 1000)}`)
+
+const copiesFolder = (dir: StateDir): string => pathForLoss(dir, COPIES_PREFIX)
 
 /** Whether the host has lost writes, and no start has dealt with that yet. */
-export const hasNewLoss = (dir: StateDir): boolean => lostAt(dir.host) !== undefined && !existsSync(copiesFolder(dir))
+export const hasNewLoss = (dir: StateDir): boolean =>
+  lostAt(dir.host) !== undefined && ![copiesFolder(dir), pathForLoss(dir, HANDLED_PREFIX)].some(existsSync)
+
+/** The names of what earlier losses have left in the host's folder. */
+export const entriesOfLosses = (dir: StateDir): string[] =>
+  globSync([`${COPIES_PREFIX}*[0-9]`, `${HANDLED_PREFIX}*`], { cwd: dir.host })
 
 /**
  * A host that has lost writes may have forgotten leases, so a member that looks free or orphaned can hold somebody's data. This copies
@@ -51,6 +60,7 @@ export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, n
   for (const { metadata } of instances.filter((one) => !kept.has(one.metadata.name)))
     await deleteExact(client, CLUSTER_INSTANCES, metadata, metadata.uid)
   await rename(unfinished, copies)
+  await writeFile(pathForLoss(dir, HANDLED_PREFIX), '')
   if (names.length === 0) return []
   return [
     `Leases may be among the lost writes, so Kobe replaces every cluster that has no lease now: ${names.join(', ')}.`,

@@ -233,6 +233,12 @@ describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged b
     await backUpAndRestore()
     expect(readdirSync(copies)).toContain(used)
     expect(up.output()).not.toContain('may be among the lost writes')
+
+    // The same holds after the user has deleted the copies.
+    rmSync(copies, { recursive: true })
+    await backUpAndRestore()
+    expect(up.output()).toContain('lost its latest writes')
+    expect(up.output()).not.toContain('may be among the lost writes')
     await interrupt(up)
   })
 
