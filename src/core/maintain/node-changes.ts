@@ -81,6 +81,12 @@ export function withVanishedNodes(record: RunRecord, exists: (name: string) => b
   return next
 }
 
+/** Whether the node has rebooted since its command started. */
+export function hasRebooted({ commands }: RunRecord, node: Node): boolean {
+  const command = commands.get(node.metadata.name)
+  return command !== undefined && currentBootId(node) !== command.bootId
+}
+
 export interface NodeChange {
   readonly node: string
   readonly rebooted: boolean
@@ -102,12 +108,12 @@ export function nodeChanges(record: RunRecord, nodes: readonly Node[]): NodeChan
   const isNew = ({ metadata: { name, creationTimestamp } }: Node): boolean =>
     !isChosen(record, name) && momentOf(creationTimestamp, 0) > momentOf(record.startedAt, 0)
   return {
-    systems: [...record.commands].flatMap(([name, { bootId, system = -1 }]) => {
+    systems: [...record.commands].flatMap(([name, { system = -1 }]) => {
       const node = present.get(name)
       if (node === undefined) return []
       return {
         node: name,
-        rebooted: currentBootId(node) !== bootId,
+        rebooted: hasRebooted(record, node),
         before: record.systems?.[system],
         after: systemOf(node),
       }
@@ -125,10 +131,4 @@ export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly N
   const suspects = nodes.filter((node) => suspicionOf(node, MAINTENANCE_OWNER)).map(({ metadata }) => metadata.name)
   const damaged = (cluster?.damage ?? []).flatMap(({ failingOn = [] }) => failingOn)
   return [...new Set([...suspects, ...damaged])].filter((name) => isFinished(commands.get(name)))
-}
-
-/** For a node that is done. */
-export function hasRebooted({ commands, options }: RunRecord, name: string): boolean {
-  const { bootId, finalBootId } = commands.get(name) ?? {}
-  return finalBootId === undefined ? options.reboots : finalBootId !== bootId
 }

@@ -5,9 +5,11 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createClusterInsight } from '../../controllers/cluster/insight.ts'
+import type { ClusterSession } from '../../controllers/cluster/sessions.ts'
 import type { ControllerDeps } from '../../controllers/deps.ts'
 import { createOperationController } from '../../controllers/node-operation/controller.ts'
 import { withFinishedNodes } from '../../core/maintain/command-stage.ts'
+import { hasRebooted } from '../../core/maintain/node-changes.ts'
 import type { RunRecord } from '../../core/maintain/record.ts'
 import { resumedStatus } from '../../core/maintain/resume.ts'
 import { renderCluster, renderOperation, requestOf } from '../../core/maintain/run-objects.ts'
@@ -59,6 +61,8 @@ export class Engine {
   readonly #halting = new AbortController()
   readonly #closing = new AbortController()
   #controller: Promise<void> | undefined
+  /** That of the last poll. */
+  #session: ClusterSession | undefined
   #copiedAt = 0
   #copiedTurns = 0
   #announced: RunRecord['commands'] | undefined
@@ -116,6 +120,11 @@ export class Engine {
     return this.operation !== undefined && hasEnded(this.operation) && lockOf(this.cluster) === undefined
   }
 
+  hasRebooted(name: string): boolean {
+    const node = this.#session?.nodes.get(undefined, name)
+    return node !== undefined && hasRebooted(this.#options.store.record, node)
+  }
+
   async timeline(): Promise<Timeline | undefined> {
     return this.operation && (await this.#deps.timelines.read(this.operation))
   }
@@ -166,6 +175,7 @@ export class Engine {
   async poll(): Promise<void> {
     const { store, clock } = this.#options
     const session = await this.#deps.sessions.of(this.cluster)
+    this.#session = session
     store.record = withFinishedNodes(store.record, session.nodes.list())
     this.#announce()
     await this.save()

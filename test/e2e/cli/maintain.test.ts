@@ -147,6 +147,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     expect(await world.cordoned()).toEqual(['worker-2'])
     await world.power('worker-2', 'on')
     await expectFinished(world, resumed)
+    expect(resumed.output()).toMatch(/worker-2 {2}done in .*, rebooted/)
   })
 
   test('a run without its API or its lock starts nothing more, and ends no command', async () => {

@@ -4,7 +4,6 @@ import { basename } from 'node:path'
 import { formatDuration } from '../../../api/duration.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { OperationView } from '../../../client/follow-operation.ts'
-import { hasRebooted } from '../../../core/maintain/node-changes.ts'
 import { nodeTimeoutMs } from '../../../core/nodes/state/run-facts.ts'
 import type { Note } from '../../../core/plan.ts'
 import { operationView } from '../../../http/operations/operation-view.ts'
@@ -105,12 +104,12 @@ async function windDown({ context, engine, lock, closing }: Run, polling: Promis
 
 /** Resolves when no command is running any more, with the operation if it has ended. */
 export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
-  const { context, request, cluster, engine, store, ending, lock } = run
+  const { context, request, cluster, engine, ending, lock } = run
   const presenter = createPresenter(context, {
     forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
     footer: 'Ctrl-C stops after the nodes in progress.',
     command: request.commandTitle ?? basename(request.command[0] ?? ''),
-    remarkOn: (node) => (hasRebooted(store.record, node) ? 'rebooted' : undefined),
+    remarkOn: (node) => (engine.hasRebooted(node) ? 'rebooted' : undefined),
   })
   const [stopListening, mustGiveUp, stopped] = [listenForSignals(run), watchLock(run), new AbortController()]
   let lastNote = ''
