@@ -51,7 +51,9 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
     ...planned.filter(isBusy).map(({ name, machine }) => {
-      const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
+      // In `kobe node maintain`, the state only stands for the stage of the command.
+      const why = (machine?.command && machine.activity) ?? `its machine is ${machine?.state}`
+      const message = `${name}: ${why}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
