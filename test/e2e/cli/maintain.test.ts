@@ -13,6 +13,7 @@ import { startCuttingProxy } from '../../support/fakes/cutting-proxy.ts'
 import type { MaintainRun, MaintainWorld } from '../../support/harness/maintain-world.ts'
 import {
   ANSIBLE_STAND_IN,
+  awaitPoll,
   createMaintainer,
   expectEnd,
   expectFinished,
@@ -44,17 +45,6 @@ const addBarePod = ({ client }: MaintainWorld, nodeName: string) =>
     metadata: { name: 'bare', namespace: 'default' },
     spec: { nodeName, containers: [{ name: 'bare', image: 'bare' }] },
   })
-
-/** Each poll stores the record, restores a missing owner mark, and then reads the Leases. So the second mark follows a whole poll. */
-async function awaitPoll(world: MaintainWorld, run: MaintainRun): Promise<void> {
-  for (const _ of [1, 2]) {
-    await world.annotate('worker-3', { [Annotation.rolloutOwner]: null })
-    await run.reaches(
-      'the owner mark is back',
-      async () => (await world.node('worker-3')).metadata.annotations?.[Annotation.rolloutOwner],
-    )
-  }
-}
 
 const WITH_RETRY = ['worker-1', 'worker-2', 'worker-2', 'worker-3']
 
@@ -286,7 +276,7 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await expectFinished(world, run)
   })
 
-  test('a finished node that goes down stops the run', async () => {
+  test('a finished node that goes down stops the run, and a resume warns of it', async () => {
     await using world = await startMaintainWorld(cli)
     world.script('worker-2', 'hold')
     const run = world.maintain()
@@ -294,7 +284,9 @@ describe.concurrent('kobe node maintain', { timeout: 240_000 }, () => {
     await world.reboot('worker-1')
     world.release('worker-2')
     await expectEnd(run, 9, 'worker-1 went down after being uncordoned', 'Not done: worker-3.')
-    await expectFinished(world, world.maintain('--resume'))
+    const resumed = world.maintain('--resume')
+    await expectFinished(world, resumed)
+    expect(resumed.output()).toMatch(/Warning +worker-1 went down after being uncordoned/)
   })
 
   test('of two runs at once, one is refused, as is an abort', async () => {

@@ -10,6 +10,7 @@ import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { demoNodes } from '../../../src/cli/up/demo-nodes.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -168,6 +169,20 @@ export async function expectFinished(
 ): Promise<void> {
   await expectEnd(run, 0, '3 of 3 nodes done.')
   expect([world.ran(), await world.leftovers()]).toEqual([ran, []])
+}
+
+/**
+ * Waits until the run has read the Leases and stored its verdict. Each poll stores the record, restores a missing owner mark on worker-3,
+ * and then reads the Leases.
+ */
+export async function awaitPoll(world: MaintainWorld, run: MaintainRun): Promise<void> {
+  for (const _ of [1, 2]) {
+    await world.annotate('worker-3', { [Annotation.rolloutOwner]: null })
+    await run.reaches(
+      'the owner mark is back',
+      async () => (await world.node('worker-3')).metadata.annotations?.[Annotation.rolloutOwner],
+    )
+  }
 }
 
 /** Its play reaches the nodes that are in `hosts.ini`. The release tests compare its `--list-hosts` with Ansible's. */

@@ -32,7 +32,7 @@ import { endRun, leftOutError } from './end-run.ts'
 import type { Run } from './follow-run.ts'
 import { followRun, troubleLog } from './follow-run.ts'
 import { requireProgram, runNodeCommand } from './node-command.ts'
-import { completePlan, newRecord, plannedNodes, recordToResume, refuseUnfinished } from './prepare.ts'
+import { completePlan, newRecord, plannedNodes, recordToResume, refuseUnfinished, withLateReboots } from './prepare.ts'
 import { askRequester, requireReportFile } from './report-file.ts'
 import { parseRequest } from './request.ts'
 import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
@@ -104,7 +104,8 @@ async function planAndRun(session: Session, stored: StoredRun | undefined): Prom
     return engine.relist()
   }
   try {
-    const { plan, skipped } = await makePlan({ ...session, engine, store }, nodes)
+    const { plan: planned, skipped } = await makePlan({ ...session, engine, store }, nodes)
+    const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
     await showPlan(session, engine, { plan, skipped }, record)
     warnWithoutPlaceholder(session)
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused

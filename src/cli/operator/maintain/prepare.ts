@@ -13,9 +13,10 @@ import {
   type RunRecord,
   unfinishedCommands,
 } from '../../../core/maintain/record.ts'
-import { resumedRecord } from '../../../core/maintain/resume.ts'
+import { rebootedSinceFinished, resumedRecord } from '../../../core/maintain/resume.ts'
 import { valuesOf, valuesProblem } from '../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
+import { lateRebootOf } from '../../../core/nodes/state/command.ts'
 import { named } from '../../../core/nodes/state/problem.ts'
 import { note } from '../../../core/nodes/state/step.ts'
 import { sameStatus } from '../../../core/status-equality.ts'
@@ -159,6 +160,14 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
     return plan.totalNodes > MOST_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
   },
 ]
+
+/** No run may have been watching when those nodes rebooted, so this can be the user's only warning. */
+export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined, nodes: readonly Node[]): RolloutPlan {
+  const rebooted = stored?.record === undefined ? [] : rebootedSinceFinished(stored.record, nodes)
+  if (rebooted.length === 0) return plan
+  const { reason, message } = lateRebootOf(rebooted)
+  return { ...plan, notes: [...plan.notes, note(reason, message, 'Warning')] }
+}
 
 /** Adds what only a run of commands has to say or to refuse. */
 export function completePlan(planned: Planned): RolloutPlan {

@@ -35,8 +35,11 @@ function hasRelapsed({ machine, node }: ClusterNode): boolean {
 /** A command that reboots its node after the uncordon would do so on every other node too. */
 function lateReboot({ members }: ClusterFacts): Problem | undefined {
   const down = members.filter(hasRelapsed)
-  if (down.length === 0) return undefined
-  const message = `${named(down)} went down after being uncordoned; if the command reboots nodes, add --reboots, or --settle-every-node if it reboots only some`
+  return down.length === 0 ? undefined : lateRebootOf(down.map(({ name }) => name))
+}
+
+export function lateRebootOf(nodes: readonly string[]): Problem {
+  const message = `${named(nodes)} went down after being uncordoned; if the command reboots nodes, add --reboots, or --settle-every-node if it reboots only some`
   return { reason: NodeReason.LateReboot, message }
 }
 
