@@ -27,12 +27,12 @@ export interface Member {
   readonly fallback?: boolean
   /** The member is not stamped yet, or was stamped by another algorithm. Its stamp is never used to detect drift. */
   readonly needsStamp: boolean
-  readonly specHash?: string
+  readonly specHash?: string | undefined
   readonly createdAt: number
   /** When the member entered its phase. */
   readonly since: number
   /** When it first became Ready. */
-  readonly readySince?: number
+  readonly readySince?: number | undefined
   /** When the member became idle. */
   readonly idleSince: number
   /** The host has no room for the member. It is held, and counts as neither stuck nor failed. */
@@ -43,13 +43,13 @@ export interface Member {
   /** Why this operator leaves it alone. */
   readonly unmanaged?: string
   /** Why it is being recycled: reason of its Ready condition. */
-  readonly recycleCause?: string
-  readonly activeBootstrap?: string
-  readonly message?: string
+  readonly recycleCause?: string | undefined
+  readonly activeBootstrap?: string | undefined
+  readonly message?: string | undefined
   /** The snapshot that the member is, or was, restored from. */
-  readonly restore?: InstanceStatus['restore']
-  readonly readyAfterMillis?: number
-  readonly workloads?: InstanceStatus['workloads']
+  readonly restore?: InstanceStatus['restore'] | undefined
+  readonly readyAfterMillis?: number | undefined
+  readonly workloads?: InstanceStatus['workloads'] | undefined
 }
 
 /** A golden member is in no bucket of its pool, and never counts towards the target. */
@@ -88,14 +88,20 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
   const createdAt = parseTimestamp(metadata.creationTimestamp) ?? 0
   const since = parseTimestamp(status?.stateSince) ?? createdAt
   const readySince = parseTimestamp(status?.readySince)
-  return omitUndefined({
+  const provisioned = findCondition(status?.conditions, ConditionType.Provisioned)
+  const ready = findCondition(status?.conditions, ConditionType.Ready)
+  const { drifted, needsStamp } = stampOf(instance, specHash)
+  // Every member has the same fields, which makes the many scans of a large pool faster.
+  return {
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
     index: instanceIndex(instance.spec.poolRef?.name ?? '', metadata.name) ?? 0,
     bucket: bucketOf(instance),
     notice: noticeOf(instance),
-    ...stampOf(instance, specHash),
+    drifted,
+    needsStamp,
+    specHash: status?.specHash,
     createdAt,
     since,
     readySince,
@@ -103,8 +109,12 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     restore: status?.restore,
     readyAfterMillis: status?.readyAfterMillis,
     workloads: status?.workloads,
-    ...detailsOf(instance),
-  })
+    unschedulable: provisioned?.status === 'False' && provisioned.reason === Reason.Unschedulable,
+    failed: status?.phase === 'Failed',
+    recycleCause: ready?.status === 'False' ? ready.reason : undefined,
+    activeBootstrap: status?.activeBootstrap || undefined,
+    message: status?.message || undefined,
+  }
 }
 
 /**
@@ -130,26 +140,11 @@ function noticeOf({ metadata, status }: ClusterInstance): Member['notice'] {
   return { reason: Reason.WaitingForFinalizer, message }
 }
 
-type Details = Pick<Member, 'unschedulable' | 'failed' | 'recycleCause' | 'activeBootstrap' | 'message'>
-
-function detailsOf({ status }: ClusterInstance): Details {
-  const provisioned = findCondition(status?.conditions, ConditionType.Provisioned)
-  const ready = findCondition(status?.conditions, ConditionType.Ready)
-  return omitUndefined({
-    unschedulable: provisioned?.status === 'False' && provisioned.reason === Reason.Unschedulable,
-    failed: status?.phase === 'Failed',
-    recycleCause: ready?.status === 'False' ? ready.reason : undefined,
-    activeBootstrap: status?.activeBootstrap ? status.activeBootstrap : undefined,
-    message: status?.message ? status.message : undefined,
-  })
-}
-
-type Stamp = Pick<Member, 'drifted' | 'needsStamp' | 'specHash'>
+type Stamp = Pick<Member, 'drifted' | 'needsStamp'>
 
 function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   const { specHash, specHashVersion } = status ?? {}
-  const stamp: Pick<Stamp, 'specHash'> = omitUndefined({ specHash })
-  if (current.state !== 'known') return { drifted: false, needsStamp: false, ...stamp }
+  if (current.state !== 'known') return { drifted: false, needsStamp: false }
   // The hash was lost, but the digests that it is made of show the current template.
   if (specHash === undefined && current.sources !== undefined && sameStatus(status?.specHashSources, current.sources))
     return { drifted: false, needsStamp: true }
@@ -160,6 +155,5 @@ function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   return {
     drifted: drift === 'drifted' || (drift === 'unstamped' && !creating),
     needsStamp: drift === 'incomparable' || (drift === 'unstamped' && creating),
-    ...stamp,
   }
 }
