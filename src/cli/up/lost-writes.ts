@@ -30,7 +30,7 @@ const pathForLoss = (dir: StateDir, prefix: string): string =>
 
 const copiesFolder = (dir: StateDir): string => pathForLoss(dir, COPIES_PREFIX)
 
-/** Whether the host has lost writes, and no start has dealt with that yet. */
+/** Whether the host has lost writes, and no start has dealt with that yet. A start that was killed may have left only the copies. */
 export const hasNewLoss = (dir: StateDir): boolean =>
   lostAt(dir.host) !== undefined && ![copiesFolder(dir), pathForLoss(dir, HANDLED_PREFIX)].some(existsSync)
 

@@ -53,13 +53,18 @@ const lastStart = memoize((commands: RunRecord['commands']): string =>
   [...commands.values()].reduce((last, { startedAt }) => (startedAt > last ? startedAt : last), ''),
 )
 
+export function hasRebootedSinceFinished({ commands }: RunRecord, node: Node): boolean {
+  const command = commands.get(node.metadata.name)
+  return isFinished(command) && command?.finalBootId !== currentBootId(node)
+}
+
 /** A new boot ID shows only once the node is back, which may be long after the command that caused it. So any since the first command counts. */
-export function hasStrayReboot({ commands, nodes = [], boots }: RunRecord, node: Node): boolean {
+export function hasStrayReboot(record: RunRecord, node: Node): boolean {
+  const { commands, nodes = [], boots } = record
   const { name } = node.metadata
   const command = commands.get(name)
   if (boots === undefined || currentBootId(node) === '') return false
-  if (command !== undefined)
-    return isFinished(command) && command.finalBootId !== currentBootId(node) && command.startedAt < lastStart(commands)
+  if (command !== undefined) return hasRebootedSinceFinished(record, node) && command.startedAt < lastStart(commands)
   const before = boots[positions(nodes).get(name) ?? -1]
   return Boolean(before) && before !== fnv1a32(currentBootId(node))
 }

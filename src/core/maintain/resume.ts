@@ -72,15 +72,6 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
   return { ...record, options, commands: new Map(commands), boots: undefined, earlierGaps: earlierGaps(record) }
 }
 
-/** The finished nodes that have rebooted since. `resumedRecord` accepts these reboots, so its caller has to report them. */
-export function rebootedSinceFinished({ commands }: RunRecord, nodes: readonly Node[]): string[] {
-  return nodes.flatMap((node) => {
-    const { name } = node.metadata
-    const command = commands.get(name)
-    return isFinished(command) && command?.finalBootId !== currentBootId(node) ? name : []
-  })
-}
-
 const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 
 /** An operation that was killed goes on with its own record of gaps. */

@@ -5,7 +5,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../core/maintain/command-stage.ts'
-import { doubtedNodes, isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
+import { doubtedNodes, hasRebootedSinceFinished, isSuspectOfRun } from '../../../core/maintain/node-changes.ts'
 import {
   finishedCount,
   MOST_NODES,
@@ -13,7 +13,7 @@ import {
   type RunRecord,
   unfinishedCommands,
 } from '../../../core/maintain/record.ts'
-import { rebootedSinceFinished, resumedRecord } from '../../../core/maintain/resume.ts'
+import { resumedRecord } from '../../../core/maintain/resume.ts'
 import { valuesOf, valuesProblem } from '../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
 import { lateRebootOf } from '../../../core/nodes/state/command.ts'
@@ -161,11 +161,11 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
   },
 ]
 
-/** No run may have been watching when those nodes rebooted, so this can be the user's only warning. */
+/** A resume accepts the reboots of finished nodes. If no run was watching at the time, this is the user's only warning. */
 export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined, nodes: readonly Node[]): RolloutPlan {
-  const rebooted = stored?.record === undefined ? [] : rebootedSinceFinished(stored.record, nodes)
+  const rebooted = nodes.filter((node) => stored?.record && hasRebootedSinceFinished(stored.record, node))
   if (rebooted.length === 0) return plan
-  const { reason, message } = lateRebootOf(rebooted)
+  const { reason, message } = lateRebootOf(rebooted.map(({ metadata }) => metadata.name))
   return { ...plan, notes: [...plan.notes, note(reason, message, 'Warning')] }
 }
 
