@@ -12,7 +12,6 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { memoize } from '../../base/memoize.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasFallback } from '../../core/pool/addon-workloads.ts'
 import type {
   CurrentTemplate,
@@ -25,6 +24,7 @@ import type {
 import { findRevision } from '../../core/pool/revisions/history.ts'
 import { currentTemplate } from '../../core/pool/revisions/serving.ts'
 import { STORE_RETRY_MS } from '../../core/pool/rules/store-templates-rule.ts'
+import { templateFields } from '../../core/pool/template-fields.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
@@ -135,10 +135,9 @@ export function appliedTemplate(
   { metadata, spec }: ClusterPool,
   overrides: readonly BootstrapConfig[] = [],
 ): Template {
-  const { backend, cluster, resources, addons, bootstraps, readinessGates } = spec
   return {
-    spec: omitUndefined({ backend, cluster, resources, addons, bootstraps, readinessGates }),
-    bootstrapConfigs: bootstraps
+    spec: templateFields(spec),
+    bootstrapConfigs: spec.bootstraps
       .flatMap(
         ({ name }) =>
           overrides.find((one) => one.metadata.name === name) ?? caches.bootstraps.get(metadata.namespace, name) ?? [],

@@ -3,11 +3,12 @@
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { Build } from './revisions/history.ts'
 import type { SpecHashInputs } from './spec-hash.ts'
+import type { TemplateSpec } from './template-fields.ts'
 
 export interface KnownHash {
   readonly state: 'known'
@@ -33,7 +34,7 @@ export const digestOf = (hash: SpecHashState): string | undefined => (hash.state
 
 /** Everything that a member is made from. */
 export interface Template {
-  readonly spec: Pick<PoolSpec, 'backend' | 'cluster' | 'resources' | 'addons' | 'bootstraps' | 'readinessGates'>
+  readonly spec: TemplateSpec
   readonly bootstrapConfigs: readonly BootstrapConfig[]
 }
 

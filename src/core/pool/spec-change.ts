@@ -62,13 +62,11 @@ export function withWrittenBackend(inputs: SpecHashInputs, written: PoolSpec['ba
 
 /** The fields that differ, such as `spec.addons[shop].manifest`. Values may be secret, so none is included. */
 export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): string[] {
-  const settings = ({
-    spec: {
-      cluster,
-      resources,
-      backend: { block, ...backend },
-    },
-  }: SpecHashInputs): object => ({ cluster, resources, backend: { ...backend, [backend.type]: block } })
+  const settings = ({ spec }: SpecHashInputs): object => {
+    const { addons: _addons, bootstraps: _bootstraps, restart: _restart, ...fields } = spec
+    const { block, ...backend } = spec.backend
+    return { ...fields, backend: { ...backend, [backend.type]: block } }
+  }
   const shared = (inputs: SpecHashInputs, other: SpecHashInputs): Named[] =>
     inputs.bootstraps
       .filter((config) => other.bootstraps.some(({ name }) => name === config.name))

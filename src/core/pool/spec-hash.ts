@@ -1,8 +1,8 @@
 /**
  * The spec hash: 16 hex digits over everything that shapes a member. Four sources:
  * 1 what the user wrote that shapes a member; 2 operator configuration (vkobe pools only); 3 the content of each BootstrapConfig;
- * 4 the workload the backend would make now. Not in it: size, scaling, ttl, upgradePolicy, healthCheck, readinessGates,
- * snapshot, an addon's holdUpgrade, labels. Order of keys and spelled-out defaults make no difference.
+ * 4 the workload the backend would make now. `template-fields.ts` says which fields of the spec count. An addon's `holdUpgrade`, the
+ * order of keys and spelled-out defaults make no difference.
  */
 
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
@@ -12,6 +12,7 @@ import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isBranch } from '../status-equality.ts'
+import { rollingFields } from './template-fields.ts'
 
 /**
  * The version of the algorithm below. IMPORTANT: *any* change that gives the same manifest another hash needs a new version, and
@@ -73,6 +74,8 @@ export function specHashInputs({
   const { spec } = pool
   return {
     spec: {
+      // A field counts as it is written, unless a line below makes its equivalent spellings equal.
+      ...rollingFields(spec),
       backend: backendInput(spec.backend),
       cluster: { ...spec.cluster, agents: spec.cluster.agents ?? 0 },
       addons: spec.addons.map(({ holdUpgrade: _policy, ...addon }) =>

@@ -21,12 +21,12 @@ import type {
   Template,
 } from '../observed.ts'
 import type { Proof } from '../proof.ts'
+import { withTemplateFields } from '../template-fields.ts'
 import type { History } from './history.ts'
 import { currentRevision, findRevision, isSameBuild, workingRevisions } from './history.ts'
 
 export function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPool {
-  const { resources: _resources, ...rest } = pool.spec
-  return { ...pool, spec: { ...rest, ...template } }
+  return { ...pool, spec: withTemplateFields(pool.spec, template) }
 }
 
 /** `applied` is the hash of the spec. A spec that cannot be read keeps the pin, because its BootstrapConfig may come back unchanged. */
