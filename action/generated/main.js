@@ -1174,8 +1174,8 @@ function stalledPoolError(pool, { reason, message }) {
 		fix: adviceForStall(pool)
 	});
 }
-function adviceForStall({ name, undoTo }) {
-	return undoTo === void 0 ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details` : `run \`kobe pool undo ${name}\` to return to revision ${undoTo}, or correct the template`;
+function adviceForStall({ name, undoTo, pinned }) {
+	return undoTo === void 0 ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details` : `run \`kobe pool undo ${name}${pinned ? ` --to ${undoTo}` : ""}\` to return to revision ${undoTo}, or correct the template`;
 }
 function stallBlocksLease({ stalled, ready }, { reason }) {
 	if (stalled === void 0) return false;

@@ -31,9 +31,9 @@ export async function followUpgrade(
   const { signal, timeoutMs, acceptPin, onProgress } = options
   const params = { name }
   let followed: PoolUpgrade | undefined
-  const isReplaced = ({ template, pinned }: PoolUpgrade): boolean =>
+  const isReplaced = ({ template, gates, pinned }: PoolUpgrade): boolean =>
     (pinned !== undefined && !acceptPin) ||
-    (followed !== undefined && template !== undefined && template !== followed.template)
+    (followed !== undefined && template !== undefined && (template !== followed.template || gates !== followed.gates))
   const status = await poll<PoolUpgrade>(api, {
     signal,
     timeoutMs,

@@ -99,7 +99,7 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
 }
 
 export function stalledPoolError(
-  pool: Pick<PoolView, 'name' | 'undoTo'>,
+  pool: Pick<PoolView, 'name' | 'undoTo' | 'pinned'>,
   { reason, message }: NonNullable<PoolView['stalled']>,
 ): KobeError {
   return new KobeError('stalled', `pool ${pool.name} is stalled: ${reason}`, {
@@ -108,10 +108,10 @@ export function stalledPoolError(
   })
 }
 
-export function adviceForStall({ name, undoTo }: Pick<PoolView, 'name' | 'undoTo'>): string {
+export function adviceForStall({ name, undoTo, pinned }: Pick<PoolView, 'name' | 'undoTo' | 'pinned'>): string {
   return undoTo === undefined
     ? `fix the pool and try again; \`kobe explain pool ${name}\` shows the details`
-    : `run \`kobe pool undo ${name}\` to return to revision ${undoTo}, or correct the template`
+    : `run \`kobe pool undo ${name}${pinned ? ` --to ${undoTo}` : ''}\` to return to revision ${undoTo}, or correct the template`
 }
 
 /** A stalled pool still hands out the members it has, and one whose upgrade is stalled also replaces them. */

@@ -13,7 +13,7 @@ import type { Informer } from '../kube/cache/informer.ts'
 export const BY_NAME = 'name'
 /** Index of instances and leases by the name of their pool. */
 export const BY_POOL = 'pool'
-/** Index of Secrets by the UID of the pool that owns them. */
+/** Index of Secrets by the UID of the pool that owns them. A pool's Secret without an owner is listed under the pool's key. */
 export const BY_OWNING_POOL = 'owning-pool'
 /** Index of leases by the name of the instance they are bound to, or about to be. */
 export const BY_INSTANCE = 'instance'

@@ -46,8 +46,8 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly nodeCrdGuard: CrdGuard
   /** Why the API server last refused to create a member, by pool key. */
   readonly createRefusals: Map<string, string>
-  /** The template that the API server last refused to store, by pool key. */
-  readonly storeRefusals: Map<string, { readonly digest: string; readonly retryAt: number }>
+  /** When a template that the API server refused to store is tried again, by pool key and digest. */
+  readonly storeRefusals: Map<string, Map<string, number>>
   readonly specInputs: SpecInputs
   /** Without it, no chart is installed. */
   readonly charts?: ChartSettings | undefined

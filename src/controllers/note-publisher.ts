@@ -42,7 +42,11 @@ export function createNotePublisher(recorder: EventRecorder, log: Log): NotePubl
   }
 }
 
-const ONCE_PER_CHANGE: ReadonlySet<string> = new Set([Reason.SpecChanged, Reason.UpgradeFailed])
+const ONCE_PER_CHANGE: ReadonlySet<string> = new Set([
+  Reason.SpecChanged,
+  Reason.UpgradeFailed,
+  Reason.UndoneChangeReapplied,
+])
 
 export function recordEvent(recorder: EventRecorder, about: EventSubject, { level, reason, message }: Note): void {
   if (level === 'Debug') return

@@ -1,5 +1,6 @@
 /** The informers of the operator: one per kind, shared by controllers and HTTP. */
 
+import type { Secret } from '../api/builtin/core.ts'
 import { CONFIG_MAPS, SECRETS } from '../api/builtin/core.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
@@ -21,6 +22,7 @@ import { createInformer, type Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
+import { keyOf } from '../kube/object-key.ts'
 
 interface CacheOptions {
   readonly client: KubeClient
@@ -61,8 +63,7 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     secrets: createInformer(client, SECRETS, {
       ...common,
       indexes: {
-        [BY_OWNING_POOL]: ({ metadata: { ownerReferences = [] } }) =>
-          ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ uid }) => uid),
+        [BY_OWNING_POOL]: owningPools,
       },
     }),
     clusters: createInformer(client, MANAGED_CLUSTERS, common),
@@ -90,4 +91,10 @@ export function unsyncedCaches(
 ): string | undefined {
   const missing = Object.entries(caches).filter(([, informer]) => !informer.hasSynced())
   return missing.length === 0 ? undefined : `waiting for the caches of ${missing.map(([name]) => name).join(', ')}`
+}
+
+function owningPools({ metadata: { namespace, labels, ownerReferences = [] } }: Secret): string[] {
+  const pool = labels?.[Label.pool]
+  if (ownerReferences.length === 0) return pool === undefined ? [] : [keyOf(namespace, pool)]
+  return ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ uid }) => uid)
 }

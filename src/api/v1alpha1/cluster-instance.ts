@@ -177,6 +177,7 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   specHash: optional(text('Hash of the template it was built from.', SPEC_HASH)),
   specHashVersion: optional(count('Version of the `specHash` algorithm.', { minimum: 1 })),
   specHashSources: optional(SpecHashSourcesSchema),
+  gates: optional(text('Digest of the readiness gates that it was created for, or that it has passed.', SPEC_HASH)),
   leaseRef: optional(objectRef('The lease that holds the cluster; absent while it is free.')),
   binding: optional(LeaseBindingSchema),
   activeBootstrap: optional(text('The bootstrap that is currently running.')),

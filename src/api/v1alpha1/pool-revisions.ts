@@ -1,6 +1,6 @@
 /** The history of a pool's template, and what people have asked for with `kobe pool`. Both are part of the pool's status. */
 import type { Static } from '@sinclair/typebox'
-import { choice, count, flag, list, longCount, object, optional, text, timestamp } from '../field.ts'
+import { choice, count, flag, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 
 export const SPEC_HASH = { pattern: '^[0-9a-f]{16}$' }
 
@@ -12,17 +12,21 @@ export type JobResult = (typeof JOB_RESULTS)[number]
 
 const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Superseded'] as const
 
-export const RevisionSchema = object('One change of the spec hash.', {
+export const RevisionSchema = object('One change of the spec hash or of the readiness gates.', {
   number: count('Its number, which is never used again.', { minimum: 1 }),
   createdAt: timestamp('When Kobe first saw it.'),
   source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
   changes: optional(list('The first changed fields.', text('The path of a field, without its value.'))),
   specHash: text('Spec hash of its members.', SPEC_HASH),
   template: text('Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.', SPEC_HASH),
+  gates: optional(text('Digest of its readiness gates.', SPEC_HASH)),
   restart: optional(count('The value that `status.restart` has with this revision.')),
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to it.'),
   worked: optional(flag('Whether one of its members has been Ready with its addons started.')),
   undone: optional(flag('Whether it was undone. Its idle members are not handed out.')),
+  reapplied: optional(
+    list('The undone changes that it brought back when it ended a pin.', text('The path of a field.')),
+  ),
   jobs: optional(
     object('The results that `kobe with-lease` has reported.', {
       passed: longCount('Commands that exited with 0.'),
@@ -34,7 +38,20 @@ export const RevisionSchema = object('One change of the spec hash.', {
 export const PinSchema = object('Set by `kobe pool undo`: the pool uses `status.revision` in place of its spec.', {
   since: timestamp('When it was set.'),
   from: count('The revision that the pool returns to when the pin is cleared.'),
-  template: optional(text('Digest of the template in the spec. The pin ends when that changes.', SPEC_HASH)),
+  template: optional(text('Digest of the undone manifest, with its BootstrapConfigs.', SPEC_HASH)),
+  spec: optional(text("Digest of that manifest's own template. The pin ends when it changes.", SPEC_HASH)),
+  gates: optional(text("Digest of that manifest's readiness gates. The pin ends when it changes.", SPEC_HASH)),
+  bootstraps: optional(
+    list(
+      'The BootstrapConfigs of that manifest.',
+      object('One BootstrapConfig.', {
+        name: name('Its name.'),
+        digest: text('Digest of its content at the time of the undo.', SPEC_HASH),
+        undone: optional(flag('Whether the undo took that content back. An edit of it then ends the pin.')),
+        waiting: optional(flag('Whether it has been edited since. The edit waits until the pin ends.')),
+      }),
+    ),
+  ),
 })
 
 export const PauseSchema = object('Set by `kobe pool pause`.', {
@@ -50,4 +67,5 @@ export const TrialSchema = object('What is known about a current template that h
 })
 
 export type Revision = Static<typeof RevisionSchema>
+export type Pin = Static<typeof PinSchema>
 export type TrialStatus = Static<typeof TrialSchema>

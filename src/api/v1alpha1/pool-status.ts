@@ -86,6 +86,7 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   warmTarget: optional(count('Members that should be Ready or Creating, including surge and queued demand.')),
   drifted: defaulted(count('Outdated members, which were built from an older template, including leased ones.'), 0),
   currentSpecHash: optional(text('Spec hash of the current template.', SPEC_HASH)),
+  currentGates: optional(text('Digest of the current readiness gates.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
   workingSpecHash: optional(
     text('Spec hash of the last template with a Ready member whose addons started.', SPEC_HASH),

@@ -67,8 +67,18 @@ export const Reason = {
   UpgradeFailed: 'UpgradeFailed',
   /** The new template has not been tried, because the pool needs no member or has no place for one. */
   UpgradeUntried: 'UpgradeUntried',
-  /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. */
+  /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. It serves leases, but is `Stalled` for GitOps tools. */
   Pinned: 'Pinned',
+  /** The edit that ended a pin still has a change that was undone, so jobs get that change again. */
+  UndoneChangeReapplied: 'UndoneChangeReapplied',
+  /** A pinned pool is being deleted. A pool that is created from the same manifest uses the undone template. */
+  PinLost: 'PinLost',
+  /** The history of a restored pool was read from its template Secrets. */
+  HistoryRestored: 'HistoryRestored',
+  /** A template Secret without an owner appeared after its pool had a history, so it is not used. */
+  TemplateNotAdopted: 'TemplateNotAdopted',
+  /** Edited readiness gates wait for a new member to pass them. */
+  GatesUntested: 'GatesUntested',
   /** An idle member is recycled because its revision was undone, or a pause needs its place. */
   Withdrawn: 'Withdrawn',
   /** The API server refused the Secret for a template, so no undo can return to its revision. */

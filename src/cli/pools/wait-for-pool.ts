@@ -29,12 +29,26 @@ export function parsePoolGoal(text: string): PoolGoal {
 }
 
 const isHealthy = (pool: PoolView): boolean =>
-  (pool.phase === 'Healthy' || pool.phase === 'Idle') && !pool.unproven && stallOf(pool) === undefined
+  (pool.phase === 'Healthy' || pool.phase === 'Idle') &&
+  !pool.unproven &&
+  !cannotRefill(pool) &&
+  stallOf(pool) === undefined
+
+/** Leased members count towards the phase Healthy, although the next job would get no cluster. */
+const cannotRefill = ({ ready, notice }: PoolView): boolean =>
+  ready === 0 && (notice?.reason === 'GateNotReady' || notice?.reason === 'CreateFailed')
 
 function stallOf(pool: PoolView): PoolView['stalled'] {
   return (
     stalledCause(pool) ?? (pool.failing === undefined ? undefined : { reason: 'CreateFailed', message: pool.failing })
   )
+}
+
+/** A first template that has failed does not stall its pool, whose members may still become Ready. It only ends a wait for `healthy`. */
+function failedTemplate({ failedTemplate: message }: PoolView, goals: readonly PoolGoal[]): PoolView['stalled'] {
+  return message !== undefined && goals.every(({ name }) => name === 'healthy')
+    ? { reason: 'TemplateFailed', message }
+    : undefined
 }
 
 interface PoolWait {
@@ -64,7 +78,7 @@ export function waitForPool(
     isDone(pool, leftMs) {
       wasSeen = true
       if (pool === undefined || goals.some((goal) => goal.holds(pool))) return true
-      const stall = stallOf(pool)
+      const stall = stallOf(pool) ?? failedTemplate(pool, goals)
       if (stall !== undefined) throw stalledPoolError(pool, stall)
       const text = `${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(leftMs)}`
       if (leftMs > 0) output.progress(text, { pool })
@@ -78,8 +92,9 @@ export function waitForPool(
   })
 }
 
-function describePool({ phase, ready, leased, creating, recycling, queueDepth, unproven, notice }: PoolView): string {
+function describePool(pool: PoolView): string {
+  const { phase, ready, leased, creating, recycling, queueDepth, unproven, notice } = pool
   const counts = `${ready} ready, ${leased} leased, ${creating} creating, ${recycling} recycling`
-  const upgrade = unproven ? `; ${notice?.message ?? 'the new template has not worked yet'}` : ''
+  const upgrade = unproven || cannotRefill(pool) ? `; ${notice?.message ?? 'the new template has not worked yet'}` : ''
   return `${phase ?? 'Unknown'}: ${counts}, ${queueDepth} in the queue${upgrade}`
 }

@@ -3,7 +3,6 @@
 import { DEFAULT_KUBERNETES } from '../../api/kubernetes-versions.ts'
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
@@ -11,6 +10,7 @@ import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
 import type { KobeError } from '../../client/errors.ts'
 import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../client/user-file.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
+import { stallOf } from '../../core/pool/revisions/history.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { UserError } from '../user-error.ts'
@@ -128,8 +128,8 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
 function failureOf(pool: ClusterPool): string | undefined {
   const { metadata, status } = pool
   if (status === undefined || status.observedGeneration !== metadata.generation) return undefined
-  const stalled = findCondition(status.conditions, ConditionType.Stalled)
-  if (stalled?.status === 'True') return stalled.message
+  const stalled = stallOf(pool)
+  if (stalled !== undefined) return stalled.message
   // An unreadable chart is a mistake. A BootstrapConfig of the file may only be missing from the operator's cache.
   const unreadable = whyTemplateUnknown(pool)
   if (unreadable !== undefined && fieldNamedIn(unreadable, pool)[1] === 'addons') return unreadable

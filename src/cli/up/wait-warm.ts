@@ -5,7 +5,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
-import { describePause, describePin } from '../../core/pool/revisions/history.ts'
+import { describePause, describePin, stallOf } from '../../core/pool/revisions/history.ts'
 import type { RunningOperator } from '../../operator/operator.ts'
 import type { PoolFile } from './pool-file.ts'
 
@@ -81,10 +81,11 @@ function detailsOf({ spec, status }: ClusterPool): string {
   return `${backend}${isolation === undefined ? '' : ` (${isolation})`}, Kubernetes ${spec.cluster.version}, phase ${status?.phase ?? 'Unknown'}`
 }
 
-function problemOf({ metadata, status }: ClusterPool): string | undefined {
+function problemOf(pool: ClusterPool): string | undefined {
+  const { metadata, status } = pool
   if (metadata.deletionTimestamp !== undefined) return 'being deleted'
-  const stalled = findCondition(status?.conditions, ConditionType.Stalled)
-  if (stalled?.status === 'True') return `stalled: ${stalled.message}`
+  const stalled = stallOf(pool)
+  if (stalled !== undefined) return `stalled: ${stalled.message}`
   const capacity = findCondition(status?.conditions, ConditionType.CapacityBlocked)
   if (capacity?.reason === Reason.Quarantined && status?.creating === 0)
     return `${capacity.message}: see \`kobe quarantine list\``

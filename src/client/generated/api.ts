@@ -1454,11 +1454,15 @@ export interface Operations {
        */
       failedUpgrade?: string
       /**
+       * Why the current template counts as failed, also if it is the pool's first.
+       */
+      failedTemplate?: string
+      /**
        * While the current template has not worked: the revision that an undo returns to.
        */
       undoTo?: number
       /**
-       * An edit has not been read yet, or an upgrade waits for its template to work.
+       * An edit has not been read yet, or the pool waits for its template to work.
        */
       unproven?: boolean
       /**
@@ -1605,11 +1609,15 @@ export interface Operations {
        */
       failedUpgrade?: string
       /**
+       * Why the current template counts as failed, also if it is the pool's first.
+       */
+      failedTemplate?: string
+      /**
        * While the current template has not worked: the revision that an undo returns to.
        */
       undoTo?: number
       /**
-       * An edit has not been read yet, or an upgrade waits for its template to work.
+       * An edit has not been read yet, or the pool waits for its template to work.
        */
       unproven?: boolean
       /**
@@ -2321,6 +2329,10 @@ export interface Operations {
        */
       template?: string
       /**
+       * Digest of its readiness gates.
+       */
+      gates?: string
+      /**
        * The result so far.
        */
       state: 'Progressing' | 'Paused' | 'Untried' | 'Complete' | 'Failed' | 'Stalled'
@@ -2436,7 +2448,7 @@ export interface Operations {
     /**
      * Oldest first.
      *
-     * Items: One change of the spec hash.
+     * Items: One change of the spec hash or of the readiness gates.
      */
     answer: {
       /**
@@ -2466,6 +2478,10 @@ export interface Operations {
        */
       template: string
       /**
+       * Digest of its readiness gates.
+       */
+      gates?: string
+      /**
        * The value that `status.restart` has with this revision.
        */
       restart?: number
@@ -2481,6 +2497,12 @@ export interface Operations {
        * Whether it was undone. Its idle members are not handed out.
        */
       undone?: boolean
+      /**
+       * The undone changes that it brought back when it ended a pin.
+       *
+       * Items: The path of a field.
+       */
+      reapplied?: string[]
       /**
        * The results that `kobe with-lease` has reported.
        */
@@ -2606,7 +2628,7 @@ export interface Operations {
     }
     body: {
       /**
-       * The revision to pin. Default: the last one that worked and has another template.
+       * The revision to pin. Default: the last one that worked and differs, unless the pool is pinned.
        */
       to?: number
       /**
@@ -11689,11 +11711,15 @@ export interface Operations {
          */
         failedUpgrade?: string
         /**
+         * Why the current template counts as failed, also if it is the pool's first.
+         */
+        failedTemplate?: string
+        /**
          * While the current template has not worked: the revision that an undo returns to.
          */
         undoTo?: number
         /**
-         * An edit has not been read yet, or an upgrade waits for its template to work.
+         * An edit has not been read yet, or the pool waits for its template to work.
          */
         unproven?: boolean
         /**

@@ -107,7 +107,13 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
 
 /** The rest of a pool's status changes constantly and does not affect its members. */
 const memberInputs = ({ metadata, status }: ClusterPool): string =>
-  [metadata.generation, status?.currentSpecHash, status?.workingSpecHash, status?.excusedWorkloads].join()
+  [
+    metadata.generation,
+    status?.currentSpecHash,
+    status?.currentGates,
+    status?.workingSpecHash,
+    status?.excusedWorkloads,
+  ].join()
 
 /** Whether a member made of host objects was just leased. Its backend must be called again to protect those objects. */
 const needsProtection = ({ status }: ClusterInstance, old: ClusterInstance | undefined): boolean =>

@@ -168,7 +168,9 @@ async function gates(pass: InstancePass): Promise<void> {
   const member = withBackend(pass)
   if ('missing' in member) return
   const checked = await checkGates(pass, member)
-  note(pass, { gates: { ...checked, since: pass.memory.evidence.gates?.since ?? checked.at } })
+  note(pass, {
+    gates: { ...checked, gates: pass.observed.gates, since: pass.memory.evidence.gates?.since ?? checked.at },
+  })
 }
 
 async function workloads(pass: InstancePass): Promise<void> {

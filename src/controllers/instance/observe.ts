@@ -14,8 +14,10 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
 import type { ForkSource, InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
+import { isRefill } from '../../core/pool/fallback.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
+import { digestOfGates } from '../pool/spec-inputs.ts'
 import { refillTemplate, withPin } from '../pool/stored-templates.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { madeWith } from './member-target.ts'
@@ -59,12 +61,14 @@ function withStoredTemplate(
   deps: ControllerDeps,
   { status }: ClusterInstance,
   found: PoolOfInstance,
-): Pick<InstanceObserved, 'pool' | 'template'> {
+): Pick<InstanceObserved, 'pool' | 'template' | 'gates'> {
   if (found.state !== 'found') return { pool: found }
   const { pool, pinned } = withPin(deps, found.pool)
-  const stored = status?.phase === InstancePhase.Creating ? [pinned, refillTemplate(deps, pool)] : []
-  const template = stored.filter((one) => one?.state === 'usable').find(({ hash }) => hash === status?.specHash)
-  return { pool: { state: 'found', pool }, template }
+  if (status?.phase !== InstancePhase.Creating) return { pool: { state: 'found', pool } }
+  const refill = refillTemplate(deps, pool)
+  const ofPin = pinned?.state === 'usable' && pinned.hash === status.specHash ? pinned : undefined
+  const template = refill && isRefill(status, refill, pool.status?.currentSpecHash) ? refill : ofPin
+  return { pool: { state: 'found', pool }, template, gates: digestOfGates(template?.spec ?? pool.spec) }
 }
 
 function sourceOf({ caches }: ControllerDeps, held: LeaseOfInstance): ForkSource | undefined {

@@ -3,11 +3,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { brokenInvariants, CHECKED_INVARIANTS } from '../../core/pool/invariants.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
+import { isNewPool } from '../../core/pool/revisions/restore.ts'
 import { createExpectations } from '../../kube/cache/expectations.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/controller.ts'
@@ -20,6 +22,7 @@ import { executePool } from './execute.ts'
 import { LeaseTally } from './lease-tally.ts'
 import { observePool } from './observe.ts'
 import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'
+import { readRestoredTemplates } from './stored-templates.ts'
 
 /** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration. */
 const BURST_FACTOR = 50
@@ -62,10 +65,9 @@ export function createPoolController(deps: ControllerDeps): Controller {
     else controller.enqueue(key)
   }
 
-  async function reconcile(
-    { metadata: { namespace = '', name }, spec }: ClusterPool,
-    key: string,
-  ): Promise<ReconcileResult> {
+  async function reconcile(pool: ClusterPool, key: string): Promise<ReconcileResult> {
+    const { namespace = '', name } = pool.metadata
+    if (isNewPool(pool)) await readRestoredTemplates(deps, pool)
     const began = deps.clock.monotonic()
     const observed = observePool(deps, expectations, { namespace, name })
     if (observed === undefined) return {}
@@ -80,7 +82,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     nextPass.set(key, began + pauseAfter(deps.clock.monotonic() - began))
     await executePool({ deps, expectations, observed, now, onStatusWritten: () => tally.settle(key, reports) }, plan)
     const wait = expectations.waitMs(key)
-    const poll = [...spec.addons, ...observed.pool.spec.addons].some((addon) => localPathsOf(addon).length > 0)
+    const poll = [...pool.spec.addons, ...observed.pool.spec.addons].some((addon) => localPathsOf(addon).length > 0)
       ? CHART_POLL_MS
       : undefined
     return { requeueAfterMs: earliest(plan.requeueAfterMs, wait, poll) }
@@ -119,8 +121,8 @@ function sources(
       spec.poolRef === undefined ? [] : [keyOf(metadata.namespace, spec.poolRef.name)],
     ),
     enqueueOnChange(caches.leases, inBurst, ({ metadata, spec }) => [keyOf(metadata.namespace, spec.poolRef)]),
-    enqueueOnChange(caches.secrets, controller, ({ metadata: { namespace, ownerReferences = [] } }) =>
-      ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ name }) => keyOf(namespace, name)),
+    enqueueOnChange(caches.secrets, controller, ({ metadata }) =>
+      poolsOfSecret(metadata).map((name) => keyOf(metadata.namespace, name)),
     ),
     enqueueOnChange(caches.bootstraps, controller, ({ metadata }) =>
       caches.pools
@@ -129,6 +131,11 @@ function sources(
         .map(objectKey),
     ),
   ]
+}
+
+function poolsOfSecret({ labels, ownerReferences = [] }: KubeObject['metadata']): string[] {
+  if (ownerReferences.length === 0) return [labels?.[Label.pool] ?? []].flat()
+  return ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ name }) => name)
 }
 
 /** Status-only changes are usually our own writes and need no immediate reconcile. */

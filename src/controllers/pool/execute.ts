@@ -58,7 +58,8 @@ async function carryOut(pass: PoolPass, action: PoolAction, pool: ClusterPool): 
     case 'RecycleInstance':
       return recycleInstance(pass, action)
     case 'StoreTemplate':
-      return storeTemplate(pass.deps, pool, action.digest)
+    case 'StoreRecord':
+      return storeTemplate(pass.deps, pool, action)
     case 'DeleteTemplate':
       return deleteTemplate(pass.deps, pool, action.digest)
     default:
@@ -126,6 +127,7 @@ async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create |
     origin: action.origin,
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
+    gates: action.gates,
     specHashSources: (current ?? stored)?.sources,
     createdWith: createdWith(pool.metadata.uid, stored?.spec ?? pool.spec, deps.operator),
   })

@@ -9,12 +9,14 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Backend } from '../../backends/backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { memoize } from '../../base/memoize.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
 import type { SpecHashState, Template } from '../../core/pool/observed.ts'
 import { withTemplate } from '../../core/pool/revisions/serving.ts'
-import { withWrittenBackend } from '../../core/pool/spec-change.ts'
+import { describedInputs } from '../../core/pool/spec-change.ts'
 import {
+  gatesDigest,
   LOCAL_CHART_HASH_VERSION,
   SPEC_HASH_VERSION,
   type SpecHashInputs,
@@ -22,7 +24,9 @@ import {
   specHashInputs,
   specHashSources,
   templateDigest,
+  templateParts,
 } from '../../core/pool/spec-hash.ts'
+import type { ShapingSpec } from '../../core/pool/template-fields.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { createLocalCharts, type LocalCharts, localPathsOf } from './chart-digest.ts'
@@ -33,8 +37,8 @@ interface HashSources {
   readonly backends: ReadonlyMap<string, Backend>
 }
 
-/** Remembers the inputs, and returns those of `status.currentSpecHash` if that is another hash and they are known. */
-type CompareInputs = (pool: ClusterPool, hash: string, inputs: SpecHashInputs) => SpecHashInputs | undefined
+/** Remembers the inputs of a hash and its gates. Returns those that the pool's status was written for, if they differ and are known. */
+type CompareInputs = (pool: ClusterPool, build: string, inputs: SpecHashInputs) => SpecHashInputs | undefined
 
 export interface SpecInputs {
   /** The hash of the template in the pool's spec. */
@@ -58,13 +62,13 @@ export function createSpecInputs(readsLocalCharts = false): SpecInputs {
     ? createLocalCharts()
     : { digestOf: refuseLocalChart, formerDigestOf: refuseLocalChart }
   const known = new Map<string, ReadonlyMap<string, SpecHashInputs>>()
-  const compare: CompareInputs = (pool, hash, inputs) => {
+  const compare: CompareInputs = (pool, build, inputs) => {
     const key = objectKey(pool)
     const before = known.get(key) ?? new Map<string, SpecHashInputs>()
-    const others = [...before].filter(([other]) => other !== hash)
-    known.set(key, new Map([...others.slice(1 - KEPT), [hash, inputs]]))
-    const current = pool.status?.currentSpecHash
-    return current === undefined || current === hash ? undefined : before.get(current)
+    const others = [...before].filter(([other]) => other !== build)
+    known.set(key, new Map([...others.slice(1 - KEPT), [build, inputs]]))
+    const current = `${pool.status?.currentSpecHash}/${pool.status?.currentGates}`
+    return current === build ? undefined : before.get(current)
   }
   return {
     hashOf: (pool, sources) => currentHash(sources, pool, { compare, digests, restart: pool.status?.restart }),
@@ -147,7 +151,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, r
   const version = charts.size > 0 ? LOCAL_CHART_HASH_VERSION : SPEC_HASH_VERSION
   const inputs = specHashInputs(facts)
   const hash = specHash(inputs, sha256Hex)
-  const described = withWrittenBackend(inputs, backend)
+  const described = describedInputs(inputs, pool.spec)
   return omitUndefined({
     state: 'known',
     hash,
@@ -155,9 +159,13 @@ function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, r
     formerHash: charts.size > 0 ? once(formerHash) : undefined,
     sources: { ...specHashSources(inputs, sha256Hex), version },
     digest: templateDigest(inputs, backend, sha256Hex),
+    gates: digestOfGates(pool.spec),
+    parts: once(() => templateParts(inputs, backend, sha256Hex)),
     inputs: described,
-    previousInputs: compare?.(pool, hash, described),
+    previousInputs: compare?.(pool, `${hash}/${digestOfGates(pool.spec)}`, described),
   })
 }
 
 const sha256Hex = (text: string): string => digest('sha256', text)
+
+export const digestOfGates: (spec: ShapingSpec) => string = memoize((spec: ShapingSpec) => gatesDigest(spec, sha256Hex))

@@ -2,7 +2,6 @@
  * Stores the templates of a pool's revisions. Each lies in a Secret that the pool owns, because manifests and BootstrapConfigs may
  * hold credentials, and because a copy in the status would double the size of the pool.
  */
-import { gunzipSync, gzipSync } from 'node:zlib'
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { ownerReference } from '../../api/resource.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
@@ -11,7 +10,8 @@ import { Label, OPERATOR_NAME, templateSecretName, workingTemplateSecretName } f
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { errorMessage } from '../../base/error-message.ts'
-import { memoize } from '../../base/memoize.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { PoolAction } from '../../core/pool/action.ts'
 import { hasFallback } from '../../core/pool/addon-workloads.ts'
 import type {
   CurrentTemplate,
@@ -21,39 +21,40 @@ import type {
   Template,
   UsableTemplate,
 } from '../../core/pool/observed.ts'
-import { findRevision } from '../../core/pool/revisions/history.ts'
+import { type Build, findRevision } from '../../core/pool/revisions/history.ts'
 import { currentTemplate } from '../../core/pool/revisions/serving.ts'
 import { STORE_RETRY_MS } from '../../core/pool/rules/store-templates-rule.ts'
-import { templateFields } from '../../core/pool/template-fields.ts'
+import { shapingFields, templateFields } from '../../core/pool/template-fields.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { encodeSecretData } from '../../kube/secret-data.ts'
 import { BY_OWNING_POOL } from '../caches.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { localPathsOf } from './chart-digest.ts'
-
-const KEY = 'template.json.gz'
-const MAX_BYTES = 32 * 2 ** 20
-
-interface Content extends Template {
-  /** The digest of `spec` with the content of its local charts, which are not stored. */
-  readonly specDigest: string | undefined
-}
+import { digestOfGates } from './spec-inputs.ts'
+import {
+  decodeHistory,
+  decodeTemplate,
+  encodeHistory,
+  encodeTemplate,
+  type SecretData,
+  storedGates,
+} from './template-secret.ts'
 
 /** The digest of an earlier release's template that cannot be built. */
 const UNKNOWN = 'unknown'
 
-/** The Secrets that the pool owns, by the digest of their template. */
+/** The Secrets that the pool owns or may adopt, by the digest of their template. */
 function secretsOf(deps: ControllerDeps, pool: ClusterPool): Map<string, Secret> {
   const prefix = templateSecretName(pool.metadata.name, '')
   const secrets = new Map<string, Secret>()
-  for (const secret of deps.caches.secrets.byIndex(BY_OWNING_POOL, pool.metadata.uid)) {
+  const { secrets: cache } = deps.caches
+  for (const secret of [objectKey(pool), pool.metadata.uid].flatMap((key) => cache.byIndex(BY_OWNING_POOL, key))) {
     const { name } = secret.metadata
     if (name.startsWith(prefix)) secrets.set(name.slice(prefix.length), secret)
     else if (isOfEarlierRelease(pool, secret)) {
-      const template = build(deps, pool, secret, undefined)
+      const template = build(deps, pool, secret, {})
       secrets.set((template.state === 'usable' && template.digest) || UNKNOWN, secret)
     }
   }
@@ -68,13 +69,18 @@ export function storedTemplates(deps: ControllerDeps, pool: ClusterPool): Stored
   return {
     digests: [...secrets.keys()],
     earlierRelease: [...secrets].find(([, secret]) => isOfEarlierRelease(pool, secret))?.[0],
+    ownerless: [...secrets].filter(([, { metadata }]) => !metadata.ownerReferences?.length).map(([digest]) => digest),
+    recordOf(digest) {
+      const secret = secrets.get(digest)
+      return secret && decodeHistory(secret).record
+    },
     isIntact(digest) {
       const secret = secrets.get(digest)
-      return secret !== undefined && typeof decode(secret) !== 'string'
+      return secret !== undefined && typeof decodeTemplate(secret) !== 'string'
     },
-    read({ template, restart }) {
-      const secret = secrets.get(template)
-      return secret === undefined ? unusable('its template is not stored') : build(deps, pool, secret, restart)
+    read(wanted) {
+      const secret = secrets.get(wanted.template)
+      return secret === undefined ? unusable('its template is not stored') : build(deps, pool, secret, wanted)
     },
   }
 }
@@ -95,26 +101,19 @@ export function refillTemplate(deps: ControllerDeps, pool: ClusterPool): UsableT
 
 const unusable = (message: string): StoredTemplate => ({ state: 'unusable', message })
 
-/** Returns a message for a damaged Secret. The parser's own would quote the content. */
-const decode = memoize(({ data, metadata }: Secret): Content | string => {
-  const damaged = `Secret ${metadata.name} is damaged`
-  try {
-    const json = gunzipSync(Buffer.from(data?.[KEY] ?? '', 'base64'), { maxOutputLength: MAX_BYTES })
-    const content: Content = JSON.parse(json.toString())
-    const { addons, bootstraps, readinessGates, backend, cluster } = content.spec
-    return [addons, bootstraps, readinessGates, content.bootstrapConfigs].every(Array.isArray) && backend && cluster
-      ? content
-      : damaged
-  } catch {
-    return damaged
-  }
-})
-
 /** The hash is computed anew, so a template outlives an upgrade of Kobe that changes what members are made of. */
-function build(deps: ControllerDeps, pool: ClusterPool, secret: Secret, restart: number | undefined): StoredTemplate {
-  const content = decode(secret)
+function build(
+  deps: ControllerDeps,
+  pool: ClusterPool,
+  secret: Secret,
+  { gates, restart }: Omit<Build, 'template'>,
+): StoredTemplate {
+  const content = decodeTemplate(secret)
   if (typeof content === 'string') return unusable(content)
-  const { specDigest, ...template } = content
+  const { specDigest, bootstrapConfigs } = content
+  const shaping = gates === undefined ? {} : storedGates(secret).get(gates)
+  if (shaping === undefined) return unusable('its readiness gates are not stored')
+  const template = { spec: { ...content.spec, ...shaping }, bootstrapConfigs }
   const { backend, addons } = template.spec
   if (!deps.backends.has(backend.type)) return unusable(`this operator has no backend ${backend.type}`)
   const hash = deps.specInputs.hashOfTemplate(pool, template, deps, restart)
@@ -146,36 +145,58 @@ export function appliedTemplate(
   }
 }
 
-/** Does nothing if the template no longer has this digest. A refusal is reported, and does not stop the pool. */
-export async function storeTemplate(deps: ControllerDeps, pool: ClusterPool, digest: string): Promise<void> {
-  const refused = deps.storeRefusals.get(objectKey(pool))
-  if (refused?.digest === digest && deps.clock.now() < refused.retryAt) return
-  const template = appliedTemplate(deps, pool)
-  const hash = unrestartedHash(deps, pool, template)
-  if (hash?.digest !== digest) return
+type Store = Extract<PoolAction, { kind: 'StoreTemplate' | 'StoreRecord' }>
+
+/** A refusal is reported once, and does not stop the pool. */
+export async function storeTemplate(deps: ControllerDeps, pool: ClusterPool, action: Store): Promise<void> {
+  const { digest } = action
+  const retryAt = deps.storeRefusals.get(objectKey(pool))?.get(digest)
+  if (deps.clock.now() < (retryAt ?? 0)) return
+  // Under a pin, the pool that was planned from has the pinned template in its spec.
+  const applied = deps.caches.pools.get(pool.metadata.namespace, pool.metadata.name)
+  const data = applied?.metadata.uid === pool.metadata.uid ? dataFor(deps, applied, action) : undefined
+  if (data === undefined) return
   try {
-    deps.caches.secrets.record(await write(deps, pool, digest, { ...template, specDigest: hash.sources?.spec }))
+    deps.caches.secrets.record(await write(deps, pool, digest, data))
+    deps.storeRefusals.get(objectKey(pool))?.delete(digest)
   } catch (error) {
     if (!isKubeError(error) || isKubeError(error, 'Unreachable', 'Conflict')) throw error
     // An earlier response was lost, and the cache will soon have the Secret.
-    if (!isKubeError(error, 'AlreadyExists')) reportRefusal(deps, pool, digest, error)
+    if (!isKubeError(error, 'AlreadyExists')) reportRefusal(deps, pool, action, error)
   }
+}
+
+/** Returns undefined if the template to store has been edited since, or if the Secret to update is gone. */
+function dataFor(deps: ControllerDeps, applied: ClusterPool, { kind, digest, record }: Store): SecretData | undefined {
+  const secret = secretsOf(deps, applied).get(digest)
+  const known = new Map(secret && storedGates(secret)).set(digestOfGates(applied.spec), shapingFields(applied.spec))
+  const history = encodeHistory(record, known)
+  if (kind === 'StoreRecord') return secret && { ...secret.data, ...history }
+  const template = appliedTemplate(deps, applied)
+  const hash = unrestartedHash(deps, applied, template)
+  return hash?.digest === digest
+    ? { ...encodeTemplate({ ...template, specDigest: hash.sources?.spec }), ...history }
+    : undefined
 }
 
 function reportRefusal(
   { storeRefusals, clock, recorder }: ControllerDeps,
   pool: ClusterPool,
-  digest: string,
+  { kind, digest }: Store,
   error: unknown,
 ): void {
-  const isNew = storeRefusals.get(objectKey(pool))?.digest !== digest
-  storeRefusals.set(objectKey(pool), { digest, retryAt: clock.now() + STORE_RETRY_MS })
-  const message = `the template of revision ${pool.status?.revision} cannot be stored, so no undo, pause or fallback can return to it: ${errorMessage(error)}`
-  const reason = hasFallback(pool.spec) ? Reason.FallbackFailed : Reason.TemplateNotStored
-  if (isNew) recorder.record(pool, { type: 'Warning', reason, message })
+  const refused = storeRefusals.get(objectKey(pool)) ?? new Map<string, number>()
+  const isNew = !refused.has(digest)
+  storeRefusals.set(objectKey(pool), refused.set(digest, clock.now() + STORE_RETRY_MS))
+  const loss =
+    kind === 'StoreTemplate'
+      ? `the template of revision ${pool.status?.revision} cannot be stored, so no undo, pause or fallback can return to it`
+      : `Secret ${templateSecretName(pool.metadata.name, digest)} cannot be updated, so it lacks the latest readiness gates, and a restore would lose the latest history`
+  const reason = hasFallback(pool.spec) && kind === 'StoreTemplate' ? Reason.FallbackFailed : Reason.TemplateNotStored
+  if (isNew) recorder.record(pool, { type: 'Warning', reason, message: `${loss}: ${errorMessage(error)}` })
 }
 
-async function write(deps: ControllerDeps, pool: ClusterPool, digest: string, content: Content): Promise<Secret> {
+async function write(deps: ControllerDeps, pool: ClusterPool, digest: string, data: SecretData): Promise<Secret> {
   const { client, caches } = deps
   const { namespace = '', name } = pool.metadata
   const metadata = {
@@ -184,12 +205,21 @@ async function write(deps: ControllerDeps, pool: ClusterPool, digest: string, co
     labels: { [Label.managedBy]: OPERATOR_NAME, [Label.pool]: name },
     ownerReferences: [{ ...ownerReference(CLUSTER_POOLS, pool.metadata), controller: true }],
   }
-  const data = encodeSecretData({ [KEY]: gzipSync(JSON.stringify(content)) })
   const present = caches.secrets.get(namespace, metadata.name)
   if (present === undefined) return await client.create(SECRETS, { metadata, type: 'Opaque', data })
   const { uid, resourceVersion } = present.metadata
   const body = { metadata: { ...metadata, uid, resourceVersion }, data }
   return await client.patch(SECRETS, refOf(present), { type: 'merge', body })
+}
+
+/** A restore creates the Secrets just before their pool, so the cache may lack them, and the pool would start without its pin. */
+export async function readRestoredTemplates(
+  { client, caches }: ControllerDeps,
+  { metadata }: ClusterPool,
+): Promise<void> {
+  const labelSelector = `${Label.pool}=${metadata.name}`
+  const { items } = await client.list(SECRETS, omitUndefined({ namespace: metadata.namespace, labelSelector }))
+  for (const secret of items) caches.secrets.record(secret)
 }
 
 export async function deleteTemplate(deps: ControllerDeps, pool: ClusterPool, digest: string): Promise<void> {

@@ -1,5 +1,6 @@
 /** What a pool needs a person for. */
 
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -8,8 +9,8 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { recentQueueTimeouts } from '../pool/queue-timeouts.ts'
-import { describePause, describePin } from '../pool/revisions/history.ts'
-import { describeChanges } from '../pool/spec-change.ts'
+import { describePause, describePin, describeReapplied, stallOf, undoCommand } from '../pool/revisions/history.ts'
+import { describeChanges, untouchedBy } from '../pool/spec-change.ts'
 import { type Attention, MOST_OBJECTS } from './entry.ts'
 
 /** A sound pool has these notices too. */
@@ -35,8 +36,10 @@ export const poolAttention = (pool: ClusterPool, instances: () => readonly Clust
   ...(pool.status?.quarantined ? quarantine(pool, instances()) : []),
 ]
 
-function notice({ metadata: { name }, status }: ClusterPool): Attention[] {
-  const stalled = findCondition(status?.conditions, ConditionType.Stalled)
+function notice(pool: ClusterPool): Attention[] {
+  const { status } = pool
+  const { name } = pool.metadata
+  const stalled = stallOf(pool)
   const condition = stalled ?? findCondition(status?.conditions, ConditionType.Notice)
   if (condition === undefined || ROUTINE.has(condition.reason) || condition.reason === Reason.Quarantined) return []
   const { reason, message: cause, lastTransitionTime } = condition
@@ -52,7 +55,7 @@ function notice({ metadata: { name }, status }: ClusterPool): Attention[] {
     since: status?.failures?.[0]?.at ?? lastTransitionTime,
     command: `kobe explain pool ${name}`,
   }
-  if (stalled) return [asStalled(entry, name, status?.trial?.undoTo)]
+  if (stalled) return [asStalled(entry, pool)]
   return [
     reason === Reason.UpgradePaused
       ? { ...entry, severity: 'note', title: `The upgrade of pool ${name} is paused` }
@@ -66,11 +69,17 @@ const about = (pool: string, topic = ''): Pick<Attention, 'name' | 'pool' | 'obj
   objects: [{ kind: 'ClusterPool', name: pool }],
 })
 
-function asStalled(entry: Attention, pool: string, undoTo: number | undefined): Attention {
+function asStalled(entry: Attention, { metadata: { name: pool }, status }: ClusterPool): Attention {
+  const undoTo = status?.trial?.undoTo
   const title =
     entry.reason === Reason.UpgradeFailed ? `The upgrade of pool ${pool} has failed` : `Pool ${pool} is stalled`
   const isOfTemplate = entry.reason !== Reason.CrdOutdated && entry.reason !== Reason.FloorNeverSatisfied
-  return { ...entry, severity: 'error', title, ...(isOfTemplate && undoTo && { command: `kobe pool undo ${pool}` }) }
+  return {
+    ...entry,
+    severity: 'error',
+    title,
+    ...(isOfTemplate && undoTo && { command: undoCommand(pool, undoTo, status) }),
+  }
 }
 
 function pinAndPause({ metadata: { name }, status }: ClusterPool): Attention[] {
@@ -133,7 +142,38 @@ function failingJobs({ metadata: { name }, status }: ClusterPool): Attention[] {
   ]
 }
 
-export function queueAttention(pool: ClusterPool, now: number): Attention[] {
+/** What has happened to a pool lately. These entries end by themselves. */
+export const recentAttention = (pool: ClusterPool, now: number): Attention[] => [
+  ...reappliedChanges(pool, now),
+  ...queueTimeouts(pool, now),
+]
+
+/** The owner may have meant to keep the change, so the entry does not stay for good. */
+const REAPPLIED_ENTRY_MS = 7 * 86_400_000
+
+function reappliedChanges({ metadata: { name }, status }: ClusterPool, now: number): Attention[] {
+  const inUse = (status?.revisions ?? []).filter(({ undone }) => !undone)
+  const ending = inUse.findLast(({ reapplied }) => reapplied !== undefined)
+  if (ending === undefined || now >= (parseTimestamp(ending.createdAt) ?? 0) + REAPPLIED_ENTRY_MS) return []
+  const later = inUse.filter(({ number }) => number > ending.number).flatMap(({ changes = [] }) => changes)
+  const remaining = untouchedBy(ending.reapplied ?? [], later)
+  const before = inUse.findLast(({ number, worked }) => worked && number < ending.number)
+  if (remaining.length === 0) return []
+  return [
+    omitUndefined({
+      ...about(name, '/reapplied'),
+      severity: 'warning',
+      title: `An undone change is back in pool ${name}`,
+      reason: Reason.UndoneChangeReapplied,
+      cause: describeReapplied(ending.number, remaining),
+      since: ending.createdAt,
+      advice: 'remove it from the manifest, unless you meant to keep it',
+      command: before ? `kobe pool undo ${name} --to ${before.number}` : `kobe pool history ${name}`,
+    }),
+  ]
+}
+
+function queueTimeouts(pool: ClusterPool, now: number): Attention[] {
   const { name } = pool.metadata
   const timeouts = recentQueueTimeouts(pool, now)
   if (timeouts === undefined) return []

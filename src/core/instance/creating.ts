@@ -91,7 +91,8 @@ function mayBeOutdated({ instance, pool, template }: InstanceObserved): boolean 
 }
 
 function throughGates(observed: InstanceObserved, now: number): Step {
-  const { gates } = observed.evidence
+  // A result from before an edit of the gates would prove gates that nobody has checked.
+  const gates = observed.evidence.gates?.gates === observed.gates ? observed.evidence.gates : undefined
   if (gates?.passed === true) return awaitWorkloads(observed, now) ?? ready(observed, now)
   if (gates?.failed === true) {
     return toFailed(observed, { reason: Reason.BootstrapFailed, message: gates.message ?? 'a bootstrap failed' }, now)
@@ -127,6 +128,7 @@ function ready(observed: InstanceObserved, now: number): Step {
   const status = {
     ...before,
     ...(workloads && { workloads }),
+    ...(observed.gates && { gates: observed.gates }),
     phase: InstancePhase.Ready,
     provisioned: true,
     bootstrapped: true,

@@ -77,7 +77,7 @@ const conditionsOf = (status: InstanceStatus, message: string) => {
 
 /** First status of a new member: its stamp, and what it was created with. */
 export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, now: number): InstanceStatus {
-  const { specHash, specHashVersion, specHashSources, createdWith, origin } = stamp
+  const { specHash, specHashVersion, specHashSources, gates, createdWith, origin } = stamp
   const before = statusOf(instance)
   const status: InstanceStatus = omitUndefined({
     ...before,
@@ -85,6 +85,7 @@ export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, n
     specHash,
     specHashVersion,
     specHashSources: specHashSources ?? before.specHashSources,
+    gates: before.gates ?? gates,
     createdWith: { ...createdWith, ...before.createdWith },
     stateSince: before.stateSince ?? formatTimestamp(now),
   })
@@ -106,6 +107,7 @@ export interface InstanceStamp {
   readonly specHash: string
   readonly specHashVersion: number
   readonly specHashSources?: SpecHashSources
+  readonly gates?: string
   readonly createdWith: CreatedWith
 }
 

@@ -52,6 +52,8 @@ export interface GateEvidence extends Look {
   readonly message?: string
   /** The bootstrap that runs right now. */
   readonly activeBootstrap?: string
+  /** The value of `InstanceObserved.gates` that was checked. */
+  readonly gates?: string | undefined
   /** The setup can never pass, so the member fails. */
   readonly failed?: boolean
   /** Once it has passed: the Secrets that the manifests declare, as `namespace/name`. */
@@ -131,6 +133,8 @@ export interface InstanceObserved {
   readonly pool: PoolOfInstance
   /** For a Creating member of a stored revision: that of a pin, a pause or a fallback. */
   readonly template?: Template | undefined
+  /** For a Creating member of a pool: the digest of the readiness gates that it must pass. */
+  readonly gates?: string | undefined
   readonly lease: LeaseOfInstance
   /** For a member that is reserved for a fork: the lease to copy from, and its member. */
   readonly source?: ForkSource | undefined

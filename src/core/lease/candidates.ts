@@ -59,7 +59,7 @@ const compareText = (left: string, right: string): number => (left === right ? 0
 /** Returns undefined if the instance is not free, is withdrawn, or lacks a field that a binding records. */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
   const { metadata, status } = instance
-  if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status?.specHash)) return undefined
+  if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status)) return undefined
   return {
     instance,
     uid: metadata.uid,
@@ -129,7 +129,9 @@ export const isReservedFor = ({ status }: ClusterInstance, { metadata }: Cluster
 /** All that `toCandidate` reads from the pool, for callers that cache its results. */
 export const candidateInputs = memoize((pool: ClusterPool): string => {
   const { currentSpecHash, workingSpecHash, revisions = [] } = pool.status ?? {}
-  const withdrawn = revisions.map(({ specHash }) => specHash).filter((hash) => whyWithdrawn(pool.status, hash))
+  const withdrawn = revisions
+    .filter((one) => whyWithdrawn(pool.status, one))
+    .map(({ specHash, gates }) => [specHash, gates])
   const { uid, generation } = pool.metadata
   return [
     uid,

@@ -4,7 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { describeWorkload } from '../pool/addon-workloads.ts'
-import { describePause, hasUnobservedChange, revisionOfHash, undoAdvice } from '../pool/revisions/history.ts'
+import { describePause, hasUnobservedChange, revisionOfMember, undoAdvice } from '../pool/revisions/history.ts'
 
 /** While this returns a cause, `status.currentSpecHash` may be that of an earlier template. */
 export function whyTemplateUnknown(pool: ClusterPool): string | undefined {
@@ -41,7 +41,7 @@ export function unstartedAddon(
   { metadata, status: pool }: ClusterPool,
   { status }: ClusterInstance,
 ): string | undefined {
-  const revision = revisionOfHash(pool, status?.specHash)
+  const revision = revisionOfMember(pool, status)
   if (revision === undefined || status?.specHash === pool?.workingSpecHash) return undefined
   const isCurrent = revision.number === pool?.revision
   const first = status?.workloads?.notStarted.find(
@@ -49,6 +49,6 @@ export function unstartedAddon(
   )
   if (first === undefined || (isCurrent ? pool.upgrade === undefined : revision.worked)) return undefined
   const state = revision.outcome === 'Failed' ? 'has failed' : 'has not worked yet'
-  const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo)}` : ''
+  const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo, pool)}` : ''
   return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
 }

@@ -70,7 +70,7 @@ function resume(observed: LeaseObserved, binding: LeaseBinding, instance: Cluste
 /** Another lease may have won the member since the intent was recorded, whatever the member's status says now. */
 const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolean =>
   isFree(instance) &&
-  !whyWithdrawn(observed.pool?.status, instance.status?.specHash) &&
+  !whyWithdrawn(observed.pool?.status, instance.status) &&
   observed.taken?.has(instance.metadata.uid) !== true
 
 const isReserved = ({ status }: ClusterInstance, { bindingId }: LeaseBinding): boolean =>

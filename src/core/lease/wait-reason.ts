@@ -123,9 +123,7 @@ function sizeHint(context: WaitContext): string {
 /** Something is free, but the lease refuses members of an earlier template. */
 function onlyStale(context: WaitContext): LeaseCause | undefined {
   const { options, observed, pool } = context
-  const stale = inBucket(context, 'ready').some(
-    ({ drifted, specHash }) => drifted && !whyWithdrawn(pool.status, specHash),
-  )
+  const stale = inBucket(context, 'ready').some((member) => member.drifted && !whyWithdrawn(pool.status, member))
   if (!stale || acceptsStale(observed.lease)) return undefined
   if (options.maxRecycling === 0) {
     return {

@@ -5,6 +5,7 @@
 
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../instance/instance-status.ts'
+import type { StoredRecord } from './revisions/restore.ts'
 
 /** Why a member is recycled: also the `reason` label of `kobe_instance_recycles_total`. */
 export type PoolRecycleReason =
@@ -33,9 +34,12 @@ export type PoolAction =
       /** That of the current template, or of `status.fallback`. */
       readonly specHash: string
       readonly specHashVersion: number
+      readonly gates?: string
     }
-  /** Stores the template in the spec, if it still has this digest. */
-  | { readonly kind: 'StoreTemplate'; readonly digest: string }
+  /** Stores the template in the spec with its part of the history, if the template still has this digest. */
+  | { readonly kind: 'StoreTemplate'; readonly digest: string; readonly record: StoredRecord }
+  /** Updates the part of the history that a stored template carries, and makes the pool the owner of its Secret. */
+  | { readonly kind: 'StoreRecord'; readonly digest: string; readonly record: StoredRecord }
   | { readonly kind: 'DeleteTemplate'; readonly digest: string }
   /** Writes phase Recycling, fenced: a member that changed since it was observed (was just leased) is left alone. */
   | {
@@ -62,4 +66,5 @@ export type PoolAction =
       readonly origin?: Origin
       readonly specHash: string
       readonly specHashVersion: number
+      readonly gates?: string
     }

@@ -151,5 +151,6 @@ function reconcilingFinding({ facts, draft, phase, upgrade }: ConditionContext):
 
 function whatIsLeft(facts: PoolFacts, { remaining }: UpgradeStatus): string {
   const unproven = facts.proof.hasWorked ? '' : ', and the new template has not worked yet'
-  return pausedPool(facts)?.message ?? `${plural(remaining, 'outdated member')} left${unproven}`
+  const gates = facts.proof.triesGates ? 'no member has passed the edited readiness gates yet' : undefined
+  return pausedPool(facts)?.message ?? gates ?? `${plural(remaining, 'outdated member')} left${unproven}`
 }

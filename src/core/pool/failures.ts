@@ -2,8 +2,9 @@
  * Counts creation failures. A failure is a member of the current template that became Failed or stayed Creating for longer than
  * `creatingTimeout`; a member that is merely still booting does not count. Each failure is recorded by UID in the pool's status before the
  * member is recycled, so it counts once even if the operator restarts. The count is reset when a member becomes usable after the last
- * failure, or when the template changes. A failed restore is counted against its snapshot instead, so a fresh member follows without a pause.
+ * failure, or when the template or its gates change. A failed restore is counted against its snapshot instead, so a fresh member follows without a pause.
  */
+
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { CreationFailure, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -12,6 +13,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from './member.ts'
 import type { SpecHashState } from './observed.ts'
 import type { PoolOptions } from './resolve-options.ts'
+import { hasNewGates } from './revisions/history.ts'
 
 /** The schema keeps that many records. */
 const MAX_RECORDS = 64
@@ -38,7 +40,7 @@ export function failureStatus({ consecutive, records, nextAttemptAt, lastReason 
 }
 
 interface FailureInput {
-  readonly status: (FailureStatus & Pick<PoolStatus, 'currentSpecHash'>) | undefined
+  readonly status: (FailureStatus & Pick<PoolStatus, 'currentSpecHash' | 'currentGates'>) | undefined
   readonly members: readonly Member[]
   readonly options: PoolOptions
   readonly specHash: SpecHashState
@@ -100,7 +102,12 @@ export const timeoutReason = (member: Member): Reason =>
 
 function isReset({ status, members, specHash }: FailureInput, records: readonly CreationFailure[]): boolean {
   const template = status?.currentSpecHash
-  if (template !== undefined && specHash.state === 'known' && template !== specHash.hash) return true
+  if (
+    template !== undefined &&
+    specHash.state === 'known' &&
+    (template !== specHash.hash || hasNewGates(status, specHash))
+  )
+    return true
   const lastFailure = Math.max(0, ...records.map((record) => parseTimestamp(record.at) ?? 0))
   // Strictly later: the order within one second is unknown, and a wrong reset would hide a failure.
   return lastFailure > 0 && members.some((member) => !member.drifted && (member.readySince ?? 0) > lastFailure)

@@ -11,7 +11,7 @@ import { accountFailures } from './failures.ts'
 import { gatherFallback, markFallback } from './fallback.ts'
 import { type Bucket, isGolden, type Member, toMember } from './member.ts'
 import type { PoolObserved } from './observed.ts'
-import { proofOf } from './proof.ts'
+import { markOldGates, proofOf } from './proof.ts'
 import { type PoolOptions, resolvePoolOptions } from './resolve-options.ts'
 import type { History } from './revisions/history.ts'
 import { whyWithdrawn } from './revisions/history.ts'
@@ -25,11 +25,14 @@ import { unsupportedParts } from './unsupported.ts'
 export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const { pool, instances, leases, specHash } = observed
   const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
-  const stored = instances
-    .filter((instance) => !isGolden(instance))
-    .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held))
-  const proof = proofOf(observed, stored, now)
   const advanced = advanceHistory(observed, now)
+  const stored = markOldGates(
+    instances
+      .filter((instance) => !isGolden(instance))
+      .map((instance) => asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held)),
+    advanced,
+  )
+  const proof = proofOf(observed, advanced, stored, now)
   const substitute = substituteOf(observed, advanced, proof)
   const history = withFindingsOfPass(advanced, proof, substitute)
   const options = optionsOf(observed, history, substitute)
@@ -40,7 +43,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const chosen = chosenBy(waiting)
   const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
   const { offered = [], withdrawn = [] } = Object.groupBy(members, (member) =>
-    member.bucket === 'ready' && whyWithdrawn(history, member.specHash) ? 'withdrawn' : 'offered',
+    member.bucket === 'ready' && whyWithdrawn(history, member) ? 'withdrawn' : 'offered',
   )
   const by = byBucket(offered)
   const facts = {

@@ -25,9 +25,12 @@ export interface Member {
   readonly drifted: boolean
   /** The member has the template that the pool is refilled from while the current one is not proven. */
   readonly fallback?: boolean
+  /** The member was checked with other readiness gates than the current ones. It is set only while those are untested. */
+  readonly hasOldGates?: boolean
   /** The member is not stamped yet, or was stamped by another algorithm. Its stamp is never used to detect drift. */
   readonly needsStamp: boolean
   readonly specHash?: string | undefined
+  readonly gates?: string | undefined
   readonly createdAt: number
   /** When the member entered its phase. */
   readonly since: number
@@ -51,6 +54,10 @@ export interface Member {
   readonly readyAfterMillis?: number | undefined
   readonly workloads?: InstanceStatus['workloads'] | undefined
 }
+
+/** Whether the member can show that the current template and gates work. */
+export const isOfCurrentRevision = ({ drifted, fallback, hasOldGates }: Member): boolean =>
+  !drifted && !fallback && !hasOldGates
 
 /** A golden member is in no bucket of its pool, and never counts towards the target. */
 export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
@@ -102,6 +109,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     drifted,
     needsStamp,
     specHash: status?.specHash,
+    gates: status?.gates,
     createdAt,
     since,
     readySince,

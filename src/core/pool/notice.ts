@@ -15,13 +15,13 @@ import { addonNotStarted, addonsStarting, ignoredSources } from './addon-notice.
 import type { Draft, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { limitingSetting, sizeFields } from './limiting-setting.ts'
-import type { Member } from './member.ts'
+import { isOfCurrentRevision, type Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
-import { failedUpgrade, pausedPool, pinnedPool, withUndo } from './revisions/notices.ts'
+import { failedUpgrade, pausedPool, pinnedPool, stalledByPin, untestedGates, withUndo } from './revisions/notices.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 import { isStaying } from './snapshots/gather.ts'
 import { snapshotNotice, snapshotsIgnored } from './snapshots/report.ts'
-import { missingCurrent } from './target.ts'
+import { missingCurrent, targetOf } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
 
@@ -41,6 +41,8 @@ const CAUSES: readonly CauseFinder[] = [
   createsLimited,
   addonsStarting,
   pendingSetup,
+  untestedGates,
+  keptSurplus,
   pausedPool,
   pausedUpgrade,
   overCeiling,
@@ -64,7 +66,14 @@ const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, crea
 export function stalledCause(facts: PoolFacts): Note | undefined {
   const isOverdue = facts.now >= (bootstrapDeadline(facts) ?? Number.POSITIVE_INFINITY)
   const bootstrap = isOverdue ? missingBootstrap(facts) : undefined
-  return outdatedCrd(facts) ?? unsupported(facts) ?? bootstrap ?? failedUpgrade(facts) ?? impossibleUpgrade(facts)
+  return (
+    outdatedCrd(facts) ??
+    unsupported(facts) ??
+    bootstrap ??
+    failedUpgrade(facts) ??
+    impossibleUpgrade(facts) ??
+    stalledByPin(facts)
+  )
 }
 
 /** Long enough for a pool and its BootstrapConfigs that are applied in any order. */
@@ -185,8 +194,8 @@ function impossibleUpgrade(facts: PoolFacts): Note | undefined {
 
 /** Every new member waits for its addons and gates for a while, so this is reported only while no up-to-date member is free. */
 function pendingSetup({ by }: PoolFacts): Note | undefined {
-  const member = by.creating.find((one) => !one.drifted && isInSetup(one))
-  if (member?.notice === undefined || by.ready.some((one) => !one.drifted)) return undefined
+  const member = by.creating.find((one) => isOfCurrentRevision(one) && isInSetup(one))
+  if (member?.notice === undefined || by.ready.some(isOfCurrentRevision)) return undefined
   return info(member.notice.reason, `${member.name}: ${member.notice.message}`)
 }
 
@@ -204,6 +213,15 @@ function createsLimited(facts: PoolFacts): Note | undefined {
 function pausedUpgrade(facts: PoolFacts): Note | undefined {
   if (facts.options.maxRecycling > 0 || outdatedReady(facts) === 0) return undefined
   const message = `the upgrade is paused with ${plural(outdatedReady(facts), 'outdated member')}, but new members still use the new template; set spec.upgradePolicy.maxRecycling above 0 to resume, or use \`kobe pool pause\` to keep jobs on the old one`
+  return info(Reason.UpgradePaused, message)
+}
+
+function keptSurplus(facts: PoolFacts, draft: Draft): Note | undefined {
+  if (facts.observed.pool.spec.upgradePolicy?.maxRecycling !== 0 || outdatedReady(facts) === 0) return undefined
+  const { total } = targetOf(facts, draft)
+  const ready = facts.by.ready.length - facts.claimed.size
+  if (ready <= total) return undefined
+  const message = `the pool keeps ${plural(ready, 'Ready member')} although it needs ${total}, because maxRecycling is 0 and ${plural(outdatedReady(facts), 'member is', 'members are')} outdated; set spec.upgradePolicy.maxRecycling above 0, or use \`kobe pool pause\` in its place`
   return info(Reason.UpgradePaused, message)
 }
 

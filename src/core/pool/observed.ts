@@ -7,7 +7,8 @@ import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-po
 import type { JobResult } from '../../api/v1alpha1/pool-revisions.ts'
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { Build } from './revisions/history.ts'
-import type { SpecHashInputs } from './spec-hash.ts'
+import type { StoredRecord } from './revisions/restore.ts'
+import type { SpecHashInputs, TemplateParts } from './spec-hash.ts'
 import type { TemplateSpec } from './template-fields.ts'
 
 export interface KnownHash {
@@ -20,6 +21,10 @@ export interface KnownHash {
   readonly sources?: SpecHashSources
   /** See `templateDigest`. Without it, the template is not stored. */
   readonly digest?: string
+  /** See `gatesDigest`. */
+  readonly gates?: string
+  /** The digests that a pin compares. They are computed only when needed. */
+  readonly parts?: () => TemplateParts
   readonly inputs?: SpecHashInputs
   /** The inputs of `status.currentSpecHash`, if that is another hash and this process has seen them. */
   readonly previousInputs?: SpecHashInputs
@@ -50,6 +55,10 @@ export interface StoredTemplates {
   readonly digests: readonly string[]
   /** The digest of the one that a release without revisions has stored. */
   readonly earlierRelease?: string | undefined
+  /** The digests of the pool's template Secrets that have no owner, as after a restore. They are also in `digests`. */
+  readonly ownerless: readonly string[]
+  /** Returns the part of the history that is stored with a template. */
+  recordOf(digest: string): StoredRecord | undefined
   /** Whether it is stored and can be decoded. */
   isIntact(digest: string): boolean
   read(build: Build): StoredTemplate
@@ -61,6 +70,8 @@ export interface CurrentTemplate {
   readonly specHash: SpecHashState
   /** Set while a pin holds. */
   readonly pinned?: StoredTemplate
+  /** The hash of the manifest while a pin holds. Without a pin, that is `specHash`. */
+  readonly applied?: SpecHashState
 }
 
 /** What has happened to leases since the pool's status last counted it. No decision depends on these counts. */

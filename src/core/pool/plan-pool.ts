@@ -28,7 +28,8 @@ import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { startingUntil } from './proof.ts'
-import { failedUpgrade } from './revisions/notices.ts'
+import { endOfPinNotes, failedUpgrade } from './revisions/notices.ts'
+import { planRestore } from './revisions/restore.ts'
 import { riskyDefaultNotes } from './risky-defaults.ts'
 import { fallbackRule } from './rules/fallback-rule.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
@@ -63,6 +64,8 @@ const RULES: readonly PoolRule[] = [
 
 /** `now` is epoch milliseconds. */
 export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, PoolStatus> {
+  const restore = planRestore(observed, now)
+  if (restore !== undefined) return restore
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
   const notice = poolNotice(facts, draft)
@@ -74,7 +77,7 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   ])
   return omitUndefined({
     actions: draft.actions,
-    notes: notesOf(facts, draft, notice),
+    notes: [...notesOf(facts, draft, notice), ...endOfPinNotes(facts)],
     status: poolStatus(facts, draft, notice),
     requeueAfterMs,
   })

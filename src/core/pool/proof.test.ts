@@ -47,7 +47,8 @@ function plan(instances: ClusterInstance[], { spec, status: before, lastWorking,
     observedPool({ pool, instances, templates: storedTemplates(lastWorking && { [HASH_B]: lastWorking }), ...rest }),
     T0,
   )
-  const deeds = actions.map((action) => {
+  const deeds = actions.flatMap((action) => {
+    if (action.kind === 'StoreRecord') return []
     if (action.kind === 'CreateInstance') return action.specHash === HASH_A ? 'create new' : 'create old'
     return action.kind === 'RecycleInstance' ? `recycle ${action.name.split('-').at(-1)}` : action.kind
   })

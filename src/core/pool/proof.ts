@@ -1,18 +1,23 @@
 /**
  * Whether the current template works. It is proven once one of its members is Ready and the workloads of that member's addons have
  * started. Until then the upgrade is held, so that a broken template does not replace a working one. The proof is stored in the pool's
- * status, because the member that gave it may be leased and gone a moment later.
+ * status, because the member that gave it may be leased and gone a moment later. After an edit of the readiness gates, a
+ * member must also have passed the new ones.
  */
+
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { awaitedWorkloads, hasFallback, haveStarted, holdsForAddons } from './addon-workloads.ts'
-import type { Member } from './member.ts'
+import { isOfCurrentRevision, type Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
+import { currentRevision, type History, hasUntestedGates } from './revisions/history.ts'
 
 export interface Proof {
   readonly hasWorked: boolean
-  /** Old members stay because the current template has not worked. Always false in a pool that has neither addons to wait for nor a fallback. */
+  /** Old members stay because the current template has not worked. Unless its gates were edited, that needs addons to wait for or a fallback. */
   readonly isPending: boolean
+  /** The template has worked, but no member has passed its edited readiness gates. */
+  readonly triesGates?: boolean
   readonly workingSpecHash: string | undefined
   /** The workloads that did not start in the old members either. */
   readonly excused: readonly string[]
@@ -26,7 +31,23 @@ export const startingUntil = ({ since }: Member): number => since + STARTING_MS
 export const isFailing = (member: Member, { reason }: UnstartedWorkload, now: number): boolean =>
   reason !== undefined || now >= startingUntil(member)
 
-export function proofOf(observed: PoolObserved, members: readonly Member[], now: number): Proof {
+/** A member that is still Creating is checked with the current gates, whichever it was created for. */
+export function markOldGates(members: Member[], history: History): Member[] {
+  if (!hasUntestedGates(history)) return members
+  const gates = currentRevision(history)?.gates
+  return members.map((one) =>
+    one.readySince !== undefined && one.gates !== gates ? { ...one, hasOldGates: true } : one,
+  )
+}
+
+export function proofOf(observed: PoolObserved, history: History, members: readonly Member[], now: number): Proof {
+  const proof = proofOfTemplate(observed, members, now)
+  if (!proof.hasWorked || !hasUntestedGates(history)) return proof
+  const hasPassed = members.some((one) => one.readySince !== undefined && isOfCurrentRevision(one))
+  return hasPassed ? proof : { ...proof, hasWorked: false, isPending: true, triesGates: true }
+}
+
+function proofOfTemplate(observed: PoolObserved, members: readonly Member[], now: number): Proof {
   const { specHash, pool } = observed
   const { spec, status } = pool
   const stored = { workingSpecHash: status?.workingSpecHash, excused: status?.excusedWorkloads ?? [] }

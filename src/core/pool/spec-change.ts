@@ -10,9 +10,10 @@ import type { Note } from '../plan.ts'
 import { driftOf, type Stamp } from './drift.ts'
 import type { PoolObserved } from './observed.ts'
 import type { History } from './revisions/history.ts'
-import { currentRevision } from './revisions/history.ts'
+import { currentRevision, hasNewGates } from './revisions/history.ts'
 import type { Named, SpecHashInputs } from './spec-hash.ts'
 import { differences, type InputChange, LOCAL_CHART_HASH_VERSION, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
+import { shapingFields } from './template-fields.ts'
 
 /** A readable description of each source. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
@@ -35,7 +36,7 @@ export function changedSources(before: SpecHashSources | undefined, after: SpecH
 export function specChangedNotes({ pool, specHash }: PoolObserved, history: History): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
-  if (sources.length === 0) return []
+  if (sources.length === 0) return hasNewGates(pool.status, specHash) ? [gatesChanged(pool, history)] : []
   const stamp = omitUndefined<Stamp>({
     hash: pool.status?.currentSpecHash,
     version: pool.status?.specHashSources?.version,
@@ -46,6 +47,11 @@ export function specChangedNotes({ pool, specHash }: PoolObserved, history: Hist
   return [{ reason: Reason.SpecChanged, message, level: 'Info' }]
 }
 
+function gatesChanged(pool: ClusterPool, history: History): Note {
+  const message = `Spec changed: the readiness gates${detail(pool, history)}; revision ${history.revision}`
+  return { reason: Reason.SpecChanged, message, level: 'Info' }
+}
+
 function detail({ status }: ClusterPool, history: History): string {
   if (history.pin && history.revision === status?.revision) return ': by kobe pool undo'
   const { source, changes = [] } = currentRevision(history) ?? {}
@@ -53,15 +59,43 @@ function detail({ status }: ClusterPool, history: History): string {
   return changes.length === 0 ? '' : `: ${someOf(changes)}`
 }
 
-/** Adds the fields of the backend that reach the spec hash only through its fingerprint, so that a change can name them. */
-export function withWrittenBackend(inputs: SpecHashInputs, written: PoolSpec['backend']): SpecHashInputs {
+/** Adds the readiness gates, and the fields of the backend that are hashed only through its fingerprint, so that a change can name them. */
+export function describedInputs(inputs: SpecHashInputs, spec: PoolSpec): SpecHashInputs {
   const { backend } = inputs.spec
+  const written = spec.backend
   const blocks = [backend.block, new Map(Object.entries(written)).get(written.type)].filter(isRecord)
-  return { ...inputs, spec: { ...inputs.spec, backend: { ...backend, block: Object.assign({}, ...blocks) } } }
+  const block = Object.assign({}, ...blocks)
+  return { ...inputs, spec: { ...inputs.spec, ...shapingFields(spec), backend: { ...backend, block } } }
 }
 
 /** The fields that differ, such as `spec.addons[shop].manifest`. Values may be secret, so none is included. */
-export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): string[] {
+export const changedPaths = (before: SpecHashInputs, after: SpecHashInputs): string[] =>
+  abridged(allPaths(before, after))
+
+/** Returns the changes from `pinned` to `undone` that `edited` has left as they were. */
+export function remainingChanges(pinned: SpecHashInputs, undone: SpecHashInputs, edited: SpecHashInputs): string[] {
+  return abridged(untouchedBy(allPaths(pinned, undone), allPaths(undone, edited)))
+}
+
+/** Returns the changes whose field none of the later changes is part of, or contains. */
+export function untouchedBy(changes: readonly string[], later: readonly string[]): string[] {
+  const fieldOf = (change: string): string => change.replace(/ (added|removed|reordered)$/, '')
+  const contains = (outer: string, inner: string): boolean =>
+    inner === outer || inner.startsWith(`${outer}.`) || inner.startsWith(`${outer}[`)
+  const edited = later.filter((change) => !change.endsWith(' reordered')).map(fieldOf)
+  return changes.filter((change) => {
+    const field = fieldOf(change)
+    if (change.endsWith(' reordered')) return !later.includes(change)
+    return !edited.some((other) => contains(field, other) || contains(other, field))
+  })
+}
+
+function abridged(paths: readonly string[]): string[] {
+  const shown = paths.slice(0, MAX_PATHS).map((path) => path.slice(0, MAX_PATH_LENGTH))
+  return paths.length > MAX_PATHS ? [...shown, `${paths.length - MAX_PATHS} more`] : shown
+}
+
+function allPaths(before: SpecHashInputs, after: SpecHashInputs): string[] {
   const settings = ({ spec }: SpecHashInputs): object => {
     const { addons: _addons, bootstraps: _bootstraps, restart: _restart, ...fields } = spec
     const { block, ...backend } = spec.backend
@@ -71,13 +105,12 @@ export function changedPaths(before: SpecHashInputs, after: SpecHashInputs): str
     inputs.bootstraps
       .filter((config) => other.bootstraps.some(({ name }) => name === config.name))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-  const paths = [
+  return [
     ...differences(settings(before), settings(after), 'spec').map(({ path }) => path),
     ...changedItems('spec.addons', before.spec.addons, after.spec.addons),
     ...changedItems('spec.bootstraps', before.spec.bootstraps, after.spec.bootstraps),
     ...changedItems('BootstrapConfig', shared(before, after), shared(after, before)),
-  ].map((path) => path.slice(0, MAX_PATH_LENGTH))
-  return paths.length > MAX_PATHS ? [...paths.slice(0, MAX_PATHS), `${paths.length - MAX_PATHS} more`] : paths
+  ]
 }
 
 function changedItems(list: string, before: readonly Named[], after: readonly Named[]): string[] {

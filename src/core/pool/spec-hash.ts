@@ -12,7 +12,7 @@ import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isBranch } from '../status-equality.ts'
-import { rollingFields } from './template-fields.ts'
+import { rollingFields, type ShapingSpec, shapingFields } from './template-fields.ts'
 
 /**
  * The version of the algorithm below. IMPORTANT: *any* change that gives the same manifest another hash needs a new version, and
@@ -100,7 +100,7 @@ export const specHash = (inputs: SpecHashInputs, sha256Hex: (text: string) => st
 
 /** Returns a digest of each source, which shows later which one changed without storing the inputs. */
 export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string) => string): SpecHashSources {
-  const digest = (source: unknown) => sha256Hex(canonicalJson(source)).slice(0, 16)
+  const digest = (source: unknown) => shortDigest(source, sha256Hex)
   return {
     version: SPEC_HASH_VERSION,
     spec: digest(inputs.spec),
@@ -119,8 +119,33 @@ export function templateDigest(
   backend: PoolSpec['backend'],
   sha256Hex: (text: string) => string,
 ): string {
-  return sha256Hex(canonicalJson([{ ...spec, backend, restart: undefined }, bootstraps])).slice(0, 16)
+  return shortDigest([{ ...spec, backend, restart: undefined }, bootstraps], sha256Hex)
 }
+
+/** The parts of `templateDigest`, which tell a pin who has edited the template. */
+export interface TemplateParts {
+  /** The digest of the template in the pool's own spec. */
+  readonly spec: string
+  readonly bootstraps: readonly { readonly name: string; readonly digest: string }[]
+}
+
+export function templateParts(
+  inputs: SpecHashInputs,
+  backend: PoolSpec['backend'],
+  sha256Hex: (text: string) => string,
+): TemplateParts {
+  return {
+    spec: templateDigest({ ...inputs, bootstraps: [] }, backend, sha256Hex),
+    bootstraps: inputs.bootstraps.map((config) => ({ name: config.name, digest: shortDigest(config, sha256Hex) })),
+  }
+}
+
+/** Identifies the fields that only shape new members, which are the readiness gates. */
+export const gatesDigest = (spec: ShapingSpec, sha256Hex: (text: string) => string): string =>
+  shortDigest(shapingFields(spec), sha256Hex)
+
+const shortDigest = (value: unknown, sha256Hex: (text: string) => string): string =>
+  sha256Hex(canonicalJson(value)).slice(0, 16)
 
 /** Only the block of the chosen backend shapes a member. Its block may be left out: then its defaults hold. */
 function backendInput(backend: PoolSpec['backend']): BackendInput {

@@ -15,7 +15,7 @@ export function stamps(facts: PoolFacts): PoolAction[] {
   )
   // A pool writes its status before it creates a member. If both have none, they came from a backup, and the member is not new.
   const origins = unstamped.length > 0 && pool.status?.currentSpecHash ? lostOrigins(facts, unstamped) : undefined
-  return unstamped.flatMap(({ name, uid, resourceVersion, fallback }): PoolAction | [] => {
+  return unstamped.flatMap(({ name, uid, resourceVersion, fallback, bucket }): PoolAction | [] => {
     const specHash = (fallback && facts.fallback?.template) || facts.observed.specHash
     if (specHash.state === 'unreadable') return []
     const origin = fallback ? undefined : origins?.get(uid)
@@ -26,6 +26,8 @@ export function stamps(facts: PoolFacts): PoolAction[] {
       resourceVersion,
       specHash: specHash.hash,
       specHashVersion: specHash.version,
+      // A member that is already in use may have passed other gates.
+      ...(bucket === 'creating' && specHash.gates && { gates: specHash.gates }),
       ...(origin && { origin }),
     }
   })

@@ -36,6 +36,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     drifted: driftedCount(facts),
     // Keep the last known hash while it cannot be computed; clearing it would look like a template change.
     currentSpecHash: specHash.state === 'known' ? specHash.hash : before?.currentSpecHash,
+    currentGates: specHash.state === 'known' ? specHash.gates : before?.currentGates,
     specHashSources: (specHash.state === 'known' ? specHash.sources : undefined) ?? before?.specHashSources,
     effectiveSurge: upgrade === undefined ? undefined : effectiveSurge(facts, target),
     upgrade,

@@ -1,5 +1,7 @@
 /** How many members should be Ready or Creating: `warm + surge + queue`, plus extra ones when demand outruns creation. */
+
 import { awaitsResume, type Draft, type PoolFacts, remaining } from './facts.ts'
+import { isOfCurrentRevision } from './member.ts'
 
 export interface Target {
   readonly warm: number
@@ -33,12 +35,16 @@ export function targetOf(facts: PoolFacts, draft: Draft): Target {
 
 /** Whether a member of the current template is Ready or on its way. */
 export const hasTrial = ({ by }: PoolFacts, draft: Draft): boolean =>
-  remaining([...by.ready, ...by.creating], draft).some(({ drifted, fallback }) => !drifted && !fallback)
+  remaining([...by.ready, ...by.creating], draft).some(isOfCurrentRevision)
 
-/** How many members of the current template the pool lacks. Under a fallback it has one, unless it is paused or needs no member. */
+/**
+ * How many members of the current revision the pool lacks. Under a fallback it has one, unless it is paused or needs no member. Edited
+ * gates are tried by one member too, which comes on top of the target.
+ */
 export function missingCurrent(facts: PoolFacts, draft: Draft): number {
   const { total, have } = targetOf(facts, draft)
-  if (facts.fallback === undefined) return Math.max(0, total - have)
+  const missing = facts.fallback === undefined ? Math.max(0, total - have) : 0
+  if (missing > 0 || (facts.fallback === undefined && !facts.proof.triesGates)) return missing
   const isWanted = (total > 0 || facts.trial?.isRetried) && !awaitsResume(facts)
   return isWanted && !hasTrial(facts, draft) ? 1 : 0
 }

@@ -53,7 +53,7 @@ function fieldsWith<E extends Effect>(spec: Partial<PoolSpec>, effect: E): Pick<
 }
 
 export const rollingFields = (spec: RollingSpec): RollingSpec => fieldsWith(spec, 'rolls')
-const shapingFields = (spec: ShapingSpec): ShapingSpec => fieldsWith(spec, 'shapesNew')
+export const shapingFields = (spec: ShapingSpec): ShapingSpec => fieldsWith(spec, 'shapesNew')
 
 export const templateFields = (spec: TemplateSpec): TemplateSpec => ({ ...rollingFields(spec), ...shapingFields(spec) })
 

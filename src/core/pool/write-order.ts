@@ -1,7 +1,7 @@
 /**
  * Orders the writes of a pool plan; those within one step may be sent concurrently. The status comes first, because
- * failure records and the highest index must be stored before acting on them. Creates are independent and go in batches. Old
- * templates are deleted last, so that a refusal costs no member.
+ * failure records and the highest index must be stored before acting on them. Creates are independent and go in batches. Stored
+ * templates are updated and deleted last, so that a refusal costs no member.
  */
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Plan } from '../plan.ts'
@@ -13,8 +13,8 @@ const CREATES_AT_ONCE = 8
 
 export function writeOrder({ status, actions }: Plan<PoolAction, PoolStatus>): PoolWrite[][] {
   const creates = actions.filter(({ kind }) => kind === 'CreateInstance')
-  const cleanUp = actions.filter(({ kind }) => kind === 'DeleteTemplate')
-  const others = actions.filter(({ kind }) => kind !== 'CreateInstance' && kind !== 'DeleteTemplate')
+  const cleanUp = actions.filter(({ kind }) => kind === 'DeleteTemplate' || kind === 'StoreRecord')
+  const others = actions.filter((action) => action.kind !== 'CreateInstance' && !cleanUp.includes(action))
   const afterStatus = [...others.map((action) => [action]), ...batches(creates), ...batches(cleanUp)]
   return [[{ kind: 'WriteStatus', status }], ...afterStatus]
 }

@@ -45,6 +45,7 @@ function actionView(action: PoolAction): ActionView | undefined {
     case 'StampInstance':
       return { kind, member: action.name, message: `record spec hash ${action.specHash} on the member` }
     case 'StoreTemplate':
+    case 'StoreRecord':
     case 'DeleteTemplate':
       return undefined
     default:

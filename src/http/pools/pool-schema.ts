@@ -47,8 +47,9 @@ export const PoolView = object('One pool.', {
   failedUpgrade: optional(
     text('Why the upgrade has failed. The pool still serves leases, so this is not part of `stalled`.'),
   ),
+  failedTemplate: optional(text("Why the current template counts as failed, also if it is the pool's first.")),
   undoTo: optional(count('While the current template has not worked: the revision that an undo returns to.')),
-  unproven: optional(flag('An edit has not been read yet, or an upgrade waits for its template to work.')),
+  unproven: optional(flag('An edit has not been read yet, or the pool waits for its template to work.')),
   untried: optional(
     flag('No member has tried the edited template, because the pool needs none or has no place for one.'),
   ),

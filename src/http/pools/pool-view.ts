@@ -6,6 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
+import { awaitsAddons } from '../../core/pool/addon-workloads.ts'
 import { FAILING_AFTER } from '../../core/pool/phase.ts'
 import { poolCeiling } from '../../core/pool/resolve-options.ts'
 import {
@@ -13,6 +14,7 @@ import {
   describePin,
   hasUnobservedChange,
   isUpgradeUnproven,
+  stallOf,
 } from '../../core/pool/revisions/history.ts'
 import type { PoolView } from './pool-schema.ts'
 
@@ -46,15 +48,21 @@ function upgradeFields(pool: ClusterPool): Partial<PoolView> {
     revision: status?.revision,
     stalled: hasFailed ? undefined : stalled,
     failedUpgrade: hasFailed && !hasUnobservedChange(pool) ? stalled.message : undefined,
+    failedTemplate: hasUnobservedChange(pool) || status?.pause ? undefined : status?.trial?.failure,
     undoTo: status?.trial?.undoTo,
-    unproven:
-      whyTemplateUnknown(pool) !== undefined ||
-      (isUpgradeUnproven(pool) && upgrading !== Reason.UpgradePaused) ||
-      undefined,
+    unproven: isUnproven(pool, upgrading) || undefined,
     untried: upgrading === Reason.UpgradeUntried || undefined,
     pinned: status && describePin(metadata.name, status),
     paused: status && describePause(metadata.name, status),
   })
+}
+
+function isUnproven(pool: ClusterPool, upgrading: string | undefined): boolean {
+  if (whyTemplateUnknown(pool) !== undefined) return true
+  if (upgrading === Reason.UpgradePaused || upgrading === Reason.UpgradeUntried) return false
+  const { ready = 0, leased = 0, creating = 0 } = pool.status ?? {}
+  // A first template is no upgrade, but its members are of no use either until its addons have started.
+  return isUpgradeUnproven(pool) || (awaitsAddons(pool) && ready + leased + creating > 0)
 }
 
 /** A member that only timed out may have been slowed down by its host, which passes. */
@@ -64,7 +72,10 @@ function lastingFailure({ status }: ClusterPool): string | undefined {
   return isLasting ? status.lastFailureReason : undefined
 }
 
-export const stalledView = (pool: ClusterPool): PoolView['stalled'] => conditionView(pool, ConditionType.Stalled)
+export function stalledView(pool: ClusterPool): PoolView['stalled'] {
+  const stalled = stallOf(pool)
+  return stalled && { reason: stalled.reason, message: stalled.message }
+}
 
 export function conditionView({ status }: ClusterPool, type: ConditionType): PoolView['notice'] {
   const condition = findCondition(status?.conditions, type)

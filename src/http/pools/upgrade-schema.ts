@@ -5,7 +5,7 @@ import { RevisionSchema } from '../../api/v1alpha1/pool-revisions.ts'
 import { array, count } from '../server/schema.ts'
 import { PoolView } from './pool-schema.ts'
 
-export const RevisionView = object('One change of the spec hash.', {
+export const RevisionView = object('One change of the spec hash or of the readiness gates.', {
   ...RevisionSchema.properties,
   changes: array('What changed, without values.', text('The path of a field, or the source.')),
   current: flag('Whether it is the current revision.'),
@@ -17,6 +17,7 @@ export const UpgradeView = object("The state of a pool's upgrade.", {
   name: text('Name of the pool.'),
   revision: optional(count('Number of the current revision; absent while the template cannot be read.')),
   template: optional(RevisionSchema.properties.template),
+  gates: RevisionSchema.properties.gates,
   state: choice(['Progressing', 'Paused', 'Untried', 'Complete', 'Failed', 'Stalled'], 'The result so far.'),
   message: text('The progress, or the cause of a failure.'),
   changes: RevisionView.properties.changes,
@@ -48,7 +49,9 @@ export type UpgradeView = Static<typeof UpgradeView>
 
 export const UndoBody = Type.Object(
   {
-    to: optional(count('The revision to pin. Default: the last one that worked and has another template.')),
+    to: optional(
+      count('The revision to pin. Default: the last one that worked and differs, unless the pool is pinned.'),
+    ),
     clear: optional(flag('End the pin, so that the pool follows its spec again.')),
   },
   { additionalProperties: false },

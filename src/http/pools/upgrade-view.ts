@@ -15,7 +15,7 @@ import {
   describePause,
   describePin,
   hasUnobservedChange,
-  revisionOfHash,
+  revisionOfMember,
 } from '../../core/pool/revisions/history.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
 import { conditionView, stalledView } from './pool-view.ts'
@@ -50,6 +50,7 @@ export function upgradeView(
     name,
     revision: current?.number,
     template: current?.template,
+    gates: current?.gates,
     ...(isObserved
       ? resultOf(facts)
       : { state: 'Progressing', message: 'the operator has not seen this template yet' }),
@@ -82,13 +83,14 @@ function resultOf(facts: PoolFacts): Pick<UpgradeView, 'state' | 'message'> {
   }
 }
 
-function progressOf({ by }: PoolFacts): string {
+function progressOf({ by, proof }: PoolFacts): string {
+  if (proof.triesGates) return `no member has passed the edited readiness gates yet, ${by.ready.length} ready`
   const outdated = by.ready.filter(({ drifted }) => drifted).length
   return `${by.ready.length - outdated} new and ${outdated} old ready, ${by.creating.length} starting`
 }
 
-const numberOf = ({ history, observed }: PoolFacts, { specHash }: Member): number | undefined =>
-  revisionOfHash({ ...observed.pool.status, ...history }, specHash)?.number
+const numberOf = ({ history, observed }: PoolFacts, member: Member): number | undefined =>
+  revisionOfMember({ ...observed.pool.status, ...history }, member)?.number
 
 function membersByRevision(facts: PoolFacts): UpgradeView['members'] {
   const { ready, leased, creating } = facts.by

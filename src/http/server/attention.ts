@@ -2,7 +2,7 @@
 import { choice, object, optional, text } from '../../api/field.ts'
 import { clusterAttention, latestOperation } from '../../core/attention/clusters.ts'
 import { type Attention, MOST_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
-import { poolAttention, queueAttention } from '../../core/attention/pools.ts'
+import { poolAttention, recentAttention } from '../../core/attention/pools.ts'
 import type { HttpDeps } from '../deps.ts'
 import { isSameNamespace } from './read-object.ts'
 import { array } from './schema.ts'
@@ -35,7 +35,7 @@ export function allAttention({ caches, namespace, clock, ownAttention }: HttpDep
       .filter(isOurs)
       .flatMap((pool) => [
         ...poolAttention(pool, () => instances.list().filter(isOurs)),
-        ...queueAttention(pool, clock.now()),
+        ...recentAttention(pool, clock.now()),
       ]),
     ...clusters
       .list()

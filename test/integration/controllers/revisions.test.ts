@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { EVENTS, SECRETS } from '../../../src/api/builtin/core.ts'
 import { BOOTSTRAP_CONFIGS } from '../../../src/api/v1alpha1/resources.ts'
 import { observeApplied } from '../../../src/controllers/pool/observe.ts'
-import { poolAttention, queueAttention } from '../../../src/core/attention/pools.ts'
+import { poolAttention, recentAttention } from '../../../src/core/attention/pools.ts'
 import { type PoolCommand, planCommand, withHistory } from '../../../src/core/pool/revisions/commands.ts'
 import { currentRevision } from '../../../src/core/pool/revisions/history.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -80,7 +80,7 @@ it('keeps ten revisions with an Event for each, and only as many templates as th
   await world.patchPool('a', { upgradePolicy: { keptTemplates: 0 } })
   await world.until('only the pinned template is left', () => secretsOf(world, 'a').length === 1)
   expect(await world.leasedVersion()).toBe('v1.35.8')
-  expect(await world.command({ verb: 'undo' })).toEqual({
+  expect(await world.command({ verb: 'undo', to: 7 })).toEqual({
     refusal: 'revision 7 cannot be built: its template is not stored',
   })
 })
@@ -171,6 +171,6 @@ it('lists the timeouts of the queue for an hour', async () => {
   await world.until('both wait', () => world.status()?.queueDepth === 2)
   world.clock.skip(61_000)
   await world.until('both are counted', () => world.status()?.queueTimeouts?.count === 2)
-  const entriesAfter = (ms: number) => queueAttention(world.pool('a')!, world.clock.now() + ms)
+  const entriesAfter = (ms: number) => recentAttention(world.pool('a')!, world.clock.now() + ms)
   expect([entriesAfter(0), entriesAfter(3_600_000)]).toMatchObject([[{ reason: 'QueueTimeout' }], []])
 })

@@ -1378,6 +1378,10 @@ spec:
                     - operator
                     - bootstraps
                     - workload
+                gates:
+                  description: Digest of the readiness gates that it was created for, or that it has passed.
+                  pattern: ^[0-9a-f]{16}$
+                  type: string
                 leaseRef:
                   description: The lease that holds the cluster; absent while it is free.
                   type: object

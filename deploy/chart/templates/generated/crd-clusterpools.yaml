@@ -1619,6 +1619,10 @@ spec:
                   description: Spec hash of the current template.
                   pattern: ^[0-9a-f]{16}$
                   type: string
+                currentGates:
+                  description: Digest of the current readiness gates.
+                  pattern: ^[0-9a-f]{16}$
+                  type: string
                 specHashSources:
                   description: A digest of each source of the spec hash.
                   type: object
@@ -1745,7 +1749,7 @@ spec:
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
-                    description: One change of the spec hash.
+                    description: One change of the spec hash or of the readiness gates.
                     type: object
                     properties:
                       number:
@@ -1782,6 +1786,10 @@ spec:
                         description: Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
                         pattern: ^[0-9a-f]{16}$
                         type: string
+                      gates:
+                        description: Digest of its readiness gates.
+                        pattern: ^[0-9a-f]{16}$
+                        type: string
                       restart:
                         description: The value that `status.restart` has with this revision.
                         format: int32
@@ -1803,6 +1811,13 @@ spec:
                       undone:
                         description: Whether it was undone. Its idle members are not handed out.
                         type: boolean
+                      reapplied:
+                        description: The undone changes that it brought back when it ended a pin.
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          description: The path of a field.
+                          type: string
                       jobs:
                         description: The results that `kobe with-lease` has reported.
                         type: object
@@ -1859,9 +1874,42 @@ spec:
                       maximum: 2147483647
                       type: integer
                     template:
-                      description: Digest of the template in the spec. The pin ends when that changes.
+                      description: Digest of the undone manifest, with its BootstrapConfigs.
                       pattern: ^[0-9a-f]{16}$
                       type: string
+                    spec:
+                      description: Digest of that manifest's own template. The pin ends when it changes.
+                      pattern: ^[0-9a-f]{16}$
+                      type: string
+                    gates:
+                      description: Digest of that manifest's readiness gates. The pin ends when it changes.
+                      pattern: ^[0-9a-f]{16}$
+                      type: string
+                    bootstraps:
+                      description: The BootstrapConfigs of that manifest.
+                      x-kubernetes-list-type: atomic
+                      type: array
+                      items:
+                        description: One BootstrapConfig.
+                        type: object
+                        properties:
+                          name:
+                            description: Its name.
+                            minLength: 1
+                            type: string
+                          digest:
+                            description: Digest of its content at the time of the undo.
+                            pattern: ^[0-9a-f]{16}$
+                            type: string
+                          undone:
+                            description: Whether the undo took that content back. An edit of it then ends the pin.
+                            type: boolean
+                          waiting:
+                            description: Whether it has been edited since. The edit waits until the pin ends.
+                            type: boolean
+                        required:
+                          - name
+                          - digest
                   required:
                     - since
                     - from

@@ -40,7 +40,8 @@ function undoBody(input: CommandInput): { to?: number; clear?: boolean } {
 export const undoCommand = changeCommand('undo', {
   details: [
     'From now on, no lease gets a member of the undone revision. Its idle members are replaced at once, even below the floor.',
-    'The spec is not changed, so GitOps does not revert the pin. It ends when the template or one of its BootstrapConfigs changes.',
+    'The spec is not changed, so GitOps does not revert the pin. It ends when the template, the readiness gates or an undone BootstrapConfig changes.',
+    'Until then, Helm, Flux and Argo CD see the pool as failed. On a pinned pool, an undo without --to changes nothing.',
   ].join('\n'),
   examples: [
     ['kobe pool undo ci-small --wait', 'go back to the last revision that worked'],
@@ -50,7 +51,8 @@ export const undoCommand = changeCommand('undo', {
   options: [
     {
       flags: '--to <revision>',
-      description: 'the revision to pin (default: the last that worked, was not undone and has another template)',
+      description:
+        'the revision to pin (default: the last that worked, was not undone and has another template or other gates)',
     },
     { flags: '--clear', description: 'end the pin' },
     ...UPGRADE_WAIT_OPTIONS,

@@ -110,7 +110,7 @@ function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPoo
     ...(status?.lastFailureReason ? [`lastFailureReason=${status.lastFailureReason}`] : []),
     ...(status?.nextAttemptAt ? [`nextAttemptAt=${status.nextAttemptAt}`] : []),
   ]
-  const undo = status?.trial?.undoTo ? `; ${undoAdvice(pool.metadata.name, status.trial.undoTo)}` : ''
+  const undo = status?.trial?.undoTo ? `; ${undoAdvice(pool.metadata.name, status.trial.undoTo, status)}` : ''
   const next = parseTimestamp(status?.nextAttemptAt)
   const retryAfterSeconds = next === undefined || next <= now ? DEFAULT_RETRY_SECONDS : Math.ceil((next - now) / 1000)
   return {

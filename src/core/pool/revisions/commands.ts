@@ -9,10 +9,18 @@ import { assertNever } from '../../../base/assert-never.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PoolObserved, UsableTemplate } from '../observed.ts'
-import { digestOf } from '../observed.ts'
 import { describeChanges } from '../spec-change.ts'
 import type { History } from './history.ts'
-import { currentRevision, findRevision, isSameBuild, nextNumber, undoTarget, workingRevisions } from './history.ts'
+import {
+  currentRevision,
+  findRevision,
+  isSameBuild,
+  isSameContent,
+  nextNumber,
+  undoTarget,
+  workingRevisions,
+} from './history.ts'
+import { updatePin } from './pin.ts'
 import { advanceHistory } from './record.ts'
 
 export interface PoolCommand {
@@ -32,13 +40,17 @@ interface Accepted {
 type Decision = Accepted | { readonly refusal: string }
 
 /** An edit that the operator has not seen yet gets its revision first, so that the command acts on what its caller has applied. */
-export function planCommand(observed: PoolObserved, { verb, to, clear }: PoolCommand, now: number): Decision {
+export function planCommand(observed: PoolObserved, command: PoolCommand, now: number): Decision {
   const history = advanceHistory(observed, now)
   const current = currentRevision(history)
   if (observed.crdProblem !== undefined) return { refusal: observed.crdProblem }
   if (isDeleting(observed.pool)) return { refusal: 'it is being deleted' }
   if (observed.pool.status === undefined || current === undefined) return { refusal: 'it has no revision yet' }
-  const subject = { observed, history, current, since: formatTimestamp(now) }
+  return decide({ observed, history, current, since: formatTimestamp(now) }, command)
+}
+
+function decide(subject: Subject, { verb, to, clear }: PoolCommand): Decision {
+  const { history } = subject
   switch (verb) {
     case 'pause':
       return pause(subject)
@@ -50,7 +62,8 @@ export function planCommand(observed: PoolObserved, { verb, to, clear }: PoolCom
     case 'restart':
       return restart(subject)
     case 'undo':
-      return clear ? clearPin(subject) : undo(subject, to)
+      if (clear) return clearPin(subject)
+      return history.pin !== undefined && to === undefined ? repeatedUndo(subject) : undo(subject, to)
     default:
       return assertNever(verb)
   }
@@ -96,9 +109,15 @@ function restart({ observed: { specHash }, history }: Subject): Decision {
   }
 }
 
+/** A retried pipeline, or a second person who answers the same alert, must not discard a good revision. */
+function repeatedUndo({ observed, history, current }: Subject): Accepted {
+  const further = `\`kobe pool undo ${observed.pool.metadata.name} --to REVISION\` pins another`
+  return { history, message: `is already pinned to revision ${current.number}, so nothing was changed. ${further}` }
+}
+
 function undo({ observed, history, current, since }: Subject, to: number | undefined): Decision {
-  const { specHash, templates } = observed
-  const inUse = history.pin ? current.template : digestOf(specHash)
+  const { specHash, templates, applied = specHash } = observed
+  const inUse = specHash.state === 'known' ? current : undefined
   const target = to === undefined ? undoTarget(history, inUse) : findRevision(history, to)
   if (target === undefined)
     return {
@@ -109,9 +128,7 @@ function undo({ observed, history, current, since }: Subject, to: number | undef
   if (target === current && specHash.state === 'known')
     return { history, message: `already uses revision ${target.number}` }
   const returned = returnTo(markUndone(history, current, target), target)
-  const pin =
-    history.pin ??
-    omitUndefined<NonNullable<History['pin']>>({ since, from: current.number, template: digestOf(specHash) })
+  const pin = updatePin(history.pin ?? { since, from: current.number }, applied, stored)
   return {
     history: omitUndefined({
       ...returned,
@@ -137,10 +154,11 @@ function describeUndo(before: History, { revision, revisions = [], pause }: Hist
 
 /** A restart of a bad template is as bad as the revision that brought it, so both are undone. */
 function markUndone(history: History, current: Revision, target: Revision): History {
-  const isUndone = ({ number, template }: Revision): boolean =>
-    number > target.number ||
-    number === current.number ||
-    (template === current.template && template !== target.template)
+  const isUndone = (revision: Revision): boolean =>
+    revision.number > target.number ||
+    revision.number === current.number ||
+    (revision.template === current.template && revision.template !== target.template) ||
+    (isSameContent(revision, current) && !isSameContent(revision, target))
   return {
     ...history,
     revisions: (history.revisions ?? []).map((one) => (isUndone(one) ? { ...one, undone: true } : one)),
@@ -166,11 +184,12 @@ function clearPin({ history, current }: Subject): Accepted {
   }
 }
 
-function notRestored({ number, specHash, worked }: Revision, { spec, hash }: UsableTemplate): string[] {
+function notRestored({ number, specHash, worked, reapplied }: Revision, { spec, hash }: UsableTemplate): string[] {
   const downloaded = spec.addons.filter(({ url, chart }) => url !== undefined || (chart && chart.path === undefined))
   const hasImages = spec.addons.length + spec.bootstraps.length > 0 || spec.backend.type !== 'embedded'
   return [
     !worked && `revision ${number} has never worked`,
+    reapplied !== undefined && `revision ${number} has changes that were undone before: ${someOf(reapplied)}`,
     hash !== specHash && "Kobe has changed since then, and an undo does not bring back Kobe's own images or settings",
     downloaded.length > 0 &&
       `these addons are downloaded again, and may have changed: ${someOf(downloaded.map(({ name }) => name))}`,

@@ -1,15 +1,31 @@
 /** What a pool's status says about its revisions. The pool, instance and lease planners and the HTTP API all ask here. */
+
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { type Condition, ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
 import type { PoolStatus } from '../../../api/v1alpha1/pool-status.ts'
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { someOf } from '../../../base/some-of.ts'
 
 export type History = Pick<PoolStatus, 'revision' | 'revisions' | 'pin' | 'pause' | 'restart'>
 
+/** What the user wrote: the template with its BootstrapConfigs, and the readiness gates. */
+export type Content = Pick<Revision, 'template' | 'gates'>
+
 /** What identifies the members of a revision, whichever release of Kobe builds them. */
-export type Build = Pick<Revision, 'template' | 'restart'>
+export type Build = Content & Pick<Revision, 'restart'>
+
+/** What a member records of the revision that it was made from. */
+export interface MemberStamp {
+  readonly specHash?: string | undefined
+  readonly gates?: string | undefined
+}
+
+export const isSameContent = (left: Content, right: Content | undefined): boolean =>
+  left.template === right?.template && left.gates === right.gates
 
 export const isSameBuild = (left: Build, right: Build): boolean =>
-  left.template === right.template && left.restart === right.restart
+  isSameContent(left, right) && left.restart === right.restart
 
 export const findRevision = (history: History | undefined, wanted: number | undefined): Revision | undefined =>
   history?.revisions?.find(({ number }) => number === wanted)
@@ -19,32 +35,64 @@ export const currentRevision = (history: History | undefined): Revision | undefi
 
 export const nextNumber = ({ revisions }: History): number => (revisions?.at(-1)?.number ?? 0) + 1
 
-/** A template that was applied twice has two revisions with one hash. Its members belong to the one that is or was last in use. */
-export function revisionOfHash(
+/**
+ * Returns the revision that a member belongs to. A template that was applied twice has two revisions with one hash, and its members belong
+ * to the one that is or was last in use. A member that records no known gates is older than every edit of them.
+ */
+export function revisionOfMember(
   status: (History & Pick<PoolStatus, 'fallback'>) | undefined,
-  hash: string | undefined,
+  { specHash, gates }: MemberStamp = {},
 ): Revision | undefined {
   const current = currentRevision(status)
-  if (current?.specHash === hash) return current
+  if (current?.specHash === specHash && current?.gates === gates) return current
+  const fallback =
+    status?.fallback?.specHash === specHash ? findRevision(status, status?.fallback?.revision) : undefined
   // A new Kobe may give a stored template another hash than its revision has.
-  if (status?.fallback?.specHash === hash) return findRevision(status, status?.fallback?.revision)
-  return status?.revisions?.findLast(({ specHash }) => specHash === hash)
+  const withHash = (status?.revisions ?? []).filter((one) => one.specHash === specHash || one === fallback)
+  const known = withHash.flatMap((one) => one.gates ?? [])
+  const matching = withGates(withHash, known.find((one) => one === gates) ?? known[0])
+  return matching.find((one) => one === current) ?? matching.find((one) => one === fallback) ?? matching.at(-1)
 }
+
+/** A revision from an earlier release records no gates, and may have had any. */
+const withGates = (revisions: readonly Revision[], wanted: string | undefined): Revision[] =>
+  revisions.filter(({ gates = wanted }) => gates === wanted)
 
 /** The revisions that have worked and were not undone, newest first. */
 export const workingRevisions = ({ revisions = [] }: History): Revision[] =>
   revisions.filter(({ worked, undone }) => worked && !undone).reverse()
 
-/** Where an undo goes by default. `template` is the digest of the current one, or undefined if that cannot be read. */
-export const undoTarget = (history: History, template: string | undefined): Revision | undefined =>
-  workingRevisions(history).find((revision) => revision.template !== template)
+/** Where an undo goes by default. `inUse` is undefined if the template cannot be read. */
+export const undoTarget = (history: History, inUse: Content | undefined): Revision | undefined =>
+  workingRevisions(history).find((revision) => !isSameContent(revision, inUse))
 
-export const undoAdvice = (pool: string, revision: number): string =>
-  `\`kobe pool undo ${pool}\` returns to revision ${revision}`
+/** On a pinned pool, an undo does nothing without `--to`. */
+export const undoCommand = (pool: string, revision: number, { pin }: History = {}): string =>
+  `kobe pool undo ${pool}${pin ? ` --to ${revision}` : ''}`
 
-/** Why idle members with this hash are not handed out, if they are not. */
-export function whyWithdrawn(history: History | undefined, hash: string | undefined): 'undone' | 'paused' | undefined {
-  const revision = revisionOfHash(history, hash)
+export const undoAdvice = (pool: string, revision: number, history: History | undefined): string =>
+  `\`${undoCommand(pool, revision, history)}\` returns to revision ${revision}`
+
+/** Whether the readiness gates were edited, and no member of the current template has passed the new ones yet. */
+export function hasUntestedGates(history: History | undefined): boolean {
+  const current = currentRevision(history)
+  const withHash = history?.revisions?.filter(({ specHash }) => specHash === current?.specHash) ?? []
+  const same = withGates(withHash, current?.gates)
+  return same.length < withHash.length && !same.some(({ worked }) => worked)
+}
+
+/** Whether the status was written for other readiness gates. A status from an earlier release records none. */
+export const hasNewGates = (
+  status: Pick<PoolStatus, 'currentGates'> | undefined,
+  { gates }: Pick<MemberStamp, 'gates'>,
+): boolean => status?.currentGates !== undefined && status.currentGates !== gates
+
+/** Why an idle member is not handed out, if it is not. */
+export function whyWithdrawn(
+  history: History | undefined,
+  member: MemberStamp | undefined,
+): 'undone' | 'paused' | undefined {
+  const revision = revisionOfMember(history, member)
   if (revision === undefined) return undefined
   const paused = history?.pause?.problem ? undefined : findRevision(history, history?.pause?.revision)
   if (paused !== undefined && isSameBuild(revision, paused)) return undefined
@@ -56,12 +104,21 @@ export function whyWithdrawn(history: History | undefined, hash: string | undefi
 export function hasUnobservedChange({ metadata, status }: ClusterPool): boolean {
   if ((status?.observedGeneration ?? Number.POSITIVE_INFINITY) < (metadata.generation ?? 0)) return true
   const current = currentRevision(status)
-  return current !== undefined && (current.specHash !== status?.currentSpecHash || current.restart !== status.restart)
+  if (current === undefined) return false
+  return (
+    current.specHash !== status?.currentSpecHash || current.restart !== status.restart || hasNewGates(status, current)
+  )
 }
 
-/** Whether the pool, as it last reported, is in an upgrade to a template that has not worked yet. */
+/** Whether the pool, as it last reported, is in an upgrade to a template or to gates that have not worked yet. */
 export const isUpgradeUnproven = ({ status }: ClusterPool): boolean =>
-  status?.upgrade !== undefined && status.workingSpecHash !== status.currentSpecHash
+  status?.upgrade !== undefined && (status.workingSpecHash !== status.currentSpecHash || hasUntestedGates(status))
+
+/** Returns the `Stalled` condition, unless it only reports a pin. A pinned pool works, and is Stalled for GitOps tools alone. */
+export function stallOf({ status }: ClusterPool): Condition | undefined {
+  const stalled = findCondition(status?.conditions, ConditionType.Stalled)
+  return stalled?.status === 'True' && stalled.reason !== Reason.Pinned ? stalled : undefined
+}
 
 export function describePause(pool: string, { pause, revision }: History): string | undefined {
   if (pause === undefined) return undefined
@@ -72,7 +129,14 @@ export function describePause(pool: string, { pause, revision }: History): strin
 }
 
 export function describePin(pool: string, { pin, revision }: History): string | undefined {
-  return (
-    pin && `the pool uses revision ${revision} until its template changes, or until \`kobe pool undo ${pool} --clear\``
-  )
+  if (pin === undefined) return undefined
+  const configs = pin.bootstraps ?? []
+  const undone = configs.filter((config) => config.undone).map(({ name }) => name)
+  const waiting = configs.filter((config) => config.waiting).map(({ name }) => name)
+  const subject = undone.length === 0 ? 'its template' : `its template or BootstrapConfig ${someOf(undone)}`
+  const end = `the pool uses revision ${revision} until ${subject} changes, or until \`kobe pool undo ${pool} --clear\``
+  return waiting.length === 0 ? end : `${end}; the edit of BootstrapConfig ${someOf(waiting)} waits until then`
 }
+
+export const describeReapplied = (revision: number, changes: readonly string[]): string =>
+  `revision ${revision} ended the pin, and still has what was undone: ${someOf(changes)}`

@@ -2,19 +2,20 @@
 
 import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { holdsForAddons } from '../addon-workloads.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { hasFallback, holdsForAddons } from '../addon-workloads.ts'
 import type { PoolFacts } from '../facts.ts'
 import { gatherFacts } from '../gather-facts.ts'
 import { ignoredSettings } from '../notice.ts'
-import type { PoolObserved } from '../observed.ts'
-import { digestOf } from '../observed.ts'
+import type { KnownHash, PoolObserved } from '../observed.ts'
 import { resolvePoolOptions } from '../resolve-options.ts'
 import { riskyDefaults } from '../risky-defaults.ts'
 import { changedPaths } from '../spec-change.ts'
 import { whyFloorUnreachable } from '../unreachable-floor.ts'
 import { unsupportedMessage } from '../unsupported.ts'
 import { driftedCount } from '../upgrade.ts'
-import { currentRevision } from './history.ts'
+import { currentRevision, isSameContent } from './history.ts'
+import { reappliedChanges } from './pin.ts'
 
 interface EditPreview {
   readonly rolls: boolean
@@ -39,30 +40,67 @@ export function previewEdit(before: PoolObserved | undefined, after: PoolObserve
   if (facts.unsupported.length > 0)
     return { ...NO_ROLL, problem: unsupportedMessage(pool.spec.backend.type, facts.unsupported) }
   if (before === undefined) return { ...NO_ROLL, notes: ['the pool is new', ...riskyDefaults(pool.spec)] }
+  return previewChange(before, facts, specHash)
+}
+
+function previewChange(before: PoolObserved, facts: PoolFacts, specHash: KnownHash): EditPreview {
+  const { pool } = facts.observed
   const old = before.specHash.state === 'known' ? before.specHash : undefined
   const notes = sideEffects(before, facts)
-  if (specHash.hash === (old?.hash ?? pool.status?.currentSpecHash)) return { ...NO_ROLL, notes }
   const changes =
     old?.inputs && specHash.inputs ? changedPaths(old.inputs, specHash.inputs) : currentRevision(facts.history)?.changes
-  return rollOf(facts, changes ?? [], notes)
+  if (specHash.hash !== (old?.hash ?? pool.status?.currentSpecHash)) return rollOf(facts, changes ?? [], notes)
+  if (old === undefined || old.gates === specHash.gates) return { ...NO_ROLL, notes }
+  return { ...NO_ROLL, changes: changes ?? [], notes: [...notes, ...gatesNotes(facts)] }
+}
+
+function gatesNotes({ proof, history, observed }: PoolFacts): string[] {
+  if (history.pause !== undefined) return [PAUSED]
+  if (!proof.triesGates) return []
+  const risk = hasFallback(observed.pool.spec) ? '' : '; without a fallback, a gate that never passes stops new jobs'
+  return [`the readiness gates change, so one extra member tries them, and no member is replaced${risk}`]
 }
 
 /** What else the owner would lose or get back. */
-function sideEffects(before: PoolObserved, { observed: { pool, pinned, specHash }, options }: PoolFacts): string[] {
-  const { revision, revisions = [] } = pool.status ?? {}
-  const { warm } = resolvePoolOptions(before.pool.spec, 1)
+function sideEffects(before: PoolObserved, facts: PoolFacts): string[] {
+  const { pool, pinned } = facts.observed
+  const { revisions = [] } = pool.status ?? {}
   const kept = pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS
-  const same = revisions.findLast(({ template }) => template === digestOf(specHash))
+  const same = revisions.findLast((revision) => isSameContent(revision, currentRevision(facts.history)))
   const fate = same?.outcome === 'Failed' ? 'has failed' : same?.undone && 'was undone'
   return [
-    before.pinned &&
-      `the pin of revision ${revision} ${pinned ? 'stays' : 'ends, so any undone change that is still in the file comes back'}`,
+    before.pinned && (pinned ? pinStays(facts) : pinEnds(facts)),
     fate && `this is the template of revision ${same?.number}, which ${fate}`,
-    warm !== options.warm && `the number of Ready members changes from ${warm} to ${options.warm}`,
+    sizeChange(before, facts),
     kept < (before.pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS) &&
       `keptTemplates falls to ${kept}, so older templates are deleted, and no undo can return to them`,
   ].filter((note) => typeof note === 'string')
 }
+
+function pinStays({ history: { revision, pin } }: PoolFacts): string {
+  const waiting = (pin?.bootstraps ?? []).filter((config) => config.waiting).map(({ name }) => name)
+  const edits = waiting.length === 0 ? '' : `, so the edit of BootstrapConfig ${someOf(waiting)} waits until it ends`
+  return `the pin of revision ${revision} stays${edits}`
+}
+
+function pinEnds({ observed }: PoolFacts): string {
+  const reapplied = reappliedChanges(observed)
+  const back = reapplied.length === 0 ? '' : `, and what was undone comes back: ${someOf(reapplied)}`
+  return `the pin of revision ${observed.pool.status?.revision} ends${back}`
+}
+
+function sizeChange(before: PoolObserved, { observed, options, by }: PoolFacts): string | undefined {
+  const { warm } = resolvePoolOptions(before.pool.spec, 1)
+  if (warm === options.warm) return undefined
+  const isKept =
+    options.warm < warm &&
+    observed.pool.spec.upgradePolicy?.maxRecycling === 0 &&
+    by.ready.some(({ drifted }) => drifted)
+  const caveat = isKept ? ', but the outdated ones stay while maxRecycling is 0' : ''
+  return `the number of Ready members changes from ${warm} to ${options.warm}${caveat}`
+}
+
+const PAUSED = 'the pool is paused, so the edit waits for `kobe pool resume`'
 
 function rollOf(facts: PoolFacts, changes: string[], notes: string[]): EditPreview {
   const leased = facts.by.leased.filter(({ drifted }) => drifted).length
@@ -79,7 +117,7 @@ function rollOf(facts: PoolFacts, changes: string[], notes: string[]): EditPrevi
 }
 
 function whyItWaits(facts: PoolFacts): string | undefined {
-  if (facts.history.pause !== undefined) return 'the pool is paused, so the edit waits for `kobe pool resume`'
+  if (facts.history.pause !== undefined) return PAUSED
   if (facts.options.maxRecycling === 0) return 'maxRecycling is 0, so idle members stay until jobs have used them'
   const never = whyFloorUnreachable(facts)
   return never && `the upgrade would stall: ${never}`

@@ -1,4 +1,4 @@
-/** Keeps a pool's history: adds a revision for each change of the spec hash, records its outcome and jobs, and drops the oldest. */
+/** Keeps a pool's history: adds a revision for each change of the spec hash or the gates, records its outcome and jobs, and drops the oldest. */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -11,17 +11,26 @@ import type { KnownHash, LeaseReports, PoolObserved } from '../observed.ts'
 import type { Proof } from '../proof.ts'
 import { changedPaths, changedSources } from '../spec-change.ts'
 import type { Build, History } from './history.ts'
-import { currentRevision, nextNumber, revisionOfHash, workingRevisions } from './history.ts'
+import {
+  currentRevision,
+  findRevision,
+  isSameContent,
+  nextNumber,
+  revisionOfMember,
+  workingRevisions,
+} from './history.ts'
+import { reappliedChanges, updatePin } from './pin.ts'
 import type { Substitute } from './serving.ts'
 
 /** Returns the history in which the observed template is the current revision. */
 export function advanceHistory(observed: PoolObserved, now: number): History {
-  const { pool, specHash, pinned } = observed
-  const { revision, revisions = revisionOfEarlierRelease(observed, now), pin, pause, restart } = pool.status ?? {}
+  const { pool, specHash, pinned, applied } = observed
+  const { revision, pin, pause, restart } = pool.status ?? {}
+  const revisions = withStoredGates(pool.status?.revisions ?? revisionOfEarlierRelease(observed, now), observed)
   const before = omitUndefined<History>({
     revision: revision ?? revisions[0]?.number,
     revisions,
-    pin: pinned && pin,
+    pin: pin && pinned && applied && updatePin(pin, applied, pinned),
     pause,
     restart,
   })
@@ -30,23 +39,36 @@ export function advanceHistory(observed: PoolObserved, now: number): History {
   const build = omitUndefined<Build & { specHash: string }>({
     specHash: specHash.hash,
     template: specHash.digest ?? specHash.hash,
+    gates: specHash.gates,
     restart,
   })
   if (last !== undefined && isUnchanged(last, pool, specHash))
     return { ...before, revisions: revisions.map((one) => (one === last ? { ...one, ...build } : one)) }
+  const reapplied = reappliedChanges(observed)
   const added = omitUndefined<Revision>({
     ...build,
     number: nextNumber(before),
     createdAt: formatTimestamp(now),
     ...changeSince(observed, last, build),
+    reapplied: reapplied.length > 0 ? reapplied : undefined,
     outcome: 'Progressing',
   })
   return { ...before, revision: added.number, revisions: [...revisions, added] }
 }
 
 /** A new hash algorithm gives the same template another hash. */
-function isUnchanged({ specHash: hash }: Revision, { status }: ClusterPool, present: KnownHash): boolean {
+function isUnchanged({ specHash: hash, gates }: Revision, { status }: ClusterPool, present: KnownHash): boolean {
+  if (gates !== undefined && gates !== present.gates) return false
   return driftOf(omitUndefined({ hash, version: status?.specHashSources?.version }), present) !== 'drifted'
+}
+
+/** An earlier release did not record a revision's gates, but stored those with which its template first worked. */
+function withStoredGates(revisions: Revision[], { pool, templates }: PoolObserved): Revision[] {
+  if (pool.status?.currentGates !== undefined) return revisions
+  return revisions.map((revision) => {
+    const stored = revision.gates === undefined && revision.worked ? templates.read(revision) : undefined
+    return stored?.state === 'usable' && stored.gates !== undefined ? { ...revision, gates: stored.gates } : revision
+  })
 }
 
 /** The template that a release without revisions has stored for its fallback becomes revision 1. */
@@ -66,7 +88,8 @@ function changeSince(
   build: Build,
 ): Pick<Revision, 'source' | 'changes'> {
   if (last === undefined || specHash.state !== 'known') return { source: 'Initial' }
-  if (last.template === build.template) return { source: last.restart === build.restart ? 'Kobe' : 'Restart' }
+  if (isSameContent({ ...build, ...last }, build))
+    return { source: last.restart === build.restart ? 'Kobe' : 'Restart' }
   const stored = templates.read(last)
   const before = specHash.previousInputs ?? (stored.state === 'usable' ? stored.inputs : undefined)
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
@@ -79,9 +102,12 @@ function changeSince(
 /** Returns the history to store. `outcome` is that of the current revision, or undefined while the template cannot be read. */
 export function recordHistory(facts: PoolFacts, outcome: Revision['outcome'] | undefined): History {
   const { history, observed } = facts
+  const { status } = observed.pool
+  // A lease records only the spec hash, so its job counts for the gates that serve.
+  const gates = (findRevision(status, status?.fallback?.revision) ?? currentRevision(status))?.gates
   const jobs = Map.groupBy(
     observed.reports?.jobs ?? [],
-    ({ specHash }) => revisionOfHash(observed.pool.status, specHash)?.number,
+    ({ specHash }) => revisionOfMember(status, { specHash, gates })?.number,
   )
   const revisions = keptRevisions(facts).map((revision): Revision => {
     const isOpen = revision.outcome === 'Progressing' || revision.outcome === 'Untried'
@@ -102,7 +128,7 @@ function withJobs(revision: Revision, reported: LeaseReports['jobs'] | undefined
 /** A withdrawn member keeps its revision in the history. Without that entry, it would be handed out. */
 function keptRevisions({ history, withdrawn }: PoolFacts): Revision[] {
   const { revisions = [], revision, pin, pause } = history
-  const ofMembers = withdrawn.map(({ specHash }) => revisionOfHash(history, specHash)?.number)
+  const ofMembers = withdrawn.map((member) => revisionOfMember(history, member)?.number)
   const needed = [revision, pin?.from, pause?.revision, workingRevisions(history)[0]?.number, ...ofMembers]
   return revisions.filter(({ number }, place) => place >= revisions.length - MAX_REVISIONS || needed.includes(number))
 }

@@ -24,26 +24,26 @@ import type { Proof } from '../proof.ts'
 import { withTemplateFields } from '../template-fields.ts'
 import type { History } from './history.ts'
 import { currentRevision, findRevision, isSameBuild, workingRevisions } from './history.ts'
+import { pinHolds } from './pin.ts'
 
 export function withTemplate(pool: ClusterPool, template: Template['spec']): ClusterPool {
   return { ...pool, spec: withTemplateFields(pool.spec, template) }
 }
 
-/** `applied` is the hash of the spec. A spec that cannot be read keeps the pin, because its BootstrapConfig may come back unchanged. */
+/** `applied` is the hash of the spec. */
 export function currentTemplate(
   pool: ClusterPool,
   applied: SpecHashState,
   templates: StoredTemplates,
 ): CurrentTemplate {
   const { pin, restart } = pool.status ?? {}
-  const revision = pin && currentRevision(pool.status)
-  if (revision === undefined || (applied.state === 'known' && applied.digest !== pin?.template))
-    return { pool, specHash: applied }
-  const pinned = templates.read(omitUndefined({ template: revision.template, restart }))
+  const revision = currentRevision(pool.status)
+  if (pin === undefined || revision === undefined || !pinHolds(pin, applied)) return { pool, specHash: applied }
+  const pinned = templates.read(omitUndefined({ template: revision.template, gates: revision.gates, restart }))
   if (pinned.state === 'usable')
-    return { pool: withTemplate(pool, pinned.spec), specHash: { ...pinned, state: 'known' }, pinned }
+    return { pool: withTemplate(pool, pinned.spec), specHash: { ...pinned, state: 'known' }, pinned, applied }
   const message = `the pinned revision ${revision.number} cannot be built: ${pinned.message}; run \`kobe pool undo ${pool.metadata.name}\` with --to or --clear`
-  return { pool, specHash: { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }, pinned }
+  return { pool, specHash: { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }, pinned, applied }
 }
 
 /** An earlier revision that should serve in place of the current template. */
@@ -62,6 +62,7 @@ export function substituteOf(observed: PoolObserved, history: History, proof: Pr
   const current = specHash.state === 'known' ? currentRevision(history) : undefined
   if (current !== undefined && isSameBuild(current, revision)) return undefined
   const template = templates.read(revision)
-  if (template.state === 'usable' && template.hash === current?.specHash) return undefined
+  if (template.state === 'usable' && template.hash === current?.specHash && template.gates === current.gates)
+    return undefined
   return { why: paused ? 'pause' : 'fallback', revision, template }
 }

@@ -6,10 +6,9 @@ import type { TrialStatus } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { awaitedWorkloads, describeWorkload, holdsForAddons } from '../addon-workloads.ts'
 import type { PoolFacts, Trial } from '../facts.ts'
-import type { Member } from '../member.ts'
-import { digestOf } from '../observed.ts'
+import { isOfCurrentRevision, type Member } from '../member.ts'
 import { FAILING_AFTER } from '../phase.ts'
-import { currentRevision, undoTarget, workingRevisions } from './history.ts'
+import { currentRevision, hasNewGates, undoTarget, workingRevisions } from './history.ts'
 
 type Facts = Omit<PoolFacts, 'trial'>
 
@@ -38,8 +37,11 @@ export function trialOf(facts: Facts): Trial | undefined {
 function findingsOf(facts: Facts): TrialStatus {
   const { pool, specHash } = facts.observed
   if (specHash.state !== 'known') return pool.status?.trial ?? {}
-  const before = specHash.hash === pool.status?.currentSpecHash ? pool.status.trial : undefined
-  const unstarted = facts.members.filter((one) => one.specHash === specHash.hash && whyUnstarted(facts, one))
+  const isSameRevision = specHash.hash === pool.status?.currentSpecHash && !hasNewGates(pool.status, specHash)
+  const before = isSameRevision ? pool.status?.trial : undefined
+  // If only the gates are new, the addons have already started once.
+  const tried = specHash.hash === facts.proof.workingSpecHash ? [] : facts.members
+  const unstarted = tried.filter((one) => one.specHash === specHash.hash && whyUnstarted(facts, one))
   const unstartedSince = before?.unstartedSince ?? (unstarted.length > 0 ? formatTimestamp(facts.now) : undefined)
   const failure = before?.failure ?? failedMembers(facts) ?? overdueAddon(facts, unstarted, unstartedSince)
   return omitUndefined({ unstartedSince, failure })
@@ -68,14 +70,14 @@ function overdueAddon(facts: Facts, unstarted: readonly Member[], since: string 
 }
 
 function hasNothingToTry({ observed: { specHash }, members, by, options, queueDepth }: Facts): boolean {
-  if (specHash.state !== 'known' || members.some(({ drifted, bucket }) => !drifted && bucket !== 'recycling'))
+  if (specHash.state !== 'known' || members.some((one) => isOfCurrentRevision(one) && one.bucket !== 'recycling'))
     return false
   return options.warm + queueDepth === 0 || by.leased.length >= options.ceiling
 }
 
 /** If the same template worked before a restart or an upgrade of Kobe, an older template is no remedy. */
 function helpfulUndo({ observed: { specHash, templates }, history }: Facts): number | undefined {
-  const target = undoTarget(history, digestOf(specHash))
+  const target = undoTarget(history, specHash.state === 'known' ? currentRevision(history) : undefined)
   return target && target === workingRevisions(history)[0] && templates.read(target).state === 'usable'
     ? target.number
     : undefined

@@ -1,5 +1,5 @@
 /**
- * Rule 2. In backoff (`now < nextAttemptAt`) only rules 1 and 5 run, and a fallback; Ready members keep serving.
+ * Rule 2. In backoff (`now < nextAttemptAt`) only the rules that set `inBackoff` run, and Ready members keep serving.
  * Demand does not shorten the wait: what just failed is most likely to fail again.
  */
 

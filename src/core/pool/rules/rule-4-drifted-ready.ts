@@ -70,7 +70,9 @@ interface Decision {
 function decideWithProof(facts: PoolFacts, draft: Draft, wanted: number): Decision {
   if (!facts.proof.isPending || facts.options.maxRecycling === 0) return decide(facts, draft, wanted)
   if (needsPlaceForTrial(facts, draft)) return decide(facts, draft, 1)
-  const message = 'Holding drift recycle: no member of the new template is Ready with its addons started'
+  const message = facts.proof.triesGates
+    ? 'Holding drift recycle: no member has passed the edited readiness gates'
+    : 'Holding drift recycle: no member of the new template is Ready with its addons started'
   return { allowed: 0, hold: { reason: Reason.UpgradeHeld, message } }
 }
 

@@ -26,7 +26,7 @@ export const scaleUpRule: PoolRule = {
     const limit = limits(facts, draft, missing).reduce((least, next) => (next.room < least.room ? next : least))
     const actions = creates(facts, draft, Math.max(0, Math.min(missing, limit.room)))
     const notes = actions.length < missing ? [held(limit, missing - actions.length)] : []
-    if (actions.length > 0) notes.unshift(facts.fallback ? TRIAL : scalingUp(targetOf(facts, draft), actions.length))
+    if (actions.length > 0) notes.unshift(whyCreated(facts, targetOf(facts, draft), actions.length))
     return { actions, notes, wakeAt: actions.length > 0 ? [facts.now + facts.options.creatingTimeoutMs + 1] : [] }
   },
 }
@@ -83,8 +83,11 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
 const creates = (facts: PoolFacts, draft: Draft, count: number): PoolAction[] =>
   createMembers(facts, draft, count, restoredOrigin(facts))
 
-export const restoredOrigin = ({ snapshots: { usable } }: PoolFacts): Origin | undefined =>
-  usable && { restore: { from: { name: usable.name, uid: usable.uid }, settings: usable.settings } }
+/** Untested gates are tried without the snapshot, because the failure of a restored member would count against the snapshot. */
+export function restoredOrigin({ snapshots: { usable }, proof }: PoolFacts): Origin | undefined {
+  if (usable === undefined || proof.triesGates) return undefined
+  return { restore: { from: { name: usable.name, uid: usable.uid }, settings: usable.settings } }
+}
 
 /** Members have the current template, unless `from` is a stored one. */
 export function createMembers(
@@ -106,12 +109,17 @@ export function createMembers(
       index,
       specHash: specHash.hash,
       specHashVersion: specHash.version,
+      ...(specHash.gates && { gates: specHash.gates }),
       ...(origin && { origin }),
     }
   })
 }
 
-const TRIAL: Note = { reason: Reason.ScalingUp, message: 'Creating 1 member to try the new template', level: 'Info' }
+function whyCreated({ fallback, proof }: PoolFacts, target: Target, count: number): Note {
+  if (fallback === undefined && target.have < target.total) return scalingUp(target, count)
+  const message = `Creating 1 member to try the new ${proof.triesGates ? 'readiness gates' : 'template'}`
+  return { reason: Reason.ScalingUp, message, level: 'Info' }
+}
 
 const held = (limit: Limit, missing: number): Note => ({
   reason: limit.reason,

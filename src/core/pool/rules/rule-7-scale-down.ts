@@ -1,47 +1,98 @@
 /**
- * Rule 7. Removes surplus Ready members, longest idle first. Nothing goes while a Ready member is drifted, also when paused:
- * surge and drift are settled first.
+ * Rule 7. Removes surplus Ready members, longest idle first.
  * - Surplus of an upgrade that is over, and of a fixed pool, goes at once.
  * - Other surplus of a scaling pool goes after `scaleDownAfter` without use.
  * - A member that the host has no room for goes as soon as it is not needed.
+ *
+ * While an upgrade is replacing members, nothing goes, because that upgrade removes the surplus itself. An upgrade that is paused, held or
+ * has failed may last for days, so the pool shrinks meanwhile. The exception is `maxRecycling: 0`, which keeps every outdated member.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
-import type { Member } from '../member.ts'
+import { type Draft, type PoolFacts, type PoolRule, type RuleOutcome, remaining } from '../facts.ts'
+import { isOfCurrentRevision, type Member } from '../member.ts'
 import { recycle } from '../recycle.ts'
+import { currentRevision } from '../revisions/history.ts'
 import { targetOf } from '../target.ts'
+import { inBackoff } from './rule-2-backoff.ts'
 
 export const scaleDownRule: PoolRule = {
   name: 'scale-down',
-  inBackoff: false,
+  inBackoff: true,
   unseenWrites: false,
   apply(facts, draft) {
+    const { observed, by, withdrawn, proof, fallback } = facts
     // Drift cannot be ruled out while the template is unknown.
-    if (facts.observed.specHash.state !== 'known') return {}
-    if (facts.by.ready.some((member) => member.drifted)) return {}
-    const needed = targetOf(facts, draft).total
-    const free = remaining(facts.by.ready, draft).filter((member) => !facts.claimed.has(member.uid))
-    const surplus = free.length - needed
-    const blocked = surplusBlocked(facts, draft, surplus)
-    const { gone, wakeAt } = surplusReady(facts, free, surplus)
-    const cause = facts.observed.pool.status?.upgrade === undefined ? Reason.ScalingDown : Reason.SurgeSurplus
-    const message = `Surplus: ${free.length} Ready, ${needed} needed; recycling`
-    return { ...recycle([...gone, ...blocked], () => ({ reason: 'scale_down', cause, message })), wakeAt }
+    const mayHaveOutdated = observed.specHash.state !== 'known' || by.ready.some((member) => member.drifted)
+    const isMixed = mayHaveOutdated || withdrawn.length > 0 || proof.triesGates || fallback !== undefined
+    if (isMixed && isHalted(facts))
+      return mayHaveOutdated && observed.pool.spec.upgradePolicy?.maxRecycling === 0 ? {} : shrinkHalted(facts, draft)
+    return mayHaveOutdated || inBackoff(facts) ? {} : shrink(facts, draft)
   },
 }
 
-function surplusReady({ options, observed, now }: PoolFacts, free: readonly Member[], surplus: number) {
-  if (surplus <= 0) return { gone: [], wakeAt: [] }
-  const byIdle = [...free].sort((left, right) => left.idleSince - right.idleSince || left.index - right.index)
-  const atOnce = options.scales ? surgeSurplus(observed.pool.status?.upgrade !== undefined, options.maxSurge) : surplus
-  const { scaleDownAfterMs } = options
-  const due = (member: Member): number => member.idleSince + (scaleDownAfterMs ?? Number.POSITIVE_INFINITY)
-  const gone = byIdle.slice(0, surplus).filter((member, place) => place < atOnce || due(member) <= now)
-  const wakeAt = byIdle.slice(0, surplus).map(due).filter(Number.isFinite)
-  return { gone, wakeAt }
+const isHalted = ({ history, proof, trial }: PoolFacts): boolean =>
+  history.pause !== undefined || (trial?.isUpgrade === true && (proof.isPending || trial.failure !== undefined))
+
+const freeMembers = ({ by, claimed }: PoolFacts, draft: Draft): Member[] =>
+  remaining(by.ready, draft).filter((member) => !claimed.has(member.uid))
+
+const longestIdleFirst = (left: Member, right: Member): number =>
+  left.idleSince - right.idleSince || left.index - right.index
+
+function shrink(facts: PoolFacts, draft: Draft): RuleOutcome {
+  const { options, observed, history } = facts
+  const { upgrade } = observed.pool.status ?? {}
+  const needed = targetOf(facts, draft).total
+  const free = freeMembers(facts, draft).sort(longestIdleFirst)
+  // An edit of the gates replaces no member, so the extra member that has tried them is the one that goes.
+  const gates = currentRevision(history)?.gates
+  if (upgrade !== undefined) free.sort((left, right) => Number(right.gates === gates) - Number(left.gates === gates))
+  const surplus = free.length - needed
+  const atOnce =
+    upgrade === undefined ? 0 : Math.max(options.maxSurge, Number(upgrade.oldHash === undefined && options.warm > 0))
+  const { gone, wakeAt } = dueMembers(facts, free.slice(0, Math.max(0, surplus)), atOnce)
+  const cause = upgrade === undefined ? Reason.ScalingDown : Reason.SurgeSurplus
+  return { ...remove([...gone, ...surplusBlocked(facts, draft, surplus)], cause, free.length, needed), wakeAt }
 }
 
-const surgeSurplus = (upgrading: boolean, maxSurge: number): number => (upgrading ? maxSurge : 0)
+/**
+ * Withdrawn members go first, and those of the last template that worked go last. One member of the new revision is kept apart and is not
+ * counted: otherwise a small pool would give up its last working member for one that does not work.
+ */
+function shrinkHalted(facts: PoolFacts, draft: Draft): RuleOutcome {
+  const { options, withdrawn, proof, observed, trial } = facts
+  const { total, surge, warm, queue, demand } = targetOf(facts, draft)
+  const free = freeMembers(facts, draft)
+  const idle = [...remaining(withdrawn, draft), ...free]
+  const isKnown = observed.specHash.state === 'known'
+  const isTrial = (member: Member): boolean =>
+    isKnown && isOfCurrentRevision(member) && (!proof.hasWorked || withdrawn.includes(member))
+  const tries = total > 0 || trial?.isRetried ? idle.filter(isTrial).sort(longestIdleFirst).at(-1) : undefined
+  const rank = (member: Member): number =>
+    withdrawn.includes(member) ? 0 : member.fallback || member.specHash === proof.workingSpecHash ? 2 : 1
+  const others = idle.filter((one) => one !== tries).sort((a, b) => rank(a) - rank(b) || longestIdleFirst(a, b))
+  // The first place of the surge belongs to the member that tries the new revision. An unknown template may need all of them.
+  const needed = warm + queue + demand + (isKnown ? Math.max(0, surge - 1) : options.maxSurge)
+  const kept = Math.max(needed, options.floor - Number(tries !== undefined && free.includes(tries)))
+  const { gone, wakeAt } = dueMembers(facts, others.slice(0, Math.max(0, others.length - kept)), 0)
+  return { ...remove(gone, Reason.ScalingDown, others.length, kept), wakeAt }
+}
+
+function remove(members: readonly Member[], cause: Reason, ready: number, needed: number): RuleOutcome {
+  const message = `Surplus: ${ready} Ready, ${needed} needed; recycling`
+  return recycle(members, () => ({ reason: 'scale_down', cause, message }))
+}
+
+/** In a scaling pool, only the first `atOnce` members go without waiting for `scaleDownAfter`. */
+function dueMembers(
+  { options, now }: PoolFacts,
+  surplus: readonly Member[],
+  atOnce: number,
+): { gone: Member[]; wakeAt: number[] } {
+  const due = (member: Member): number => member.idleSince + (options.scaleDownAfterMs ?? Number.POSITIVE_INFINITY)
+  const gone = surplus.filter((member, place) => !options.scales || place < atOnce || due(member) <= now)
+  return { gone, wakeAt: surplus.map(due).filter(Number.isFinite) }
+}
 
 function surplusBlocked({ by }: PoolFacts, draft: Draft, surplusOfReady: number): Member[] {
   const blocked = remaining(by.creating, draft).filter((member) => member.unschedulable)

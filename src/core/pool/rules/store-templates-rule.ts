@@ -1,12 +1,17 @@
-/** Stores the current template, and deletes those that are no longer kept. */
+/** Stores the template in the spec, keeps the history in the stored templates up to date, and deletes those that are no longer kept. */
 
+import { templateSecretName } from '../../../api/v1alpha1/labels.ts'
 import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import type { Note } from '../../plan.ts'
 import { sameStatus } from '../../status-equality.ts'
 import type { PoolAction } from '../action.ts'
 import { hasFallback } from '../addon-workloads.ts'
 import type { PoolFacts, PoolRule } from '../facts.ts'
 import { digestOf } from '../observed.ts'
 import { currentRevision, findRevision, workingRevisions } from '../revisions/history.ts'
+import { recordHistory } from '../revisions/record.ts'
+import { recordFor, type StoredRecord } from '../revisions/restore.ts'
 
 /** A write that fails does not stop the pool, and is repeated after this time. */
 export const STORE_RETRY_MS = 30_000
@@ -16,17 +21,39 @@ export const storeTemplatesRule: PoolRule = {
   inBackoff: true,
   unseenWrites: true,
   apply(facts) {
-    const { templates, specHash } = facts.observed
+    const { templates, pool } = facts.observed
+    const history = recordHistory(facts, undefined)
     const kept = keptDigests(facts)
-    const digest = digestOf(specHash)
-    const actions = templates.digests
-      .filter((one) => !kept.has(one))
-      .map((one): PoolAction => ({ kind: 'DeleteTemplate', digest: one }))
-    if (digest !== undefined && kept.has(digest) && needsWrite(facts, digest))
-      actions.unshift({ kind: 'StoreTemplate', digest })
-    return { actions, wakeAt: actions.length > 0 ? [facts.now + STORE_RETRY_MS] : [] }
+    const foreign = templates.ownerless.filter(
+      (digest) => !facts.history.revisions?.some(({ template }) => template === digest),
+    )
+    const digests = [...new Set([digestInSpec(facts) ?? [], templates.digests].flat())].filter(
+      (one) => !foreign.includes(one),
+    )
+    const actions = digests.flatMap((digest): PoolAction[] => {
+      if (kept.has(digest)) return writesFor(facts, digest, recordFor(history, digest))
+      return templates.digests.includes(digest) ? [{ kind: 'DeleteTemplate', digest }] : []
+    })
+    const notes = foreign.map((digest) => notAdopted(pool.metadata.name, digest))
+    return { actions, notes, wakeAt: actions.length > 0 ? [facts.now + STORE_RETRY_MS] : [] }
   },
 }
+
+const digestInSpec = ({ observed: { specHash, applied = specHash } }: PoolFacts): string | undefined =>
+  digestOf(applied)
+
+function writesFor(facts: PoolFacts, digest: string, record: StoredRecord): PoolAction[] {
+  const { templates } = facts.observed
+  if (digest === digestInSpec(facts) && needsWrite(facts, digest)) return [{ kind: 'StoreTemplate', digest, record }]
+  const isUpToDate = sameStatus(templates.recordOf(digest), record) && !templates.ownerless.includes(digest)
+  return isUpToDate || !templates.isIntact(digest) ? [] : [{ kind: 'StoreRecord', digest, record }]
+}
+
+const notAdopted = (pool: string, digest: string): Note => ({
+  reason: Reason.TemplateNotAdopted,
+  message: `Secret ${templateSecretName(pool, digest)} has no owner and is not in the pool's history, so it is not used; delete it, or restore the Secrets again before the pool`,
+  level: 'Warning',
+})
 
 function keptDigests({ observed: { pool, templates }, history, proof }: PoolFacts): ReadonlySet<string | undefined> {
   const limit = pool.spec.upgradePolicy?.keptTemplates ?? MAX_REVISIONS
@@ -39,21 +66,17 @@ function keptDigests({ observed: { pool, templates }, history, proof }: PoolFact
   // An earlier release's template that cannot be built has no revision, but may be the only copy of one that worked.
   return new Set([
     ...kept.map((revision) => revision?.template),
+    // The edit that ends a pin is compared with the undone template.
+    limit > 0 ? history.pin?.template : undefined,
     proof.hasWorked ? undefined : templates.earlierRelease,
   ])
 }
 
-/** Gates and `holdUpgrade` are not part of the digest. A revision keeps those with which it first worked. */
+/** An addon's `holdUpgrade` is not part of the digest. A template keeps the value with which it first worked. */
 function needsWrite({ observed: { pool, templates, pinned, specHash } }: PoolFacts, digest: string): boolean {
-  if (pinned !== undefined) return false
   if (!templates.isIntact(digest)) return true
-  if (specHash.state === 'known' && specHash.hash === pool.status?.workingSpecHash) return false
+  if (pinned !== undefined || (specHash.state === 'known' && specHash.hash === pool.status?.workingSpecHash))
+    return false
   const stored = templates.read({ template: digest })
-  return (
-    stored.state === 'usable' &&
-    !(
-      sameStatus(stored.spec.readinessGates, pool.spec.readinessGates) &&
-      sameStatus(stored.spec.addons, pool.spec.addons)
-    )
-  )
+  return stored.state === 'usable' && !sameStatus(stored.spec.addons, pool.spec.addons)
 }

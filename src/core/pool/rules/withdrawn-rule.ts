@@ -18,7 +18,7 @@ export const withdrawnRule: PoolRule = {
     const idle = remaining([...facts.by.creating, ...facts.withdrawn], draft)
     const { undone = [], paused = [] } = Object.groupBy(
       idle,
-      ({ specHash }) => whyWithdrawn(facts.history, specHash) ?? 'offered',
+      (member) => whyWithdrawn(facts.history, member) ?? 'offered',
     )
     const inTheWay = paused.length === 0 ? [] : paused.slice(0, Math.max(0, placesNeeded(facts, draft) - undone.length))
     return recycle([...undone, ...inTheWay], (member) => ({
@@ -36,6 +36,6 @@ function placesNeeded(facts: PoolFacts, draft: Draft): number {
   const leaving =
     by.recycling.filter(({ since }) => now - since < options.creatingTimeoutMs).length + draft.recycled.size
   const overLimit = placesTaken(facts, draft) + missingMembers(facts, draft) - options.ceiling
-  const withoutRoom = by.creating.filter((one) => one.unschedulable && !whyWithdrawn(history, one.specHash)).length
+  const withoutRoom = by.creating.filter((one) => one.unschedulable && !whyWithdrawn(history, one)).length
   return Math.max(overLimit, withoutRoom) - leaving
 }

@@ -1,0 +1,100 @@
+/**
+ * Keeps a pool's history through a restore, which loses the pool's status. Each template Secret carries the revisions of its template, and
+ * that of the pinned template also carries the pin. A pool without a status reads them back from the Secrets that have no owner.
+ */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { ClusterPool, PoolStatus } from '../../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../../api/v1alpha1/pool-revisions.ts'
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { plural } from '../../../base/plural.ts'
+import type { Note, Plan } from '../../plan.ts'
+import type { PoolObserved } from '../observed.ts'
+import type { Build, History } from './history.ts'
+import { currentRevision, findRevision } from './history.ts'
+
+/** The counts of jobs and the outcome are left out, because each of their changes would be a write to the Secret. */
+type StoredRevision = Omit<Revision, 'jobs' | 'outcome'>
+
+export interface StoredRecord extends Pick<History, 'pin' | 'pause'> {
+  readonly revisions: readonly StoredRevision[]
+  /** The number of the pinned revision. It is set with `pin`. */
+  readonly revision?: number
+}
+
+/** Returns the part of the history that belongs in the Secret of a template. */
+export function recordFor(history: History, digest: string): StoredRecord {
+  const { revisions = [], revision, pin, pause } = history
+  const isPinned = pin !== undefined && currentRevision(history)?.template === digest
+  return omitUndefined({
+    revisions: revisions
+      // The undone template may not be stored, and a pin needs its revision.
+      .filter(({ template, number }) => template === digest || (isPinned && number === pin.from))
+      .map(({ jobs: _jobs, outcome: _outcome, ...stored }) => stored),
+    revision: isPinned ? revision : undefined,
+    pin: isPinned ? pin : undefined,
+    pause: findRevision(history, pause?.revision)?.template === digest ? pause : undefined,
+  })
+}
+
+export const isNewPool = ({ status }: ClusterPool): boolean => (status?.revisions ?? status?.conditions) === undefined
+
+/**
+ * Returns undefined unless the pool has no status and finds restored templates. The plan writes only the history, because the next pass
+ * needs it to know which template is current, and whether the pin still holds.
+ */
+export function planRestore(observed: PoolObserved, now: number): Plan<never, PoolStatus> | undefined {
+  const { pool, crdProblem } = observed
+  const history = isNewPool(pool) && crdProblem === undefined ? restoredHistory(observed, now) : undefined
+  if (history === undefined) return undefined
+  const message = `Read ${plural(history.revisions?.length ?? 0, 'revision')} from the restored template Secrets`
+  const notes: Note[] = [{ reason: Reason.HistoryRestored, message, level: 'Info' }]
+  return { actions: [], notes, status: { ...NEW_STATUS, ...pool.status, ...history } }
+}
+
+const NEW_STATUS: PoolStatus = {
+  ready: 0,
+  leased: 0,
+  creating: 0,
+  recycling: 0,
+  unhealthy: 0,
+  quarantined: 0,
+  queueDepth: 0,
+  drifted: 0,
+  highestIndex: 0,
+  maxAttemptedIndex: 0,
+  lastReadyMaxIndex: 0,
+  consecutiveFailures: 0,
+  failures: [],
+}
+
+function restoredHistory(observed: PoolObserved, now: number): History | undefined {
+  const { templates } = observed
+  const records = templates.ownerless.flatMap((digest) => templates.recordOf(digest) ?? [])
+  const byNumber = new Map(records.flatMap((record) => record.revisions).map((one) => [one.number, one]))
+  const recorded = [...byNumber.values()].sort((left, right) => left.number - right.number)
+  const revisions = [...recorded, ...unrecordedRevisions(observed, recorded.at(-1)?.number ?? 0, now)].map(
+    (one): Revision => ({ ...one, outcome: one.worked ? 'Complete' : 'Superseded' }),
+  )
+  if (revisions.length === 0) return undefined
+  const pinned = records.find(({ pin }) => pin !== undefined)
+  const last = revisions.findLast(({ undone }) => !undone) ?? revisions.at(-1)
+  const current = findRevision({ revisions }, pinned?.revision) ?? last
+  const pause = records.find((record) => record.pause !== undefined)?.pause
+  return omitUndefined({ revisions, revision: current?.number, restart: current?.restart, pin: pinned?.pin, pause })
+}
+
+/** A backup from an earlier release does not say which template worked. Each gets a number, so that an undo with `--to` reaches it. */
+function unrecordedRevisions({ templates }: PoolObserved, lastNumber: number, now: number): StoredRevision[] {
+  const usable = templates.ownerless
+    .filter((digest) => templates.recordOf(digest) === undefined)
+    .flatMap((template) => {
+      const stored = templates.read({ template })
+      return stored.state === 'usable'
+        ? omitUndefined<Build & { specHash: string }>({ template, specHash: stored.hash, gates: stored.gates })
+        : []
+    })
+  const createdAt = formatTimestamp(now)
+  return usable.map((build, place) => ({ ...build, number: lastNumber + 1 + place, createdAt, source: 'Initial' }))
+}
