@@ -5,7 +5,20 @@ import type { PrunedField } from './pruning.ts'
 import type { Budget, CleanupFault, KindName } from './world.ts'
 
 /** Changes of the spec by a person. */
-export type Edit = 'v1' | 'v2' | 'bad' | 'hang' | 'full' | 'stuck' | 'pause' | 'resume' | 'grow' | 'shrink'
+export type Edit =
+  | 'v1'
+  | 'v2'
+  | 'bad'
+  | 'hang'
+  | 'full'
+  | 'stuck'
+  | 'pause'
+  | 'resume'
+  | 'grow'
+  | 'shrink'
+  | 'gate'
+  | 'badGate'
+  | 'noGate'
 
 export type Command = 'pause' | 'resume' | 'restart' | 'undo' | 'clear'
 
@@ -17,6 +30,10 @@ export interface WorldConfig {
   readonly pruned?: readonly PrunedField[]
   /** What a person may change, in any order. */
   readonly edits?: readonly Edit[]
+  /** An edit that has rolled out before the exploration begins. */
+  readonly rolledOut?: Edit
+  /** The pool uses a shared BootstrapConfig, whose edits count against the budget of edits too. */
+  readonly shared?: boolean
   readonly commands?: readonly Command[]
   /** Kinds whose watch may lag. */
   readonly lagging?: readonly KindName[]

@@ -1,10 +1,12 @@
 /** The controllers' dependencies, as views of a session's world. All the state that they keep is part of that world. */
 
 import type { ResourceType } from '../../../src/api/resource.ts'
+import type { BootstrapConfig } from '../../../src/api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { connectTokenSecretName, kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
+import { digestOfGates } from '../../../src/controllers/pool/spec-inputs.ts'
 import type { LastProbe } from '../../../src/core/lease/queue-view.ts'
 import type { Template } from '../../../src/core/pool/observed.ts'
 import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
@@ -15,7 +17,7 @@ import { ApiClient, isTemplate } from './api-client.ts'
 import { WorldBackend } from './clusters.ts'
 import { crdProblemOf } from './pruning.ts'
 import type { Session } from './session.ts'
-import { hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thing, viewed } from './world.ts'
+import { contentOf, hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thing, viewed } from './world.ts'
 
 const nothing = (): undefined => undefined
 const EMPTY = { get: nothing }
@@ -79,13 +81,23 @@ class Cache {
   }
 }
 
-const hashState = (template: Parameters<typeof hashOf>[0]) => ({
-  state: 'known',
-  hash: hashOf(template),
-  digest: template.spec.cluster.version,
-  version: SPEC_HASH_VERSION,
-  sources: { spec: hashOf(template) },
-})
+const hashState = (template: Parameters<typeof hashOf>[0] & { spec: Template['spec'] }, shared?: BootstrapConfig) => {
+  const { spec } = template
+  const content = contentOf(shared)
+  const hash = hashOf(template, content)
+  return {
+    state: 'known',
+    hash,
+    digest: spec.cluster.version + content,
+    gates: digestOfGates(spec),
+    parts: () => ({
+      spec: spec.cluster.version,
+      bootstraps: spec.bootstraps.map(({ name }) => ({ name, digest: `c${content}` })),
+    }),
+    version: SPEC_HASH_VERSION,
+    sources: { spec: hash },
+  }
+}
 
 const FIXED = {
   activity: { heardAt: nothing, interrupted: nothing, resumed: nothing },
@@ -93,9 +105,9 @@ const FIXED = {
   storeRefusals: new Map(),
   departures: UNORDERED,
   specInputs: {
-    hashOf: hashState,
-    hashOfTemplate: (_pool: ClusterPool, { spec }: Template, _deps: unknown, restart?: number) =>
-      hashState({ spec, status: { restart } }),
+    hashOf: (pool: ClusterPool, { caches }: ControllerDeps) => hashState(pool, caches.bootstraps.get('', 'shared')),
+    hashOfTemplate: (_pool: ClusterPool, { spec, bootstrapConfigs }: Template, _deps: unknown, restart?: number) =>
+      hashState({ spec, status: { restart } }, bootstrapConfigs[0]),
   },
   log: silentLog,
   metrics: {
@@ -115,14 +127,14 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   const id = (): string => `${name}-${session.world.serial}`
   const secrets = {
     get: (_: string, secret: string) => secretOf(session, secret),
-    byIndex: () => session.world.templates,
+    byIndex: (_index: string, owner: string) => (owner.includes('/') ? [] : session.world.templates),
     record: nothing,
     recordDeletion: nothing,
   }
   const deps = {
     __proto__: FIXED,
     client: new ApiClient(session),
-    caches: { pools, instances, leases, secrets, bootstraps: EMPTY, policies: EMPTY },
+    caches: { pools, instances, leases, secrets, bootstraps: { get: () => session.world.shared }, policies: EMPTY },
     crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),

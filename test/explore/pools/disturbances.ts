@@ -4,6 +4,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { leaseStatusOf, releasedStatus } from '../../../src/core/lease/lease-status.ts'
+import { sameStatus } from '../../../src/core/status-equality.ts'
 import { aLease, type LeaseOptions } from '../../support/fixtures/builders.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from './by-hand.ts'
@@ -13,7 +14,17 @@ import type { Edit } from './config.ts'
 import { isReady } from './invariants.ts'
 import { pruned } from './pruning.ts'
 import { copyFaults } from './snapshots.ts'
-import { inDeletion, memberChanged, remember, setCluster, viewed, type World } from './world.ts'
+import {
+  contentOf,
+  gateNamed,
+  inDeletion,
+  memberChanged,
+  remember,
+  setCluster,
+  sharedConfig,
+  viewed,
+  type World,
+} from './world.ts'
 import { deleteInstance, deleteLease, updateInstance, updateLease, updatePool } from './writes.ts'
 
 const spent = (world: World, what: keyof World['budget']): World => ({
@@ -76,8 +87,10 @@ export function release(world: World, name: string): World {
 }
 
 export function editPool(world: World, spec: PoolSpec): World {
-  // An edit may bring back the template that was undone.
-  const promised = world.promised && { only: world.promised.only }
+  const before = world.pool?.spec
+  // Only an edit of the pool's own template or gates may bring back what was undone.
+  const endsPin = !sameStatus([spec.cluster, spec.readinessGates], [before?.cluster, before?.readinessGates])
+  const promised = endsPin ? world.promised && { only: world.promised.only } : world.promised
   return updatePool({ ...world, promised }, {}, (pool) => ({
     ...pool,
     spec,
@@ -93,6 +106,11 @@ export const toVersion =
     addons: spec.addons.map((addon) => ({ ...addon, manifest: version })),
   })
 
+function editShared(world: World): World {
+  const promised = world.promised?.endsWithShared ? { only: world.promised.only } : world.promised
+  return { ...world, promised, shared: sharedConfig(`${contentOf(world.shared)}+`) }
+}
+
 export const EDITS: Readonly<Record<Edit, (spec: PoolSpec) => PoolSpec>> = {
   v1: toVersion('v1'),
   v2: toVersion('v2'),
@@ -104,9 +122,13 @@ export const EDITS: Readonly<Record<Edit, (spec: PoolSpec) => PoolSpec>> = {
   resume: (spec) => ({ ...spec, upgradePolicy: { ...(spec.upgradePolicy ?? { maxSurge: 1 }), maxRecycling: 1 } }),
   grow: (spec) => ({ ...spec, size: spec.size + 1 }),
   shrink: (spec) => ({ ...spec, size: Math.max(0, spec.size - 1) }),
+  gate: (spec) => ({ ...spec, ...gateNamed('web') }),
+  badGate: (spec) => ({ ...spec, ...gateNamed('never') }),
+  noGate: (spec) => ({ ...spec, readinessGates: [] }),
 }
 
 function* edits(world: World): Generator<Step<World>> {
+  if (world.shared) yield disturbance('the shared BootstrapConfig changes', spent(editShared(world), 'edits'))
   for (const edit of world.config.edits ?? []) {
     const before = world.pool?.spec
     if (before === undefined || world.pool?.metadata.deletionTimestamp !== undefined) return

@@ -97,7 +97,7 @@ function encodeEvidence({ memory, now }: World, uid: string): string {
   return [
     member === undefined ? '-' : `${member.state[0]}${member.state === 'Running' ? '' : fresh(member.at)}`,
     probe === undefined ? '-' : `${Math.min(3, probe.failuresInARow)}${fresh(probe.at)}`,
-    gates === undefined ? '' : flag(gates.passed),
+    gates === undefined ? '' : `${flag(gates.passed)}${gates.gates}${gates.passed ? '' : fresh(gates.at)}`,
     destroy === undefined ? '-' : `${flag(destroy.gone)}${fresh(destroy.at)}`,
     kubeconfigPublished === undefined ? '-' : flag(kubeconfigPublished),
     seen === undefined || now - seen.at >= TICK_MS ? '-' : flag(seen.healthy),

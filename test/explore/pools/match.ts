@@ -9,16 +9,16 @@ import { isReady } from './invariants.ts'
 import { describe, passesOf } from './pass.ts'
 import { asServed, isWithdrawn } from './revisions.ts'
 import { snapshotsWrong, withoutGoldens } from './snapshots.ts'
-import { hashOf, TICK_MS, type World } from './world.ts'
+import { hasBadGate, hashOf, TICK_MS, type World } from './world.ts'
 
 export function match(whole: World): 'yes' | 'excused' | { readonly missing: string } {
   const world = withoutGoldens(whole)
-  const pool = world.pool && asServed(world.pool)
+  const pool = asServed(world)
   const isGoing = pool === undefined || pool.metadata.deletionTimestamp !== undefined
   const missing = snapshotsWrong(whole, pool) ?? (isGoing ? afterDeletion(world) : alive(world, pool))
   if (missing === undefined) return 'yes'
-  if (pool === undefined || !NEVER_WORKS.has(pool.spec.cluster.version)) return { missing }
-  const unserved = fallbackWrong(world, pool)
+  if (pool === undefined || !(NEVER_WORKS.has(pool.spec.cluster.version) || hasBadGate(pool.spec))) return { missing }
+  const unserved = fallbackWrong(world, pool) ?? surplusWrong(world, pool)
   return unserved === undefined ? 'excused' : { missing: unserved }
 }
 
@@ -70,7 +70,8 @@ function mayStayDrifted({ instances }: World, pool: ClusterPool): boolean {
   const never = warm > 0 && floor >= warm + surge
   const ready = instances.filter(isReady).length
   const full = instances.length >= ceiling && ready < instances.length && ready <= Math.max(1, floor)
-  return isPaused(pool) || (never && has('Stalled', 'FloorNeverSatisfied')) || (full && has('Upgrading', 'Upgrading'))
+  const waitsForRoom = has('Upgrading', 'Upgrading') || (has('Upgrading', 'UpgradeHeld') && has('Notice', 'AtCeiling'))
+  return isPaused(pool) || (never && has('Stalled', 'FloorNeverSatisfied')) || (full && waitsForRoom)
 }
 
 function isHeldNow({ leases }: World, { metadata, status }: ClusterInstance): boolean {
@@ -104,18 +105,28 @@ function leaseWrong(world: World, pool: ClusterPool, { metadata, status }: Clust
 
 const ceilingOf = ({ spec }: ClusterPool): number => spec.scaling?.maxClusters ?? spec.size + 10
 
-function countWrong({ instances }: World, pool: ClusterPool): string | undefined {
-  const { scaling, size, upgradePolicy } = pool.spec
+function countWrong(world: World, pool: ClusterPool): string | undefined {
+  const { instances } = world
+  const { scaling, size } = pool.spec
   const ready = instances.filter(isReady)
   const leased = instances.length - ready.length
   const wanted = Math.max(0, Math.min(scaling?.minReady ?? size, ceilingOf(pool) - leased))
-  const surge = ready.some((instance) => isDrifted(pool, instance)) ? (upgradePolicy?.maxSurge ?? 1) : 0
   const offered = ready.filter((instance) => !isWithdrawn(pool.status, instance)).length
   if (offered < wanted) return `${offered} of ${wanted} members are Ready`
-  // While the upgrade is paused or held, no member is removed.
-  const paused = ready.some((instance) => isDrifted(pool, instance))
-  return ready.length > wanted + surge && !paused
-    ? `${ready.length} members are Ready, ${wanted} are wanted`
+  if (offered < ready.length || ready.some((instance) => isDrifted(pool, instance))) return surplusWrong(world, pool)
+  return ready.length > wanted ? `${ready.length} members are Ready, ${wanted} are wanted` : undefined
+}
+
+/** An unfinished upgrade may keep its surge or one member that tries it, and the floor. Only `maxRecycling: 0` keeps more. */
+function surplusWrong(
+  { instances }: World,
+  { spec: { scaling, size, upgradePolicy } }: ClusterPool,
+): string | undefined {
+  const { maxSurge = 1, maxRecycling, minReadyDuringUpgrade: floor = 0 } = upgradePolicy ?? {}
+  const most = Math.max(floor, (scaling?.minReady ?? size) + Math.max(1, maxSurge))
+  const ready = instances.filter(isReady).length
+  return ready > most && maxRecycling !== 0
+    ? `Size: ${ready} members stay Ready, at most ${most} are wanted`
     : undefined
 }
 
@@ -124,7 +135,9 @@ function statusWrong({ instances }: World, { spec, status, metadata }: ClusterPo
   const ready = instances.filter(isReady).length
   if (status.ready !== ready || status.leased !== instances.length - ready) return 'the status counts other members'
   if (metadata.generation !== status.observedGeneration) return 'the status is of an older spec'
-  if (isForgotten(instances, status)) return 'failures are counted although a member became Ready since'
+  // The members of a paused revision say nothing about the failures of the one that waits.
+  if (status.fallback === undefined && isForgotten(instances, status))
+    return 'failures are counted although a member became Ready since'
   const phase = instances.length === 0 && (spec.scaling?.minReady ?? spec.size) === 0 ? 'Idle' : 'Healthy'
   if (status.phase !== phase) return `the phase is ${status.phase}, not ${phase}`
   return undefined
@@ -147,7 +160,7 @@ export async function atRest(world: World): Promise<string[]> {
 /** Returns the settled state of the world, together with its desired state. */
 export function ending(world: World): { desired: string; end: string } {
   const { leases, instances } = world
-  const pool = world.pool && asServed(world.pool)
+  const pool = asServed(world)
   const spec =
     pool === undefined
       ? 'no pool'

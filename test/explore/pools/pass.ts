@@ -87,7 +87,7 @@ const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | und
 /** What a reconcile reads besides its object and the time. */
 export function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
   const { pool, instances, leases, memory } = world
-  const common = [leases, memory.lag, world.pruning]
+  const common = [leases, memory.lag, world.pruning, world.shared]
   if (controller === 'pool') return [...common, instances, memory.expected, world.templates]
   if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
   const { currentSpecHash, workingSpecHash, excusedWorkloads, observedGeneration } = pool?.status ?? {}

@@ -1,13 +1,15 @@
 /** The pool world as a model for the explorer. */
+
 import { aPool } from '../../support/fixtures/builders.ts'
 import type { WaitingModel } from '../engine/model.ts'
 import { cleanupViolations } from './cleanup.ts'
 import type { WorldConfig } from './config.ts'
+import { EDITS, editPool } from './disturbances.ts'
 import { encode } from './encode.ts'
 import { stateViolations } from './invariants.ts'
 import { atRest, ending, match } from './match.ts'
 import { steps } from './steps.ts'
-import { type Budget, EMPTY_MEMORY, START, type World } from './world.ts'
+import { type Budget, EMPTY_MEMORY, START, sharedConfig, type World } from './world.ts'
 import { FAILURE_THRESHOLD } from './writes.ts'
 
 const NOTHING: Budget = {
@@ -51,6 +53,7 @@ export function newWorld(config: WorldConfig): World {
   const pool = aPool({
     cluster: { version: 'v1', servers: 1, serverArgs: [] },
     healthCheck: { intervalSeconds: 30, failureThreshold: FAILURE_THRESHOLD },
+    ...(config.shared && { bootstraps: [{ name: 'shared', params: {}, everyMember: false }] }),
     ...config.spec,
   })
   return {
@@ -64,6 +67,7 @@ export function newWorld(config: WorldConfig): World {
     kubeconfigs: [],
     tokens: [],
     templates: [],
+    ...(config.shared && { shared: sharedConfig('') }),
     memory: EMPTY_MEMORY,
     budget: NOTHING,
     used: [],
@@ -73,7 +77,9 @@ export function newWorld(config: WorldConfig): World {
 
 async function initial(config: WorldConfig): Promise<World> {
   const world = newWorld(config)
-  const ready = config.filled === false ? world : await undisturbed(world)
+  const filled = config.filled === false ? world : await undisturbed(world)
+  const edit = config.rolledOut && EDITS[config.rolledOut]
+  const ready = edit ? await undisturbed(editPool(filled, edit(filled.pool!.spec))) : filled
   return { ...ready, budget: { ...NOTHING, ...config.budget } }
 }
 

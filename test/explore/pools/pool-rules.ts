@@ -158,11 +158,20 @@ const unhealthyGo: Rule = (given) =>
     .filter((instance) => ['Unhealthy', 'Failed'].includes(phaseOf(instance)))
     .map((instance) => goes(given, instance) === undefined && 'R1: an unhealthy member stays')
 
+/** Whether the upgrade is paused, is held or has failed. */
+const isHalted = ({ pause, conditions = [] }: PoolStatus): boolean =>
+  pause !== undefined || conditions.some(({ reason }) => reason === 'UpgradeHeld' || reason === 'UpgradeFailed')
+
+/** Whether a member, or the action that creates one, has the current template and gates. */
+const isCurrent = ({ hash, status }: Case, stamp: { specHash?: string; gates?: string } | undefined): boolean =>
+  stamp?.specHash === hash && stamp.gates === status.currentGates
+
 const backoffHolds: Rule = ({ inBackoff, creates, recycles, status }) => [
   inBackoff && creates.some(({ specHash }) => specHash !== status.fallback?.specHash) && 'R2: a create in backoff',
   inBackoff &&
     recycles.some(
-      ({ reason, cause }) => cause !== 'Withdrawn' && (reason === 'spec_drift' || reason === 'scale_down'),
+      ({ reason, cause }) =>
+        cause !== 'Withdrawn' && (reason === 'spec_drift' || (reason === 'scale_down' && !isHalted(status))),
     ) &&
     'R2: a recycle in backoff',
 ]
@@ -216,7 +225,16 @@ const createsFit: Rule = (given) => {
   // An upgrade that has had a setback is tried again, also in a pool that needs no member.
   const retry =
     given.status.upgrade && (given.status.consecutiveFailures > 0 || given.status.trial?.unstartedSince) ? 1 : 0
-  const most = Math.max(retry, warm + extra + queue + (observed.pool.spec.scaling === undefined ? 0 : recent))
+  // Edited gates are tried by one extra member.
+  const trial = Number(
+    given.status.upgrade !== undefined &&
+      ![...ready, ...staying].some(({ status }) => isCurrent(given, status)) &&
+      ready.some((one) => !isDrifted(given, one)),
+  )
+  const most = Math.max(
+    retry,
+    warm + Math.max(extra, trial) + queue + (observed.pool.spec.scaling === undefined ? 0 : recent),
+  )
   // A member that a waiting lease has chosen no longer counts.
   const chosen =
     readyMembers.length > 0
@@ -251,13 +269,13 @@ const createsFit: Rule = (given) => {
 
 /** One member tries the new template, and the others are made from the old one, which has a backoff of its own. */
 const fallbackFits: Rule = (given) => {
-  const { creates, observed, ceiling, hash, status, now, warm, queue } = given
+  const { creates, observed, ceiling, status, now, warm, queue } = given
   const staying = observed.instances.filter(
     (one) => ['Creating', 'Ready'].includes(phaseOf(one)) && !goes(given, one) && !isWithdrawn(status, one),
   )
-  const trials = creates.filter(({ specHash }) => specHash === hash).length
+  const trials = creates.filter((create) => isCurrent(given, create)).length
   const refills = creates.length - trials
-  const old = staying.filter((one) => one.status?.specHash !== hash).length
+  const old = staying.filter((one) => !isCurrent(given, one.status)).length
   const demand = observed.pool.spec.scaling === undefined ? 0 : status.leased
   return [
     creates.length > 0 && observed.instances.length + creates.length > ceiling && 'R6: a create above the ceiling',
@@ -278,11 +296,18 @@ const scaleDownFits: Rule = (given) => {
   const down = given.readyMembers.filter((instance) => goes(given, instance)?.reason === 'scale_down')
   const left = given.readyMembers.filter((instance) => goes(given, instance) === undefined).length
   const drifted = given.readyMembers.some((instance) => isDrifted(given, instance))
-  const { scaling } = given.observed.pool.spec
+  const { scaling, upgradePolicy } = given.observed.pool.spec
   const upgrading = given.observed.pool.status?.upgrade !== undefined
   const young = down.filter(({ status }) => given.now - (momentOf(status?.idleSince ?? '') ?? 0) < 300_000).length
   return [
-    down.length > 0 && drifted && 'R7: scale-down while a Ready member is drifted',
+    down.length > 0 &&
+      drifted &&
+      (!isHalted(given.status) || upgradePolicy?.maxRecycling === 0) &&
+      'R7: scale-down while a Ready member is drifted',
+    down.length > 0 &&
+      drifted &&
+      left < (upgradePolicy?.minReadyDuringUpgrade ?? 0) &&
+      'R7: scale-down below the floor',
     down.length > 0 && left < given.warm + given.queue && `R7: scale-down leaves ${left} Ready, ${given.warm} wanted`,
     scaling !== undefined && young > (upgrading ? given.surge : 0) && 'R7: a surplus member goes before its idle time',
   ]
@@ -291,7 +316,8 @@ const scaleDownFits: Rule = (given) => {
 /** A failure is recorded before its member is removed, and is counted once. */
 const failuresRecorded: Rule = (given) => {
   const { status, observed, recycles } = given
-  const recorded = new Set([...(status.failures ?? []).map(({ uid }) => uid), ...(status.snapshot?.failed ?? [])])
+  const records = [...(status.failures ?? []), ...(status.fallback?.failures ?? [])]
+  const recorded = new Set([...records.map(({ uid }) => uid), ...(status.snapshot?.failed ?? [])])
   const before = observed.pool.status
   const fresh = (status.failures ?? []).filter(
     ({ uid }) => !before?.failures?.some((record) => record.uid === uid),

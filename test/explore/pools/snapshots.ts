@@ -10,7 +10,7 @@ import type { Step } from '../engine/model.ts'
 import { workloadsOf } from './broken-templates.ts'
 import { ageOf, momentOf } from './encode-status.ts'
 import type { Session } from './session.ts'
-import { hashOf, setCluster, TICK_MS, viewed, type World } from './world.ts'
+import { hasBadGate, hashOf, setCluster, TICK_MS, viewed, type World } from './world.ts'
 
 export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
 
@@ -29,9 +29,9 @@ function hold(world: World, uid: string, holds: string): World {
 /** A member holds the manifest of its addon. Without addons it holds the version of the current spec, which the operator would use. */
 export const worldSetup = (session: Session): MemberSetup => ({
   workloads: async (uid) => workloadsOf(session.world, uid),
-  async check({ uid, addons: [addon] }) {
+  async check({ uid, addons: [addon], readinessGates }) {
     session.world = hold(session.world, uid, addon?.manifest ?? viewed(session.world).pool?.spec.cluster.version ?? '')
-    return { passed: true, at: session.world.now }
+    return { passed: !hasBadGate({ readinessGates }), at: session.world.now }
   },
   forget: () => undefined,
   close: () => undefined,

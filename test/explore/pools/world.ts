@@ -8,6 +8,7 @@
 
 import type { Secret } from '../../../src/api/builtin/core.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import type { BootstrapConfig } from '../../../src/api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -99,6 +100,18 @@ export interface Budget {
   readonly slow: number
 }
 
+/** What people have been promised about the next leased member. */
+export interface Promised {
+  /** The hash of the paused revision. */
+  readonly only?: string | undefined
+  /** The hash of the undone revision, unless only its gates were undone. */
+  readonly never?: string | undefined
+  /** The manifest of the undone addon. */
+  readonly neverAddon?: string | undefined
+  /** The undo took back an edit of the shared BootstrapConfig, so whoever edits that again owns the pin. */
+  readonly endsWithShared?: boolean
+}
+
 export interface World extends Objects {
   readonly config: WorldConfig
   readonly now: number
@@ -109,8 +122,9 @@ export interface World extends Objects {
   readonly snapshots?: Readonly<Record<string, string>>
   /** The Secrets with the templates of the revisions. */
   readonly templates: readonly Secret[]
-  /** What people have been promised about the hash of the next leased member. */
-  readonly promised?: { readonly only?: string | undefined; readonly never?: string | undefined } | undefined
+  /** A BootstrapConfig that another team edits. Only a pool with `spec.bootstraps` has one. */
+  readonly shared?: BootstrapConfig
+  readonly promised?: Promised | undefined
   /** UIDs of members whose kubeconfig Secret exists. */
   readonly kubeconfigs: readonly string[]
   /** UIDs of leases whose connect token exists. */
@@ -187,11 +201,22 @@ export function objectsOf(objects: Objects, kind: KindName): readonly Thing[] {
   return objects.pool === undefined ? [] : [objects.pool]
 }
 
-/** The template hash: the version of the cluster and the restart are all that varies. */
-export const hashOf = ({
-  spec,
-  status,
-}: {
-  spec: Pick<ClusterPool['spec'], 'cluster'>
-  status?: { restart?: number | undefined }
-}): string => `${spec.cluster.version}${status?.restart ?? ''}`.padEnd(16, '0').slice(0, 16)
+/** The template hash: the version of the cluster, the content of the shared BootstrapConfig and the restart are all that varies. */
+export const hashOf = (
+  { spec, status }: { spec: Pick<ClusterPool['spec'], 'cluster'>; status?: { restart?: number | undefined } },
+  content = '',
+): string => `${spec.cluster.version}${content}${status?.restart ?? ''}`.padEnd(16, '0').slice(0, 16)
+
+/** Each edit of the shared BootstrapConfig adds a plus sign to the digest and the hash. */
+export const contentOf = (shared: BootstrapConfig | undefined): string => shared?.spec.files['content'] ?? ''
+
+export const sharedConfig = (content: string): BootstrapConfig =>
+  ({ metadata: { name: 'shared', uid: 'shared' }, spec: { files: { content } } }) as unknown as BootstrapConfig
+
+export const gateNamed = (name: string): Pick<ClusterPool['spec'], 'readinessGates'> => ({
+  readinessGates: [{ type: 'DeploymentReady', name, namespace: 'shop' }],
+})
+
+/** Whether the template has the readiness gate that no member passes. */
+export const hasBadGate = ({ readinessGates }: { readonly readinessGates: readonly { name?: string }[] }): boolean =>
+  readinessGates.some(({ name }) => name === 'never')
