@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
 import { createMemoryKube } from '../../../test/support/fakes/memory-kube.ts'
 import { CLUSTER_VERBS } from '../../api/v1alpha1/access-policy.ts'
-import { ACCESS_POLICIES } from '../../api/v1alpha1/resources.ts'
+import { ACCESS_POLICIES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { KubeError } from '../../kube/errors.ts'
-import { ensureLocalAdmin, ensureNamespace } from './seed.ts'
+import { ensureFirstPool, ensureLocalAdmin, ensureNamespace, FIRST_POOL, firstPool } from './seed.ts'
 
 const NAMESPACE = 'kobe-system'
 const ref = { name: 'local-admin', namespace: NAMESPACE }
@@ -47,4 +47,21 @@ it('adds cluster permissions to an older policy, and keeps explicit ones', async
   expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
     { ...rule, leases: [], quarantine: [], upgrades: [], clusters: [] },
   ])
+})
+
+const POOL_OPTIONS = { namespace: NAMESPACE, storage: 'sqlite', version: 'v1.36.0' } as const
+const poolRef = { name: FIRST_POOL, namespace: NAMESPACE }
+
+it('gives a new first pool the fallback', async () => {
+  const kube = createMemoryKube()
+  await ensureFirstPool(kube, POOL_OPTIONS)
+  expect((await kube.get(CLUSTER_POOLS, poolRef)).spec.upgradePolicy?.fallback).toBe('LastWorking')
+})
+
+it('does not change an existing first pool that has no fallback', async () => {
+  const kube = createMemoryKube()
+  const stored = await kube.create(CLUSTER_POOLS, firstPool(POOL_OPTIONS))
+  await ensureFirstPool(kube, POOL_OPTIONS)
+  expect(stored.spec.upgradePolicy?.fallback).toBeUndefined()
+  expect(await kube.get(CLUSTER_POOLS, poolRef)).toEqual(stored)
 })

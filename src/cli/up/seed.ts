@@ -138,8 +138,14 @@ interface FirstPoolOptions extends PoolChoice {
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
+/**
+ * Creates the pool with the fallback, so that a broken edit does not leave jobs without clusters. An existing pool is not changed.
+ * `firstPool` itself has no fallback, because nobody can edit the pool of `--local`.
+ */
 export async function ensureFirstPool(client: KubeClient, options: FirstPoolOptions): Promise<void> {
-  await createIfMissing(client, CLUSTER_POOLS, firstPool(options))
+  const pool = firstPool(options)
+  const spec = { ...pool.spec, upgradePolicy: { fallback: 'LastWorking' } } as const
+  await createIfMissing(client, CLUSTER_POOLS, withClusterPoolDefaults({ ...pool, spec }))
 }
 
 export function firstPool({ namespace, storage, version, sizing, ...choice }: FirstPoolOptions): Draft<ClusterPool> {
