@@ -102,7 +102,10 @@ export function memberSetupContract({ start }: HostKind): void {
 
     test('keeps the addons after it from being applied', async () => {
       const evidence = await checkUntilSettled(setup, request('apiVersion: v1\n', configMap('after')))
-      expect(evidence).toMatchObject({ failed: true, message: 'addon addon-1: document 1 has no kind' })
+      expect(evidence).toMatchObject({
+        failed: true,
+        message: 'addon addon-1: document 1 has no kind (the document starts at line 1)',
+      })
       await expect(client.get(CONFIG_MAPS, { name: 'after', namespace: 'default' })).rejects.toSatisfy((error) =>
         isKubeError(error, 'NotFound'),
       )

@@ -159,7 +159,7 @@ describe('addons', () => {
     expect(await setup.check(addons(`${configMap('one')}---\nkind: Pod\n`))).toMatchObject({
       passed: false,
       failed: true,
-      message: 'addon a1: document 2 has no apiVersion',
+      message: expect.stringContaining('addon a1: document 2 has no apiVersion'),
     })
     expect(guest.writes()).toEqual([])
   })
@@ -356,7 +356,7 @@ describe('bootstraps', () => {
     expect(await setup.check(bootstraps(bootstrapConfig('seed', { 'a.yaml': 'kind: Pod' })))).toMatchObject({
       failed: true,
       activeBootstrap: 'seed',
-      message: 'bootstrap seed, file a.yaml: document 1 has no apiVersion',
+      message: 'bootstrap seed, file a.yaml: document 1 has no apiVersion (the document starts at line 1)',
     })
   })
 

@@ -3,7 +3,17 @@
  * and `12:30` stay text. One difference: kubectl reads a lone `y` or `n` as a boolean, and here it stays text.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { Composer, type Document, LineCounter, Parser, type Tags } from 'yaml'
+import {
+  Composer,
+  type Document,
+  type ErrorCode,
+  isAlias,
+  LineCounter,
+  Parser,
+  type Tags,
+  visit,
+  type YAMLError,
+} from 'yaml'
 
 const DROPPED_TAGS = new Set(['binary', 'omap', 'pairs', 'set', 'timestamp'].map((name) => `tag:yaml.org,2002:${name}`))
 const BOOLEAN_TAG = 'tag:yaml.org,2002:bool'
@@ -20,7 +30,13 @@ function kubectlTags(tags: Tags): Tags {
 }
 
 type YamlDocument =
-  | { readonly valid: true; readonly value: unknown; readonly duplicateKeyLines: readonly number[] }
+  | {
+      readonly valid: true
+      readonly value: unknown
+      /** The line at which the document's content starts. */
+      readonly line: number
+      readonly duplicateKeyLines: readonly number[]
+    }
   | { readonly valid: false; readonly reason: string }
 
 /** Parsing one MiB takes most of a second, so the parser yields to the event loop after this much text (about 40 ms). */
@@ -42,22 +58,47 @@ export async function* readYaml(text: string): AsyncGenerator<YamlDocument, void
 }
 
 function evaluated(document: Document.Parsed, lines: LineCounter): YamlDocument {
+  const lineAt = (offset: number): number => lines.linePos(offset).line
   // kubectl accepts a repeated key and uses its last value.
   const duplicates = document.errors.filter(({ code }) => code === 'DUPLICATE_KEY')
   const error = document.errors.find(({ code }) => code !== 'DUPLICATE_KEY')
-  if (error !== undefined) {
-    return { valid: false, reason: `line ${lines.linePos(error.pos[0]).line}: ${firstLine(error.message)}` }
-  }
+  if (error !== undefined) return { valid: false, reason: `line ${lineAt(error.pos[0])}: ${withoutQuotes(error)}` }
+  const line = lineAt((document.contents ?? document).range[0])
   try {
-    const duplicateKeyLines = duplicates.map(({ pos }) => lines.linePos(pos[0]).line)
-    return { valid: true, value: document.toJS({ maxAliasCount: 100 }), duplicateKeyLines }
-  } catch (failure) {
-    // Aliases are resolved here, so this catches unknown aliases and alias bombs.
-    return { valid: false, reason: failure instanceof Error ? firstLine(failure.message) : String(failure) }
+    const duplicateKeyLines = duplicates.map(({ pos }) => lineAt(pos[0]))
+    return { valid: true, value: document.toJS({ maxAliasCount: 100 }), line, duplicateKeyLines }
+  } catch {
+    // Aliases are resolved here. The parser's message names the alias, which may be a password that starts with an asterisk.
+    const offset = offsetOfUnknownAlias(document)
+    const reason =
+      offset === undefined
+        ? `line ${line}: the aliases of this document expand too often, or a merge key (<<) is not given a mapping`
+        : `line ${lineAt(offset)}: an alias (*name) has no anchor; quote text that starts with *`
+    return { valid: false, reason }
   }
 }
 
-/** Further lines quote the document, which may hold a Secret. */
-function firstLine(message: string): string {
-  return message.split('\n', 1)[0] ?? ''
+function offsetOfUnknownAlias(document: Document.Parsed): number | undefined {
+  const anchors = new Set<string | undefined>()
+  let offset: number | undefined
+  visit(document, {
+    Node(_key, node) {
+      if (!isAlias(node)) anchors.add(node.anchor)
+      else if (!anchors.has(node.source)) offset ??= node.range?.[0]
+    },
+  })
+  return offset
+}
+
+/** The parser's messages for these codes have text of the document in their middle. */
+const OWN_MESSAGES: Partial<Record<ErrorCode, string>> = {
+  BAD_DIRECTIVE: 'a directive (%) is not valid',
+  BAD_DQ_ESCAPE: 'text in double quotes has an invalid escape sequence',
+  BAD_SCALAR_START: 'text that starts with a reserved character must be quoted',
+  TAG_RESOLVE_FAILED: 'a tag (!name) is not valid here; quote text that starts with !',
+}
+
+/** The document may hold a Secret. The other messages quote it after a colon, or in further lines. */
+function withoutQuotes({ code, message }: YAMLError): string {
+  return OWN_MESSAGES[code] ?? message.replace(/(?:(?<=\w): |\n).*/s, '')
 }

@@ -58,28 +58,36 @@ describe('an invalid manifest says which document and why', () => {
   test.each([
     ['kind: [', 'document 2 cannot be parsed: '],
     ['a: 1\n b: 2', 'document 2 cannot be parsed: line 5: '],
-    ['a: *unknown', 'document 2 cannot be parsed: '],
+    ['a: &known 1\nb: *known\nc: *unknown', 'document 2 cannot be parsed: line 7: an alias'],
     ['text', 'document 2 is not an object'],
     ['- 1', 'document 2 is not an object'],
     ['kind: ConfigMap', 'document 2 has no apiVersion'],
-    ['apiVersion: v1', 'document 2 has no kind'],
+    ['apiVersion: v1', 'document 2 has no kind (the document starts at line 5)'],
     ['apiVersion: v1\nkind: ""', 'document 2 has no kind'],
-    ['apiVersion: ../../x\nkind: A\nmetadata: {name: a}', 'document 2: apiVersion "../../x" is not valid'],
-    ['apiVersion: v1\nkind: ConfigMap', 'document 2 (ConfigMap): metadata has no name'],
-    ['apiVersion: v1\nkind: ConfigMap\nmetadata: {generateName: a-}', 'document 2 (ConfigMap): metadata has no name'],
-    [
-      'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: 1}',
-      'document 2 (ConfigMap a): metadata.namespace',
-    ],
+    ['apiVersion: ../../x\nkind: A\nmetadata: {name: a}', 'document 2: apiVersion is not valid'],
+    ['apiVersion: v1\nkind: ConfigMap', 'document 2: metadata has no name'],
+    ['apiVersion: v1\nkind: ConfigMap\nmetadata: {generateName: a-}', 'document 2: metadata has no name'],
+    ['apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, namespace: 1}', 'document 2: metadata.namespace'],
     ['apiVersion: v1\nkind: List\nitems: [{kind: A}]', 'document 2, item 1 has no apiVersion'],
   ])('%j: %s', async (bad, reason) => {
     const manifest = await parseManifest(`${good}---\n${bad}\n`)
     expect(manifest).toMatchObject({ valid: false, reason: expect.stringContaining(reason) })
   })
 
-  test('and quotes nothing of the document, which may be a Secret', async () => {
-    const manifest = await parseManifest('kind: Secret\ndata: {key: "hunter2" oops')
-    expect(manifest).toMatchObject({ valid: false })
+  test.each([
+    'kind: Secret\ndata: {key: "hunter2" oops',
+    'key: *hunter2',
+    'key: |hunter2',
+    'key: !hunter2!x y',
+    'key: "\\Uhunter22"',
+    '{}\n]hunter2',
+    '%YAML hunter2\n---\na: b',
+    'kind: A\napiVersion: hunter2!',
+    'kind: hunter2\napiVersion: v1',
+    'kind: A\napiVersion: v1\nmetadata: {name: hunter2, namespace: 1}',
+  ])('and gives the line, but quotes nothing of %j, which may be a Secret', async (text) => {
+    const manifest = await parseManifest(text)
+    expect(manifest).toMatchObject({ valid: false, reason: expect.stringMatching(/line \d/) })
     expect(JSON.stringify(manifest)).not.toContain('hunter2')
   })
 

@@ -51,9 +51,19 @@ async function contentOf(text: string): Promise<{ objects: ManifestObject[]; war
       warnings.push(`${position}: line ${line} repeats a key; only the last value is used`)
     // Only comments, or nothing, between two separators.
     if (document.value === null || document.value === undefined) continue
-    objects.push(...flattened(document.value, position))
+    objects.push(...objectsOfDocument(document.value, position, document.line))
   }
   return { objects, warnings }
+}
+
+/** A mistake is located by its line, because any value of the document may be secret. */
+function objectsOfDocument(value: unknown, position: string, line: number): ManifestObject[] {
+  try {
+    return flattened(value, position)
+  } catch (error) {
+    if (!(error instanceof InvalidManifest)) throw error
+    throw new InvalidManifest(`${error.message} (the document starts at line ${line})`)
+  }
 }
 
 /** `kubectl get -o yaml` and some generators wrap objects in a List. */
@@ -76,13 +86,13 @@ const isKustomization = ({ apiVersion, resources }: Record<string, unknown>): bo
 function objectOf(fields: Record<string, unknown>, kind: string, position: string): ManifestObject {
   const apiVersion = textOf(fields, 'apiVersion', position)
   if (!API_VERSION.test(apiVersion)) {
-    throw new InvalidManifest(`${position}: apiVersion ${JSON.stringify(apiVersion)} is not valid`)
+    throw new InvalidManifest(`${position}: apiVersion is not valid`)
   }
   const metadata = fieldsOf(fields['metadata'] ?? {}, `${position}: metadata`)
-  const name = textOf(metadata, 'name', `${position} (${kind}): metadata`)
+  const name = textOf(metadata, 'name', `${position}: metadata`)
   const { namespace } = metadata
   if (namespace !== undefined && namespace !== null && typeof namespace !== 'string') {
-    throw new InvalidManifest(`${position} (${kind} ${name}): metadata.namespace must be text`)
+    throw new InvalidManifest(`${position}: metadata.namespace must be text`)
   }
   return omitUndefined({
     position,
