@@ -4,7 +4,7 @@ import { BlockList, isIP } from "node:net";
 import { homedir, tmpdir } from "node:os";
 import { X509Certificate, randomUUID } from "node:crypto";
 import * as fs from "node:fs";
-import { appendFileSync, existsSync, lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, closeSync, existsSync, lstatSync, mkdirSync, mkdtempSync, openSync, readFileSync, readSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { setImmediate as setImmediate$1, setTimeout as setTimeout$1 } from "node:timers/promises";
 import tls from "node:tls";
@@ -839,12 +839,38 @@ var BOM;
 var init_text_encoding = __esmMin((() => {
 	BOM = "﻿";
 }));
+// src/base/size-limits.ts
+var MIB, MAX_FILE_BYTES, overTheLimit;
+var init_size_limits = __esmMin((() => {
+	MIB = 1 << 20;
+	MAX_FILE_BYTES = 16 * MIB;
+	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
+}));
 // src/client/user-file.ts
-function readUserFile(path, { flag, cwd = "." } = {}) {
+function tooLarge(what, maxBytes, fix = "check that it is the right file") {
+	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
+}
+function readAtMost(path, maxBytes) {
+	const descriptor = path === void 0 ? 0 : openSync(path, "r");
+	try {
+		const chunk = Buffer.alloc(CHUNK_BYTES);
+		const parts = [];
+		for (let size = 0; size <= maxBytes;) {
+			const count = readSync(descriptor, chunk);
+			if (count === 0) return Buffer.concat(parts);
+			parts.push(Buffer.from(chunk.subarray(0, count)));
+			size += count;
+		}
+		return;
+	} finally {
+		if (path !== void 0) closeSync(descriptor);
+	}
+}
+function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {}) {
 	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
 	let bytes;
 	try {
-		bytes = readFileSync(path === "-" ? 0 : resolve(cwd, path));
+		bytes = readAtMost(path === "-" ? void 0 : resolve(cwd, path), maxBytes);
 	} catch (cause) {
 		const why = cause instanceof Error ? cause.message : void 0;
 		throw new KobeError("config", `${name} cannot be read`, {
@@ -853,6 +879,7 @@ function readUserFile(path, { flag, cwd = "." } = {}) {
 			cause
 		});
 	}
+	if (bytes === void 0) throw tooLarge(name, maxBytes);
 	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
 	if (path !== "-" || text.trim() !== "") return {
 		name,
@@ -874,16 +901,18 @@ function parseCertificates(file) {
 		try {
 			new X509Certificate(pem);
 		} catch {
-			throw syntaxError(file, lineAt(file.text, index), "the certificate that starts here is incomplete or damaged");
+			throw syntaxError(file, lineAt(file, index), "the certificate that starts here is incomplete or damaged");
 		}
 		return pem;
 	}).join("");
 }
-var lineAt;
+var CHUNK_BYTES, lineAt;
 var init_user_file = __esmMin((() => {
+	init_size_limits();
 	init_text_encoding();
 	init_errors();
-	lineAt = (text, offset) => text.slice(0, offset).split("\n").length;
+	CHUNK_BYTES = 65536;
+	lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
 }));
 // src/cli/dotenv.ts
 init_omit_undefined();

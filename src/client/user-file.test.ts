@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { rootCertificates } from 'node:tls'
@@ -36,6 +36,14 @@ describe('readUserFile', () => {
     writeFileSync(join(cwd, 'f'), bytes)
     expect(readUserFile('f', { cwd }).text).toBe('name: Zoë\nsize: 2\n')
     expect(decodeText(bytes).encode(text)).toEqual(bytes)
+  })
+
+  it('reads a file up to the limit, and names the file and the limit above it', async () => {
+    const read = () => readUserFile('f', { flag: '--ca', cwd })
+    writeFileSync(join(cwd, 'f'), 'x'.repeat(16 << 20))
+    expect(read().text).toHaveLength(16 << 20)
+    appendFileSync(join(cwd, 'f'), 'x')
+    expect(await complaint(read)).toBe('--ca f is larger than the limit of 16 MiB')
   })
 
   it('names the option of a file that cannot be read', async () => {

@@ -3,10 +3,11 @@
  * and never quotes the content, because that may be a credential.
  */
 import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { closeSync, openSync, readSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Document, YAMLError } from 'yaml'
 import { isRecord } from '../base/is-record.ts'
+import { MAX_FILE_BYTES, overTheLimit } from '../base/size-limits.ts'
 import { decodeText } from '../base/text-encoding.ts'
 import { KobeError } from './errors.ts'
 
@@ -14,6 +15,8 @@ export interface UserFile {
   /** What errors call it, such as `--ca ./ca.pem`. */
   readonly name: string
   readonly text: string
+  /** If `text` is only a part of the file, the number of lines before it. */
+  readonly linesBefore?: number
 }
 
 export type FieldPath = readonly (string | number)[]
@@ -28,18 +31,45 @@ interface ReadOptions {
   /** The option or variable that names the file. */
   readonly flag?: string
   readonly cwd?: string
+  /** Default: `MAX_FILE_BYTES`. */
+  readonly maxBytes?: number
+}
+
+export function tooLarge(what: string, maxBytes: number, fix = 'check that it is the right file'): KobeError {
+  return new KobeError('config', `${what} is ${overTheLimit(maxBytes)}`, { fix })
+}
+
+const CHUNK_BYTES = 64 * 1024
+
+/** Returns undefined as soon as there is more than `maxBytes`. A pipe has no size to ask for, and may never end. */
+function readAtMost(path: string | undefined, maxBytes: number): Buffer | undefined {
+  const descriptor = path === undefined ? 0 : openSync(path, 'r')
+  try {
+    const chunk = Buffer.alloc(CHUNK_BYTES)
+    const parts: Buffer[] = []
+    for (let size = 0; size <= maxBytes; ) {
+      const count = readSync(descriptor, chunk)
+      if (count === 0) return Buffer.concat(parts)
+      parts.push(Buffer.from(chunk.subarray(0, count)))
+      size += count
+    }
+    return undefined
+  } finally {
+    if (path !== undefined) closeSync(descriptor)
+  }
 }
 
 /** Reads UTF-8 or UTF-16, with or without a byte order mark, and turns CRLF into LF. The path `-` means stdin. */
-export function readUserFile(path: string, { flag, cwd = '.' }: ReadOptions = {}): UserFile {
+export function readUserFile(path: string, { flag, cwd = '.', maxBytes = MAX_FILE_BYTES }: ReadOptions = {}): UserFile {
   const name = [flag, path === '-' ? 'stdin' : path].filter(Boolean).join(' ')
-  let bytes: Buffer
+  let bytes: Buffer | undefined
   try {
-    bytes = readFileSync(path === '-' ? 0 : resolve(cwd, path))
+    bytes = readAtMost(path === '-' ? undefined : resolve(cwd, path), maxBytes)
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : undefined
     throw new KobeError('config', `${name} cannot be read`, { why, fix: 'check the path and its permissions', cause })
   }
+  if (bytes === undefined) throw tooLarge(name, maxBytes)
   const text = decodeText(bytes).text.replace(/\r\n?/g, '\n')
   if (path !== '-' || text.trim() !== '') return { name, text }
   throw new KobeError('config', `there is nothing on stdin${flag === undefined ? '' : ` for ${flag}`}`, {
@@ -47,7 +77,8 @@ export function readUserFile(path: string, { flag, cwd = '.' }: ReadOptions = {}
   })
 }
 
-const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length
+const lineAt = ({ text, linesBefore = 0 }: UserFile, offset: number): number =>
+  linesBefore + text.slice(0, offset).split('\n').length
 
 function syntaxError({ name }: UserFile, line: number, problem: string): KobeError {
   return new KobeError('config', `${name} cannot be parsed`, {
@@ -64,7 +95,7 @@ function parsedFile(file: UserFile, value: unknown, offsetOf: (path: FieldPath) 
   return {
     value,
     mistake: (path, problem, fix = 'correct that line') =>
-      new KobeError('config', `${file.name}, line ${lineAt(file.text, offsetOf(path))}: ${path.join('.')} ${problem}`, {
+      new KobeError('config', `${file.name}, line ${lineAt(file, offsetOf(path))}: ${path.join('.')} ${problem}`, {
         fix,
       }),
   }
@@ -91,7 +122,7 @@ export function parseJson(file: UserFile): ParsedFile {
   try {
     value = text.trim() === '' ? undefined : JSON.parse(text)
   } catch {
-    throw syntaxError(file, lineAt(text, jsonErrorOffset(text)), 'this is not valid JSON')
+    throw syntaxError(file, lineAt(file, jsonErrorOffset(text)), 'this is not valid JSON')
   }
   return parsedFile(file, value, (path) => searchKeys(text, path))
 }
@@ -133,21 +164,24 @@ export async function parseYaml(file: UserFile): Promise<ParsedYaml> {
   const [first, second] = await yamlDocuments(file)
   if (second !== undefined) {
     throw new KobeError('config', `${file.name} contains more than one document`, {
-      why: `another one starts at line ${lineAt(file.text, second.range[0])}`,
+      why: `another one starts at line ${lineAt(file, second.range[0])}`,
       fix: 'put each document in a file of its own',
     })
   }
   return await parsedYaml(file, first)
 }
 
-/** Parses at least one YAML or JSON document. */
+/** Parses all YAML or JSON documents. A whole file must have at least one, while a part of a file may have none. */
 export async function parseAllYaml(file: UserFile): Promise<ParsedYaml[]> {
   const [first, ...others] = await yamlDocuments(file)
+  if (first === undefined && file.linesBefore !== undefined) return []
   return await Promise.all([first, ...others].map((document) => parsedYaml(file, document)))
 }
 
 /** Leaves out empty documents, as `helm template` writes them. */
 async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
+  // A kubeconfig that Kobe edits does not come through `readUserFile`.
+  if (file.text.length > MAX_FILE_BYTES) throw tooLarge(file.name, MAX_FILE_BYTES)
   const { isScalar, parseAllDocuments } = await import('yaml')
   const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
   const [error] = documents.flatMap(({ errors }) => errors)
@@ -174,15 +208,15 @@ function yamlError(file: UserFile, { pos, message }: YAMLError): KobeError {
   // Text that was copied from a web page often has one, and it looks like any other space.
   const invisible = file.text.search(/(?<=^ *|[:-])\u00a0/m)
   if (invisible >= 0)
-    return syntaxError(file, lineAt(file.text, invisible), 'a no-break space stands where YAML needs a space')
-  return syntaxError(file, lineAt(file.text, pos[0]), message.split(': ', 1).join())
+    return syntaxError(file, lineAt(file, invisible), 'a no-break space stands where YAML needs a space')
+  return syntaxError(file, lineAt(file, pos[0]), message.split(': ', 1).join())
 }
 
 function resolveAliases(file: UserFile, document: Document): unknown {
   try {
     return document.toJS()
   } catch {
-    const line = lineAt(file.text, file.text.search(/(?<=[\s[,])\*\S/))
+    const line = lineAt(file, file.text.search(/(?<=[\s[,])\*\S/))
     throw syntaxError(file, line, 'an alias (*name) has no anchor or expands too often; quote text that starts with *')
   }
 }
@@ -203,7 +237,7 @@ export function parseCertificates(file: UserFile): string {
     try {
       new X509Certificate(pem)
     } catch {
-      throw syntaxError(file, lineAt(file.text, index), 'the certificate that starts here is incomplete or damaged')
+      throw syntaxError(file, lineAt(file, index), 'the certificate that starts here is incomplete or damaged')
     }
     return pem
   })

@@ -10,6 +10,7 @@ import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import { MAX_REQUEST_BYTES } from '../base/size-limits.ts'
 import type { Attention } from '../core/attention/entry.ts'
 import type { Finding } from '../core/doctor/finding.ts'
 import type { LeaseObserved } from '../core/lease/observed.ts'
@@ -102,7 +103,7 @@ export interface HttpLimits {
 }
 
 export const DEFAULT_LIMITS: HttpLimits = {
-  bodyBytes: 1 << 20,
+  bodyBytes: MAX_REQUEST_BYTES,
   leaseRequestsInFlight: 200,
   bodiesInFlight: 200,
   waits: 5_000,

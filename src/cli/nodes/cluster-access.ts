@@ -1,6 +1,8 @@
 /** How `kobe cluster create` and `kobe cluster set` get the kubeconfig that they upload. */
+
 import { resolve } from 'node:path'
 import { isRecord } from '../../base/is-record.ts'
+import { MAX_UPLOAD_BYTES } from '../../base/size-limits.ts'
 import { parseCertificates, parseYaml, readUserFile } from '../../client/user-file.ts'
 import { type CommandContext, type CommandInput, stringOption } from '../define-command.ts'
 import { UserError, usageError } from '../user-error.ts'
@@ -11,7 +13,7 @@ const loadAccess = () => import('../../operator/start/access-command.ts')
 
 /** Parses it here too, to report a mistake with its line. */
 export async function readKubeconfig(path: string, cwd: string): Promise<string> {
-  const file = readUserFile(path, { flag: '--kubeconfig', cwd })
+  const file = readUserFile(path, { flag: '--kubeconfig', cwd, maxBytes: MAX_UPLOAD_BYTES })
   await parseYaml(file)
   return file.text
 }

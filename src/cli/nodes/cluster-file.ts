@@ -1,7 +1,9 @@
 /** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
+
 import { DEFAULT_NAMESPACE } from '../../api/v1alpha1/labels.ts'
 import { API_VERSION } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { MAX_UPLOAD_BYTES } from '../../base/size-limits.ts'
 import type { Input } from '../../client/api.ts'
 import { type FieldPath, mappingAt, type ParsedFile, parseYaml, readUserFile } from '../../client/user-file.ts'
 import type { CommandContext } from '../define-command.ts'
@@ -20,7 +22,7 @@ export async function readDescription(
   path: string,
   cluster: string,
 ): Promise<Partial<ClusterDescription>> {
-  const file = await parseYaml(readUserFile(path, { cwd }))
+  const file = await parseYaml(readUserFile(path, { cwd, maxBytes: MAX_UPLOAD_BYTES }))
   const isObject = 'spec' in file.value
   if (isObject) checkObject(file)
   const specPath = isObject ? ['spec'] : []

@@ -1,23 +1,69 @@
 /** Reads and validates the objects of a file as `kubectl apply` does, and reports each mistake with its line. */
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
 import { errorMessage } from '../../base/error-message.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { MAX_FILE_BYTES, MAX_UPLOAD_BYTES } from '../../base/size-limits.ts'
 import { KobeError } from '../../client/errors.ts'
-import { type FieldPath, type ParsedFile, parseAllYaml, type UserFile } from '../../client/user-file.ts'
+import { type FieldPath, type ParsedFile, parseAllYaml, tooLarge, type UserFile } from '../../client/user-file.ts'
 import { yamlToJson } from '../../control-plane/index.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { collectionPath, withQuery } from '../../kube/client/request-path.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { UserError } from '../user-error.ts'
 
-/** The values come from the API server's reader, to which `no` is false and `0644` is 420. */
+const SHRINK_TEMPLATE = 'give a large addon as a `url` or a `chart` in place of its text'
+
+/** Returns every object of the file. */
 export async function readManifests(file: UserFile): Promise<ParsedFile[]> {
+  const large = splitDocuments(file).find(({ text }) => text.length > MAX_UPLOAD_BYTES)
+  if (large !== undefined)
+    throw tooLarge(`${file.name}: the object at line ${large.linesBefore + 1}`, MAX_UPLOAD_BYTES, SHRINK_TEMPLATE)
+  return await parseManifests(file)
+}
+
+/**
+ * Returns the objects of these kinds, also from within Lists, for one request. Documents that mention none of the kinds are not parsed,
+ * so a small pool is found quickly in the output of a large chart.
+ */
+export async function findManifests(file: UserFile, kinds: readonly string[]): Promise<ParsedFile['value'][]> {
+  const documents = splitDocuments(file).filter(({ text }) => kinds.some((kind) => text.includes(kind)))
+  const sizeOf = (parts: readonly UserFile[]): number => parts.reduce((sum, { text }) => sum + text.length, 0)
+  const what = `${file.name}: the text of the documents with a ${kinds.join(' or ')}`
+  // Most of a List may be of other kinds, which are not sent.
+  if (sizeOf(documents.filter(({ text }) => !LIST_ITEMS.test(text))) > MAX_UPLOAD_BYTES)
+    throw tooLarge(what, MAX_UPLOAD_BYTES, `pass fewer objects at a time, or ${SHRINK_TEMPLATE}`)
+  if (sizeOf(documents) > MAX_FILE_BYTES) throw tooLarge(what, MAX_FILE_BYTES, 'leave the other kinds out of the List')
+  return (await Promise.all(documents.map(parseManifests)))
+    .flat()
+    .flatMap(({ value }) => (Array.isArray(value['items']) ? value['items'].filter(isRecord) : [value]))
+    .filter(({ kind }) => kinds.some((wanted) => wanted === kind))
+}
+
+const LIST_ITEMS = /^items:|"items"\s*:/m
+
+/** YAML allows this marker at the start of a line only between documents, so no parser is needed. Directives belong to the next one. */
+const DOCUMENT_START = /(?<![^\n])(?:%.*\n){0,9}---(?![^ \t\n])/g
+
+function splitDocuments({ name, text }: UserFile): Required<UserFile>[] {
+  const starts = [0, ...Array.from(text.matchAll(DOCUMENT_START), ({ index }) => index)]
+  let lines = 0
+  return starts.map((start, index) => {
+    const part = { name, text: text.slice(start, starts[index + 1]), linesBefore: lines }
+    for (let at = part.text.indexOf('\n'); at >= 0; at = part.text.indexOf('\n', at + 1)) lines += 1
+    return part
+  })
+}
+
+/** The values come from the API server's reader, to which `no` is false and `0644` is 420. */
+async function parseManifests(file: UserFile): Promise<ParsedFile[]> {
+  const { linesBefore = 0 } = file
   const read = (await parseAllYaml(file)).map(async ({ document, mistake }) => {
     const [start = 0, , end] = document.range ?? []
     // Blanks in place of the earlier documents keep the lines and columns.
     const text = file.text.slice(0, start).replace(/[^\n]/g, ' ') + file.text.slice(start, end)
     const json = await yamlToJson(text).catch((cause: unknown) => {
       throw new KobeError('config', `${file.name} cannot be parsed`, {
-        why: errorMessage(cause),
+        why: errorMessage(cause).replace(/(?<=^line )\d+/, (line) => String(linesBefore + Number(line))),
         fix: 'correct that line',
       })
     })
@@ -42,16 +88,23 @@ export async function validateManifest(
     await client.raw('POST', path, object)
   } catch (cause) {
     if (isKubeError(cause, 'AlreadyExists')) return
-    if (!isKubeError(cause, 'Invalid', 'BadRequest')) throw cause
-    const { message: why = cause.message, causes } = cause.details
-    // Only the text names an unknown field.
-    const unknown = /unknown field "([^"]+)"/.exec(why)?.[1]
-    const field = fieldPathOf(unknown ?? causes?.[0]?.field ?? 'metadata')
-    const { message } = source.mistake(
-      field,
-      unknown === undefined ? 'is not valid' : `is not a field of a ${type.kind}`,
-    )
-    const fix = `correct that line; docs/reference/kinds/${type.kind.toLowerCase()}.md lists the fields`
-    throw new UserError(message, { why: unknown === undefined ? why : undefined, fix, cause })
+    throw isKubeError(cause) ? explained(cause, type, source) : cause
   }
+}
+
+/** Returns the server's refusal with the line that caused it, or unchanged if the file is not at fault. */
+function explained(cause: KubeError, type: ResourceType, source: ParsedFile): Error {
+  const { message: why = cause.message, causes, status } = cause.details
+  // The server's message has the limit, which another host may set differently.
+  if (status === 413) {
+    const { message } = source.mistake(['spec'], 'is too large for the API server')
+    return new UserError(message, { why, fix: SHRINK_TEMPLATE, cause })
+  }
+  if (cause.code !== 'Invalid' && cause.code !== 'BadRequest') return cause
+  // Only the text names an unknown field.
+  const unknown = /unknown field "([^"]+)"/.exec(why)?.[1]
+  const field = fieldPathOf(unknown ?? causes?.[0]?.field ?? 'metadata')
+  const { message } = source.mistake(field, unknown === undefined ? 'is not valid' : `is not a field of a ${type.kind}`)
+  const fix = `correct that line; docs/reference/kinds/${type.kind.toLowerCase()}.md lists the fields`
+  return new UserError(message, { why: unknown === undefined ? why : undefined, fix, cause })
 }

@@ -1,7 +1,9 @@
 /** Schemas of the routes behind `kobe pool`. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { RevisionSchema } from '../../api/v1alpha1/pool-revisions.ts'
+import { MAX_DIFF_OBJECTS } from '../../base/size-limits.ts'
 import { array, count } from '../server/schema.ts'
 import { PoolView } from './pool-schema.ts'
 
@@ -67,7 +69,7 @@ export type CommandResult = Static<typeof CommandResult>
 export const DiffBody = Type.Object({
   objects: array('ClusterPools and BootstrapConfigs.', Type.Record(Type.String(), Type.Unknown()), {
     minItems: 1,
-    maxItems: 200,
+    maxItems: MAX_DIFF_OBJECTS,
   }),
 })
 

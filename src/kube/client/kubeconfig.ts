@@ -6,6 +6,7 @@ import { readFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { parseDocument, YAMLError } from 'yaml'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { MAX_FILE_BYTES, overTheLimit } from '../../base/size-limits.ts'
 import { decodeText } from '../../base/text-encoding.ts'
 import type { Clock } from '../clock.ts'
 import { type Connection, type Credentials, createTokenFile, KubeconfigError } from './connection.ts'
@@ -23,13 +24,19 @@ interface KubeconfigSource {
 
 /** @throws KubeconfigError when the file cannot be read or used. */
 export function readKubeconfigFile(path: string): KubeconfigSource {
+  let bytes: Buffer
   try {
-    return { text: decodeText(readFileSync(path)).text, directory: dirname(path) }
+    bytes = readFileSync(path)
   } catch (cause) {
     throw new KubeconfigError(`cannot read the kubeconfig ${path}: check that the file exists and may be read`, {
       cause,
     })
   }
+  if (bytes.length > MAX_FILE_BYTES)
+    throw new KubeconfigError(
+      `the kubeconfig ${path} is ${overTheLimit(MAX_FILE_BYTES)}: check that it is the right file`,
+    )
+  return { text: decodeText(bytes).text, directory: dirname(path) }
 }
 
 function fieldsOf(value: unknown): Fields {

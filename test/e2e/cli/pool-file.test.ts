@@ -52,6 +52,12 @@ describe.runIf(needs('kubectl'))('a pool file', () => {
     expect(result).toEqual({ code: 125, stdout: '', stderr: expect.stringMatching(message) })
   })
 
+  test('that the API server refuses as too large is named with the limit', async () => {
+    save(POOL.replace('{ a: b }', `{ a: ${'b'.repeat(3 << 20)} }`))
+    const { stderr } = await kobe.cli('with-lease', '--local', '--pool-file=pool.yaml', '--', 'echo', 'ran')
+    expect(stderr).toMatch(/pool.yaml, line 4: spec is too large.*limit is 3145728/s)
+  })
+
   test('brings its bootstraps, and the job is warned of a field that an addon loses', async () => {
     save(POOL.replace(' data:', ' dtaa:'))
     const result = await shell(kobe, 'kobe with-lease --local --pool-file pool.yaml -- kubectl get namespace seeded')

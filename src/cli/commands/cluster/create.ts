@@ -1,5 +1,6 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { parseCertificates, readUserFile } from '../../../client/user-file.ts'
+import { aboutFiles } from '../../about-files.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -88,14 +89,16 @@ export const createClusterCommand = defineCommand({
       throw usageError(`${flagOf(stray)} needs --admin-kubeconfig`, 'add that option, or remove this one')
     const body = await bodyOf(context, input)
     if (input.options['dryRun'] === true) return await printAccess(context, input, body)
-    const cluster = await aboutCluster(
-      body.name,
-      isAdmin ? registerAccount(context, input, body) : register(context, body),
-    )
+    const files = UPLOADED_FILES.flatMap((name) => stringOption(input, name) ?? [])
+    const request = isAdmin ? registerAccount(context, input, body) : register(context, body)
+    const cluster = await aboutCluster(body.name, aboutFiles(files, request))
     if (cluster.warning !== undefined) output.note(cluster.warning)
     return await output.result(cluster, () => printClusters(context, [cluster]))
   },
 })
+
+/** The options that name a file whose content goes into the request. */
+const UPLOADED_FILES = ['file', 'kubeconfig', 'webhookSecretFile', 'webhookCaFile', 'accountCaFile']
 
 const register = (context: CommandContext, body: ClusterDescription) =>
   context.call('createCluster', { body, query: { fieldValidation: 'Strict' } })

@@ -1,3 +1,4 @@
+import { aboutFiles } from '../../about-files.ts'
 import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
 import { readKubeconfig } from '../../nodes/cluster-access.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
@@ -49,7 +50,7 @@ export const setSettingsCommand = defineCommand({
 
 async function setKubeconfig({ call, cwd, output }: CommandContext, name: string, path: string): Promise<undefined> {
   const body = { kubeconfig: await readKubeconfig(path, cwd) }
-  const cluster = await aboutCluster(name, call('setClusterKubeconfig', { params: { name }, body }))
+  const cluster = await aboutCluster(name, aboutFiles([path], call('setClusterKubeconfig', { params: { name }, body })))
   if (cluster.warning !== undefined) output.note(cluster.warning)
   await output.result(cluster, () => output.line(`${name}: the kubeconfig is replaced`))
 }

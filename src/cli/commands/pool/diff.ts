@@ -1,12 +1,13 @@
 /** `kobe pool diff`. As with `kubectl diff`, exit code 1 means a difference, so no error may have it. */
 
 import { errorMessage } from '../../../base/error-message.ts'
-import { isRecord } from '../../../base/is-record.ts'
 import { plural } from '../../../base/plural.ts'
 import { shortDuration } from '../../../base/short-duration.ts'
+import { MAX_DIFF_OBJECTS, MAX_SEARCHED_BYTES } from '../../../base/size-limits.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { Answer } from '../../../client/api.ts'
 import { readUserFile } from '../../../client/user-file.ts'
+import { aboutFiles } from '../../about-files.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { defineCommand, listOption } from '../../define-command.ts'
 import { asUserError } from '../../handle-error.ts'
@@ -43,7 +44,9 @@ export const diffCommand = defineCommand({
 
 async function diff(context: CommandContext, files: readonly string[]): Promise<number> {
   const { output, call } = context
-  const result = await call('diffPools', { body: { objects: await readObjects(context, files) } })
+  const objects = await readObjects(context, files)
+  const shrink = 'pass fewer objects at a time, or give a large addon as a `url` or a `chart` in place of its text'
+  const result = await aboutFiles(files, call('diffPools', { body: { objects } }), shrink)
   await output.result(result, ({ pools }) => {
     if (pools.length === 0) output.line('No pool uses these BootstrapConfigs.')
     for (const pool of pools) if (pool.problem === undefined) printPool(output, pool)
@@ -59,12 +62,17 @@ async function diff(context: CommandContext, files: readonly string[]): Promise<
 
 async function readObjects({ cwd }: CommandContext, files: readonly string[]): Promise<Manifest[]> {
   if (files.length === 0) throw usageError('no file is given', 'add -f <path>')
-  const { readManifests } = await import('../../up/manifest-file.ts')
-  const documents = await Promise.all(files.map((path) => readManifests(readUserFile(path, { cwd }))))
-  const objects = documents
-    .flat()
-    .flatMap(({ value }) => (Array.isArray(value['items']) ? value['items'].filter(isRecord) : [value]))
-    .filter(({ kind }) => kind === 'ClusterPool' || kind === 'BootstrapConfig')
+  const { findManifests } = await import('../../up/manifest-file.ts')
+  const objects: Manifest[] = []
+  for (const path of files) {
+    const file = readUserFile(path, { cwd, maxBytes: MAX_SEARCHED_BYTES })
+    objects.push(...(await findManifests(file, ['ClusterPool', 'BootstrapConfig'])))
+    if (objects.length > MAX_DIFF_OBJECTS)
+      throw usageError(
+        `with ${file.name}, there are more ClusterPools and BootstrapConfigs than the limit of ${MAX_DIFF_OBJECTS}`,
+        'pass fewer objects at a time',
+      )
+  }
   if (objects.length > 0) return objects
   throw usageError(
     `there is no ClusterPool or BootstrapConfig in ${files.join(', ')}`,

@@ -1,0 +1,98 @@
+/** What commands do with files at and above their limits. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { type CliBench, type CliResult, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
+import { NODE, ROOT, run } from '../../test/support/run.ts'
+import { readManifests } from './up/manifest-file.ts'
+
+const DIFF = 'POST /v1/pool-diff'
+const MIB = 1 << 20
+const POOL = 'kind: ClusterPool\nmetadata: {name: ci}\n'
+const SENT = { objects: [{ kind: 'ClusterPool', metadata: { name: 'ci' } }] }
+const TOO_LARGE = json(413, { error: 'The body is too large', reason: 'body_too_large' })
+
+/** The unclosed bracket would be reported in place of the size if the text were parsed. */
+const brokenText = (mebibytes: number): string => `spec: [${'x'.repeat(mebibytes * MIB)}\n`
+
+let bench: CliBench
+beforeEach(async () => {
+  bench = await startCliBench({ [DIFF]: json(200, { pools: [] }) })
+})
+afterEach(() => bench[Symbol.asyncDispose]())
+
+function withFile(text: string, ...argv: string[]): Promise<CliResult> {
+  writeFileSync(join(bench.dir, 'in.yaml'), text)
+  return bench.kobe(...argv, 'in.yaml')
+}
+const diff = (text: string): Promise<CliResult> => withFile(text, 'pool', 'diff', '-f')
+
+test.each([
+  ['one large pool', () => POOL + brokenText(5), '4 MiB'],
+  ['pools that are large together', () => `---\n${POOL}${brokenText(1)}`.repeat(5), '4 MiB'],
+  ['a large List', () => `items: [{kind: ClusterPool}]\n${brokenText(17)}`, '16 MiB'],
+  ['too many pools', () => `---\n${POOL}`.repeat(201), '200'],
+])('diff refuses %s without a request', async (_, text, limit) => {
+  const { code, stderr } = await diff(text())
+  expect([code, bench.sent(DIFF)]).toEqual([2, []])
+  expect(stderr).toMatch(new RegExp(`in.yaml.* than the limit of ${limit}\n`))
+})
+
+test('diff finds a small pool among 20 MiB of other documents', async () => {
+  const others = `---\nkind: ConfigMap\ndata:\n  a: |\n    ---\n    ${'x'.repeat(1024)}\n`.repeat(10_240)
+  const text = `${others}---\n# Source: ClusterPool.yaml\n...\n%YAML 1.2\n---\n${POOL}${others}`
+  expect(await diff(text)).toMatchObject({ code: 0 })
+  expect(bench.bodyOf(DIFF)).toEqual(SENT)
+})
+
+test('diff finds a small pool in a List that is larger than a request may be', async () => {
+  const items = [{ kind: 'ConfigMap', data: { a: 'x'.repeat(5 * MIB) } }, ...SENT.objects]
+  expect(await diff(JSON.stringify({ kind: 'List', items }))).toMatchObject({ code: 0 })
+  expect(bench.bodyOf(DIFF)).toEqual(SENT)
+})
+
+test.each(['a: b: c', 'spec: {0644: a, 420: b}'])(
+  'diff counts skipped documents in the line of %j',
+  async (mistake) => {
+    expect((await diff(`kind: A\n---\nkind: B\n---\n${POOL}${mistake}\n`)).stderr).toContain('why: line 7: ')
+  },
+)
+
+test('stdin has the same limit as a file', async () => {
+  const env = { HOME: bench.dir, KOBE_ENDPOINT: bench.server.url, KOBE_TOKEN: 'api-secret' }
+  const argv = [join(ROOT, 'bin/kobe.js'), 'cluster', 'set', 'prod', '--kubeconfig', '-']
+  const { stderr } = await run(NODE, argv, { env, input: 'x'.repeat(4 * MIB + 1) })
+  expect(stderr).toContain('--kubeconfig stdin is larger than the limit of 4 MiB')
+})
+
+test.each([
+  ['cluster create prod --file', 5, 4],
+  ['cluster set prod --kubeconfig', 5, 4],
+  ['config import', 17, 16],
+])('kobe %s refuses %i MiB before it parses them', async (command, size, limit) => {
+  const { stderr } = await withFile(brokenText(size), ...command.split(' '))
+  expect(stderr).toContain(`in.yaml is larger than the limit of ${limit} MiB`)
+})
+
+test('a pool file is refused with the line of its large object', async () => {
+  await expect(readManifests({ name: 'f', text: `${POOL}---\n${brokenText(5)}` })).rejects.toThrow(
+    'f: the object at line 3 is larger than the limit of 4 MiB',
+  )
+})
+
+test.each([
+  ['pool diff -f', DIFF],
+  ['cluster set prod --kubeconfig', 'PATCH /v1/clusters/prod/connection'],
+  ['cluster create prod --provider reboot --kubeconfig', 'POST /v1/clusters'],
+])('kobe %s names the file and the limit if the server refuses the size', async (command, route) => {
+  bench.answers[route] = TOO_LARGE
+  expect(await withFile(POOL, ...command.split(' '))).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('the request made from in.yaml is larger than the limit of 1 MiB'),
+  })
+})
+
+test("a proxy's refusal of the size is not blamed on Kobe's limit", async () => {
+  bench.answers[DIFF] = json(413, 'Request Entity Too Large')
+  expect((await diff(POOL)).stderr).toContain('in.yaml is too large for a proxy in front of Kobe')
+})
