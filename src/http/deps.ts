@@ -136,6 +136,10 @@ export interface HttpDeps {
   observePool(name: string): PoolObserved | undefined
   /** What it would observe if this pool and these BootstrapConfigs were stored. */
   observeEdit(pool: ClusterPool, configs: readonly BootstrapConfig[]): PoolObserved
+  /** Returns a function that lists the addons and files of a template that a member would fail to parse. */
+  createSyntaxCheck(
+    configs: readonly BootstrapConfig[],
+  ): (template: Pick<ClusterPool['spec'], 'addons' | 'bootstraps'>) => Promise<string[]>
   /** What a reconcile of the lease would observe now; undefined if it is not cached. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
   /** The leases and members that the pool had in the last day. @throws KubeError */

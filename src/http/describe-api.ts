@@ -46,6 +46,7 @@ export async function describeApi(version: string): Promise<object> {
     readUsage: unused,
     tryKubeconfig: unused,
     insight: { plan: unused, validateSettings: unused, checkRotation: unused, nodes: unused },
+    createSyntaxCheck: unused,
     observeLease: async () => undefined,
   })
   await app.ready()

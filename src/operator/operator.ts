@@ -10,6 +10,7 @@ import { sweepAdmissionRecords } from '../controllers/admission-records.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { ChartSettings } from '../controllers/instance/setup/charts/helm.ts'
+import { createSyntaxCheck } from '../controllers/instance/setup/template-syntax.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observeApplied, observePool } from '../controllers/pool/observe.ts'
 import { appliedTemplate } from '../controllers/pool/stored-templates.ts'
@@ -273,6 +274,7 @@ async function serve(
       metricsAuth: options.metricsAuth,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
       observeEdit: (pool, configs) => observeApplied(deps, SEES_ALL, pool, appliedTemplate(deps, pool, configs)),
+      createSyntaxCheck,
       readUsage: (pool) => deps.usage.read(pool),
       readTimeline: (operation) => deps.timelines.read(operation),
       ownAttention: options.ownAttention,

@@ -1,4 +1,5 @@
 /** `kobe pool diff` against what a running pool does once kubectl has applied the same file. */
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
@@ -9,7 +10,9 @@ import {
   shop,
   startRevisionsWorld,
 } from '../../support/harness/revisions-world.ts'
+import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
+import { until } from '../../support/run.ts'
 
 const embedded = (more: object) => ({ type: 'embedded', embedded: { isolation: 'shared', ...more } })
 const [ADDON] = shop('1').addons
@@ -79,10 +82,33 @@ describe.runIf(needs('kubectl'))('kobe pool diff', { timeout: 900_000 }, () => {
     expect(stdout).toMatch(/spec.backend.embedded.strict.*spec.addons.shop.*from 1 to 0/s)
   })
 
+  test('refuses broken values, but not those that Helm has already installed', async () => {
+    await shellOk(world.kobe, 'helm create app && rm -r app/templates')
+    const withValues = (valuesYaml: string) => ({
+      addons: [{ name: 'app', chart: { path: join(world.kobe.dir, 'app'), valuesYaml } }],
+    })
+    const onlyForHelm = withValues('ports: [\n80\n]')
+    await world.roll('helm', onlyForHelm)
+    await until('the template has worked', () => world.status('helm')?.workingSpecHash !== undefined)
+    expect(await diff(poolManifest('helm', onlyForHelm))).toMatchObject({ code: 0 })
+    expect(await diff(poolManifest('helm', withValues('a: 1\nports: [80')))).toMatchObject({
+      code: 11,
+      stderr: expect.stringContaining('addon app: chart.valuesYaml cannot be parsed: line 2'),
+    })
+  })
+
+  test('names the file and the limit of a request that the server refuses as too large', async () => {
+    expect(await diff(poolManifest('ci', { addons: [{ name: 'v', manifest: '#'.repeat(2 << 20) }] }))).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('edit.yaml is larger than the limit of 1 MiB'),
+    })
+  })
+
   test.each([
     [poolManifest('ci', { adons: [] }), 2, /spec.adons is not a known field/],
     [poolManifest('ci', { backend: embedded({ workloads: 'containers' }) }), 2, /cannot be changed to or from/],
     [poolManifest('ci', { bootstraps: [{ name: 'typo' }] }), 11, /BootstrapConfig typo does not exist/],
+    [poolManifest('ci', { addons: [{ name: 'v', manifest: '{kind: A' }] }), 11, /addon v: .* parsed: line 1: /],
     [{ kind: 'ConfigMap' }, 2, /no ClusterPool or BootstrapConfig/],
     [poolManifest('new', shop('1')), 0, /the pool is new.*fallback is not set/s],
   ])('never exits with 1 without a roll: %#', async (object, exitCode, text) => {

@@ -19,6 +19,7 @@ import {
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from '../../../src/api/v1alpha1/resources.ts'
+import { createSyntaxCheck } from '../../../src/controllers/instance/setup/template-syntax.ts'
 import type { LeaseObserved } from '../../../src/core/lease/observed.ts'
 import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
 import { withSettings } from '../../../src/core/nodes/targets/store-settings.ts'
@@ -119,6 +120,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       caches,
       observePool: (name) => observed(caches, name),
       observeEdit: ({ metadata }) => observed(caches, metadata.name)!,
+      createSyntaxCheck,
       observeLease: async (name) => observedLease(caches, name),
       clock: systemClock,
       log,

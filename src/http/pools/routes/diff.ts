@@ -1,10 +1,11 @@
 /** `POST /v1/pool-diff`. It stores, downloads and runs nothing. */
+import { isDeepStrictEqual } from 'node:util'
 import type { FastifyInstance } from 'fastify'
 import { appliedSpec } from '../../../api/last-applied.ts'
 import { parseObject } from '../../../api/parse.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import type { BootstrapConfig } from '../../../api/v1alpha1/bootstrap-config.ts'
-import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolSpec } from '../../../api/v1alpha1/cluster-pool.ts'
 import type { KindTypes } from '../../../api/v1alpha1/kinds.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
@@ -24,6 +25,17 @@ import type { RouteDeps } from '../../server/route-deps.ts'
 import { DiffBody, PoolDiff } from '../upgrade-schema.ts'
 
 type Manifest = Readonly<Record<string, unknown>>
+type Preview = Omit<PoolDiff['pools'][number], 'name'>
+
+interface Edit {
+  readonly deps: HttpDeps
+  /** The manifests of the request. */
+  readonly objects: readonly Manifest[]
+  /** The BootstrapConfigs before the edit. */
+  readonly stored: readonly BootstrapConfig[]
+  /** The edited BootstrapConfigs, followed by the stored ones. */
+  readonly configs: readonly BootstrapConfig[]
+}
 
 const SCHEMA = routeSchemas({ tags: ['pools'] })('diffPools', {
   summary: 'Preview whether applying ClusterPools and BootstrapConfigs would replace members',
@@ -49,7 +61,7 @@ export function diffRoute(app: FastifyInstance, { deps, sessions }: RouteDeps): 
 }
 
 async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifest[]): Promise<PoolDiff['pools']> {
-  const { client, namespace, clock } = deps
+  const { client, namespace } = deps
   const { items: pools } = await client.list(CLUSTER_POOLS, { namespace })
   const { items: stored } = await client.list(BOOTSTRAP_CONFIGS, { namespace })
   const configs: BootstrapConfig[] = []
@@ -58,8 +70,10 @@ async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifes
     const name = nameOf(object, namespace)
     if (object['kind'] === BOOTSTRAP_CONFIGS.kind)
       configs.unshift(validated('BootstrapConfig', name, applied(named(stored, name), object)))
-    else if (mayUsePool(rule, name)) edited.set(name, await editedPool(deps, name, named(pools, name), object))
-    else throw new ApiError('pool_forbidden', { error: `Profile '${name}' not allowed for your identity type` })
+    else if (mayUsePool(rule, name)) {
+      const live = named(pools, name)
+      edited.set(name, await editedPool(deps, name, live, applied(live, withDefaultsOfPoolFile(live, object))))
+    } else throw new ApiError('pool_forbidden', { error: `Profile '${name}' not allowed for your identity type` })
   }
   const affected = pools.filter(
     ({ metadata, spec }) => !edited.has(metadata.name) && spec.bootstraps.some(({ name }) => named(configs, name)),
@@ -68,18 +82,40 @@ async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifes
     throw new ApiError('pool_forbidden', {
       detail: 'A pool that your rule does not cover uses one of these BootstrapConfigs',
     })
-  return [...edited.values(), ...affected].map((pool) => {
+  const edit: Edit = { deps, stored, configs: [...configs, ...stored], objects }
+  const findMistakes = deps.createSyntaxCheck(edit.configs)
+  const results: PoolDiff['pools'] = []
+  for (const pool of [...edited.values(), ...affected]) {
     const { name } = pool.metadata
     const live = named(pools, name)
-    return {
-      name,
-      ...previewEdit(
-        live && deps.observeEdit(live, stored),
-        deps.observeEdit(pool, [...configs, ...stored]),
-        clock.now(),
-      ),
-    }
-  })
+    const mistakes = await findMistakes({ addons: unprovenAddons(live, pool), bootstraps: pool.spec.bootstraps })
+    results.push({ name, ...(mistakes.length > 0 ? unparsable(mistakes) : await preview(edit, live, pool)) })
+  }
+  return results
+}
+
+/**
+ * Leaves out the addons that members of the pool have installed exactly as they are. Helm accepts a few texts that Kobe's parser
+ * refuses, such as a bracketed list whose items are not indented, and values that work must not fail every later diff.
+ */
+function unprovenAddons(live: ClusterPool | undefined, { spec }: ClusterPool): PoolSpec['addons'] {
+  if (live === undefined || !hasWorked(live)) return spec.addons
+  return spec.addons.filter((addon) => !live.spec.addons.some((proven) => isDeepStrictEqual(proven, addon)))
+}
+
+/** Under a pin, the status describes the pinned template, and not the one in the spec. */
+function hasWorked({ metadata, status }: ClusterPool): boolean {
+  if (status?.workingSpecHash === undefined || status.pin !== undefined) return false
+  return status.observedGeneration === metadata.generation && status.workingSpecHash === status.currentSpecHash
+}
+
+function unparsable(mistakes: readonly string[]): Preview {
+  return { rolls: false, changes: [], idle: 0, leased: 0, notes: [], problem: someOf(mistakes) }
+}
+
+async function preview(edit: Edit, live: ClusterPool | undefined, pool: ClusterPool): Promise<Preview> {
+  const { deps, stored, configs } = edit
+  return previewEdit(live && deps.observeEdit(live, stored), deps.observeEdit(pool, configs), deps.clock.now())
 }
 
 const named = <T extends KubeObject>(objects: readonly T[], name: string): T | undefined =>
@@ -94,7 +130,10 @@ function nameOf({ metadata }: Manifest, own: string): string {
   return name
 }
 
-function applied(live: ClusterPool | BootstrapConfig | undefined, { status: _status, ...object }: Manifest): Manifest {
+function applied(
+  live: (KubeObject & { readonly spec: unknown }) | undefined,
+  { status: _status, ...object }: Manifest,
+): Manifest {
   return live === undefined ? object : { ...object, spec: appliedSpec(live, object['spec']) }
 }
 
@@ -109,9 +148,8 @@ async function editedPool(
   { client, namespace }: HttpDeps,
   name: string,
   live: ClusterPool | undefined,
-  object: Manifest,
+  wanted: Manifest,
 ): Promise<ClusterPool> {
-  const wanted = applied(live, withDefaultsOfPoolFile(live, object))
   const pool = validated('ClusterPool', name, wanted)
   if (live === undefined) return { ...pool, metadata: { name, namespace, uid: '' } }
   const body = mergeDiff({ spec: live.spec }, { spec: wanted['spec'] })

@@ -46,7 +46,7 @@ async function runBootstrap(context: SetupContext, bootstrap: BootstrapRequest):
   return DONE
 }
 
-const MANIFEST_FILE = /\.ya?ml$/
+export const MANIFEST_FILE = /\.ya?ml$/
 
 async function applyFiles(setup: SetupContext, bootstrap: BootstrapRequest): Promise<StepResult> {
   const { name, config, params, everyMember } = bootstrap
