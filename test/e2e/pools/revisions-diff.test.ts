@@ -2,9 +2,10 @@
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
+import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import {
   manifestOf,
+  namespace,
   poolManifest,
   type RevisionsWorld,
   shop,
@@ -12,7 +13,7 @@ import {
 } from '../../support/harness/revisions-world.ts'
 import { shellOk } from '../../support/harness/shell.ts'
 import { needs } from '../../support/needs.ts'
-import { until } from '../../support/run.ts'
+import { kubectl, until } from '../../support/run.ts'
 
 const embedded = (more: object) => ({ type: 'embedded', embedded: { isolation: 'shared', ...more } })
 const [ADDON] = shop('1').addons
@@ -80,6 +81,46 @@ describe.runIf(needs('kubectl'))('kobe pool diff', { timeout: 900_000 }, () => {
   test('names each field of the backend, and what else would be lost', async () => {
     const { stdout } = await diff(poolManifest('ci', { ...shop('9'), size: 0, backend: embedded({ strict: true }) }))
     expect(stdout).toMatch(/spec.backend.embedded.strict.*spec.addons.shop.*from 1 to 0/s)
+  })
+
+  const kubectlWith = (verb: string, ...objects: object[]) =>
+    kubectl(world.kobe.hostKubeconfig, [verb, '--validate=false', '-f', world.file(...objects)], {
+      env: world.kobe.env,
+    })
+  const notesOf = async (...objects: object[]): Promise<string[]> =>
+    JSON.parse((await world.kobe.cli('pool', 'diff', '-o', 'json', '-f', world.file(...objects))).stdout).pools[0].notes
+
+  test('names the kept fields with which kubectl replace rolls a pool, and no others', async () => {
+    const harmless = { size: 0, ttl: '3h', backend: embedded({ workloads: 'simulated' }) }
+    const withAddon = poolManifest('created', { size: 0, ...shop('1') })
+    const bare = poolManifest('created', { size: 0 })
+    await kubectlWith('create', poolManifest('created', { ...harmless, ...shop('1') }))
+    await until('the first revision', () => world.status('created')?.revision === 1)
+    expect(await notesOf(withAddon)).toEqual([])
+    expect(await diff(bare)).toMatchObject({ code: 0 })
+    expect(await notesOf(bare)).toEqual([
+      'the file lacks spec.addons; `kubectl apply` and this diff keep it, but `kubectl replace` would remove it and roll the pool',
+    ])
+
+    await kubectlWith('replace', withAddon)
+    const { metadata } = await world.running().host.get(CLUSTER_POOLS, { name: 'created', namespace })
+    await until('the pool has seen it', () => world.status('created')?.observedGeneration === metadata.generation)
+    expect(world.status('created')?.revision).toBe(1)
+    await kubectlWith('replace', bare)
+    await until('the pool rolls', () => world.status('created')?.revision === 2)
+  })
+
+  test('checks a BootstrapConfig for each pool that uses it', async () => {
+    const config = (files: object) => manifestOf('BootstrapConfig', 'shared', { files })
+    await kubectlWith('create', config({ 'a.yaml': '', 'b.yaml': '' }))
+    await world.apply(poolManifest('user', { size: 0, bootstraps: [{ name: 'shared' }] }))
+    expect(await notesOf(config({ 'a.yaml': '' }))).toEqual([
+      expect.stringContaining('the file lacks BootstrapConfig[shared].spec.files.b.yaml;'),
+    ])
+    expect(await diff(config({ 'a.yaml': '\npassword: *hunter2' }))).toMatchObject({
+      code: 11,
+      stderr: expect.stringMatching(/^(?!.*hunter2).*pool user .*bootstrap shared, file a.yaml: .*line 2/s),
+    })
   })
 
   test('refuses broken values, but not those that Helm has already installed', async () => {

@@ -14,6 +14,7 @@ import { someOf } from '../../../base/some-of.ts'
 import type { AppliedRule } from '../../../core/access/rule.ts'
 import { isAdministrator, mayUsePool } from '../../../core/access/rule.ts'
 import { previewEdit } from '../../../core/pool/revisions/preview.ts'
+import { differences } from '../../../core/pool/spec-hash.ts'
 import { refOf } from '../../../kube/client/request-path.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { mergeDiff } from '../../../kube/merge-diff.ts'
@@ -22,6 +23,7 @@ import { ApiError } from '../../errors.ts'
 import { routeSchemas } from '../../server/openapi.ts'
 import { OBJECT_NAME } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
+import { keptFieldsNotes, rollingFields } from '../kept-fields.ts'
 import { DiffBody, PoolDiff } from '../upgrade-schema.ts'
 
 type Manifest = Readonly<Record<string, unknown>>
@@ -115,7 +117,47 @@ function unparsable(mistakes: readonly string[]): Preview {
 
 async function preview(edit: Edit, live: ClusterPool | undefined, pool: ClusterPool): Promise<Preview> {
   const { deps, stored, configs } = edit
-  return previewEdit(live && deps.observeEdit(live, stored), deps.observeEdit(pool, configs), deps.clock.now())
+  const result = previewEdit(live && deps.observeEdit(live, stored), deps.observeEdit(pool, configs), deps.clock.now())
+  if (result.problem !== undefined) return result
+  const kept = [...(await keptInPool(edit, live, pool)), ...keptInConfigs(edit, pool)]
+  return { ...result, notes: [...result.notes, ...keptFieldsNotes(kept)] }
+}
+
+/** Returns the template fields that the pool keeps although its manifest lacks them. */
+async function keptInPool(edit: Edit, live: ClusterPool | undefined, pool: ClusterPool): Promise<string[]> {
+  const { deps, configs } = edit
+  const object = manifestOf(edit, CLUSTER_POOLS.kind, pool.metadata.name)
+  if (live === undefined || object === undefined) return []
+  const wanted = applied({ ...live, spec: {} }, withDefaultsOfPoolFile(live, object))
+  const replaced = await editedPool(deps, pool.metadata.name, live, wanted).catch((error: unknown) => {
+    // The API server would refuse `kubectl replace` too, so nothing would be removed.
+    if (error instanceof ApiError) return undefined
+    throw error
+  })
+  if (replaced === undefined) return []
+  // Without its status the pool has no pin, whose hash would stand in for that of the spec.
+  const { status: _status, ...unpinned } = pool
+  return rollingFields(pool.spec, replaced.spec, (spec) => {
+    const { specHash } = deps.observeEdit({ ...unpinned, spec }, configs)
+    return specHash.state === 'known' ? specHash.hash : undefined
+  })
+}
+
+/** Returns the same for the pool's BootstrapConfigs, whose whole spec is part of the spec hash. */
+function keptInConfigs(edit: Edit, { spec }: ClusterPool): string[] {
+  return [...new Set(spec.bootstraps.map(({ name }) => name))].flatMap((name) => {
+    const config = named(edit.configs, name)
+    const object = manifestOf(edit, BOOTSTRAP_CONFIGS.kind, name)
+    if (config === undefined || object === undefined) return []
+    const replaced = parseObject('BootstrapConfig', applied({ ...config, spec: {} }, object))
+    if (!replaced.ok) return []
+    return differences(config.spec, replaced.value.spec, `BootstrapConfig[${name}].spec`).map(({ path }) => path)
+  })
+}
+
+/** If the request has an object twice, the last one counts. */
+function manifestOf({ deps, objects }: Edit, kind: string, name: string): Manifest | undefined {
+  return objects.findLast((object) => object['kind'] === kind && nameOf(object, deps.namespace) === name)
 }
 
 const named = <T extends KubeObject>(objects: readonly T[], name: string): T | undefined =>
