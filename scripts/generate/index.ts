@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
 import { actionBundle } from './action-bundle.ts'
 import { apiReference } from './api-reference.ts'
+import { argoCdHealth } from './argo-cd-health.ts'
 import { builtinTypes } from './builtin-types.ts'
 import { catalogFiles } from './catalog-files.ts'
 import { chartTemplates } from './chart-templates.ts'
@@ -34,6 +35,7 @@ const GENERATORS: readonly Generator[] = [
   chartValuesSchema,
   operatorRights,
   dashboards,
+  argoCdHealth,
   kindsReference,
   openApiFile,
   clientApi,
