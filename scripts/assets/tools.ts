@@ -24,6 +24,7 @@ import { ensureKubeadm, etcdutlDir, kubeadmImages } from './kubeadm.ts'
 import { ensureKubectl } from './kubectl.ts'
 import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
+import { ensureLua, luaPath } from './lua.ts'
 import { ensureMetricsServer, metricsServerPath } from './metrics-server.ts'
 import { ensureNpmPackage, type NpmPackage, npmPackageDir } from './npm-tarball.ts'
 import { ensureOlderKubernetes, olderKubernetesMirror } from './older-kubernetes.ts'
@@ -190,6 +191,7 @@ export const TOOLS = {
     whyMissing: () => unless(existsSync(promtoolPath()), '`npm run e2e -- alerts` fetches it'),
     fetch: ensurePromtool,
   },
+  lua: { whyMissing: () => unless(existsSync(luaPath()), '`npm run e2e -- argo-cd` fetches it'), fetch: ensureLua },
   kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
   shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },
   postgres: { whyMissing: () => unless(findInitdb(), 'install the Debian package postgresql') },

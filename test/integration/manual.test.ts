@@ -42,6 +42,7 @@ const RUN_WHOLE: Readonly<Record<string, string>> = {
 
   'aws.md': 'test/e2e/providers/aws/rotation.test.ts',
   'docs/reference/admission-policies.md': 'test/e2e/admission/policies.test.ts',
+  'docs/reference/argo-cd.md': 'test/e2e/argo-cd/health.test.ts',
   'docs/reference/cloudstack.md': 'test/e2e/providers/cloudstack/world.ts',
   'docs/reference/http-api.md': 'test/e2e/docs/examples.test.ts',
   'docs/reference/reasons.md': 'test/e2e/docs/examples.test.ts',
