@@ -176,7 +176,7 @@ describe.runIf(needs('kubectl', 'lua'))("Argo CD's health scripts", { timeout: P
     await demo.kobe.cliOk('pool', 'resume', 'broken')
   })
 
-  test('the same pool, pinned by an undo, is judged by its Stalled condition', async () => {
+  test('the same pool, pinned by an undo, stays Degraded', async () => {
     // On a busy machine, the short timeout would also fail the members of the good revision.
     await editPool('broken', { creatingTimeout: null })
     await demo.kobe.cliOk('pool', 'undo', 'broken', '--wait')
@@ -184,7 +184,7 @@ describe.runIf(needs('kubectl', 'lua'))("Argo CD's health scripts", { timeout: P
       'broken',
       (pool) => pool.status?.pin && reasonOf(pool, 'Stalled') !== 'UpgradeFailed' && kstatus(pool) !== 'InProgress',
     )
-    expect((await judge(pinned)).status).toBe(reasonOf(pinned, 'Stalled') === 'Pinned' ? 'Degraded' : 'Healthy')
+    expect(await judge(pinned)).toEqual(health('Degraded', /the manifest was undone/))
   })
 
   test('an operation and its cluster are Progressing while it runs, and Healthy after it', async () => {
