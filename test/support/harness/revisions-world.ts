@@ -46,6 +46,17 @@ export const poolManifest = (name: string, spec: object) =>
     ...spec,
   })
 
+/** A BootstrapConfig that several pools can share. Its value is in the ConfigMap `base`. */
+export const baseConfig = (name: string, value: string) =>
+  manifestOf('BootstrapConfig', name, {
+    files: { 'base.yaml': `{apiVersion: v1, kind: ConfigMap, metadata: {name: base}, data: {value: ${value}}}` },
+  })
+
+/** Prints the value that a member has from `baseConfig`. */
+export const BASE_JOB = ['kubectl', 'get', 'configmap', 'base', '-o=jsonpath={.data.value}']
+
+export const MISTYPED_GATE = { readinessGates: [{ type: 'CRDExists', name: 'nope.example.com' }] }
+
 /** Prints the version, and fails on `faulty`. It outlasts a restart of Kobe, whose proxy it uses. */
 export const JOB = [
   'sh',
@@ -140,6 +151,16 @@ export async function startRevisionsWorld() {
           const done = () => jobs.slice(from, from + count).filter((one) => one !== undefined)
           await until(`${count} jobs have ended`, () => done().length === count, 300_000)
           return done()
+        },
+        /** Returns a function that waits for one more job, and gives the results of all jobs that have started since this call. */
+        fromNow(): () => Promise<Result[]> {
+          const from = jobs.length
+          return async () => {
+            const to = jobs.length + 1
+            const done = () => jobs.slice(from, to).filter((one) => one !== undefined)
+            await until('those jobs have ended', () => done().length === to - from, 300_000)
+            return done()
+          }
         },
         async [Symbol.asyncDispose]() {
           isStopped = true
