@@ -17,7 +17,7 @@ import { EXIT, usageError } from '../user-error.ts'
 
 export const POOL_WAIT_DETAILS = [
   'Pool states: healthy (default), ready (at least one free member), ready=<n>, empty (no members).',
-  'A pool is healthy if it is filled or scaled to zero, and no upgrade waits for its template to work.',
+  'A pool is healthy if it is filled or scaled to zero, and the addons of its template have started.',
   'With several --for options, any one of them ends the wait.',
   '',
   'Exits with code 8 if the pool is stalled or its members keep failing, unless it is ready or empty as asked.',

@@ -408,7 +408,7 @@ describe.runIf(needs('kubectl'))('a pool', { timeout: 600_000, concurrent: true 
     const { id } = await world.kobe.json<{ id: string }>('lease', 'empty')
     await edit('empty', { ...shop('1'), ...MISTYPED_GATE, maxClusters: 2 })
     await until('a member waits for the gate', () => condition('empty', 'Notice')?.reason === 'GateNotReady', 60_000)
-    expect(await cli('pool', 'wait', 'empty', '--timeout=3s')).toMatchObject(failure(7, /nope\.example\.com/))
+    expect(await cli('pool', 'wait', 'empty', '--timeout=3s')).toMatchObject(failure(5, /nope\.example\.com/))
     await world.kobe.cliOk('release', id)
   })
 })

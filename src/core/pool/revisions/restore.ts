@@ -38,7 +38,9 @@ export function recordFor(history: History, digest: string): StoredRecord {
   })
 }
 
-export const isNewPool = ({ status }: ClusterPool): boolean => (status?.revisions ?? status?.conditions) === undefined
+/** The API server gives a new pool the condition NotObserved, which is the CRD's default. */
+export const isNewPool = ({ status }: ClusterPool): boolean =>
+  status?.revisions === undefined && (status?.conditions ?? []).every(({ reason }) => reason === Reason.NotObserved)
 
 /**
  * Returns undefined unless the pool has no status and finds restored templates. The plan writes only the history, because the next pass
