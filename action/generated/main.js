@@ -1198,7 +1198,8 @@ function createStallCheck(api, signal) {
 	};
 }
 function stalledPoolError(pool, { reason, message }) {
-	return new KobeError("stalled", `pool ${pool.name} is stalled: ${reason}`, {
+	const state = reason === "TemplateFailed" ? "has a template that does not work" : `is stalled: ${reason}`;
+	return new KobeError("stalled", `pool ${pool.name} ${state}`, {
 		why: message,
 		fix: adviceForStall(pool)
 	});

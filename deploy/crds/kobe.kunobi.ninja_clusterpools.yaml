@@ -1787,7 +1787,7 @@ spec:
                         description: Whether it was undone. Its idle members are not handed out.
                         type: boolean
                       reapplied:
-                        description: The undone changes that it brought back when it ended a pin.
+                        description: The undone changes that it has brought back.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:

@@ -52,7 +52,7 @@ export async function followUpgrade(
       why: last && describeProgress(last),
       fix:
         last?.state === 'Paused'
-          ? 'resume the upgrade, or undo it'
+          ? `the pool is paused; \`kobe pool resume ${name}\` continues the upgrade`
           : `it goes on: \`kobe pool status ${name} --wait\` follows it`,
     }),
   })

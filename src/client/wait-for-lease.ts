@@ -102,7 +102,8 @@ export function stalledPoolError(
   pool: Pick<PoolView, 'name' | 'undoTo' | 'pinned'>,
   { reason, message }: NonNullable<PoolView['stalled']>,
 ): KobeError {
-  return new KobeError('stalled', `pool ${pool.name} is stalled: ${reason}`, {
+  const state = reason === 'TemplateFailed' ? 'has a template that does not work' : `is stalled: ${reason}`
+  return new KobeError('stalled', `pool ${pool.name} ${state}`, {
     why: message,
     fix: adviceForStall(pool),
   })

@@ -24,9 +24,7 @@ export const RevisionSchema = object('One change of the spec hash or of the read
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to it.'),
   worked: optional(flag('Whether one of its members has been Ready with its addons started.')),
   undone: optional(flag('Whether it was undone. Its idle members are not handed out.')),
-  reapplied: optional(
-    list('The undone changes that it brought back when it ended a pin.', text('The path of a field.')),
-  ),
+  reapplied: optional(list('The undone changes that it has brought back.', text('The path of a field.'))),
   jobs: optional(
     object('The results that `kobe with-lease` has reported.', {
       passed: longCount('Commands that exited with 0.'),

@@ -30,6 +30,7 @@ export function printUpgrade(output: Output, status: PoolUpgrade): void {
     State: `${state}: ${message}`,
     Next: hasFailed && adviceForStall(status),
     Notice: revision && !hasFailed && ![pinned, paused].includes(notice?.message) && notice?.message,
+    Warning: status.reapplied,
     Pinned: pinned,
     Paused: paused,
     Ready: `${ready}, with a floor of ${floor}`,
@@ -79,6 +80,7 @@ export async function showUntilResult(
   )
   const { result, revision, status } = end
   const failure = failureOf(end)
+  if (status.reapplied) output.note(`kobe: warning: ${status.reapplied}`)
   await output.result({ ...status, result }, () => {
     if (failure !== undefined)
       return output.wrap(

@@ -2372,6 +2372,10 @@ export interface Operations {
        */
       paused?: string
       /**
+       * Set if the current revision has brought back changes that were undone.
+       */
+      reapplied?: string
+      /**
        * Members that can be leased now.
        */
       ready: number
@@ -2498,7 +2502,7 @@ export interface Operations {
        */
       undone?: boolean
       /**
-       * The undone changes that it brought back when it ended a pin.
+       * The undone changes that it has brought back.
        *
        * Items: The path of a field.
        */

@@ -167,7 +167,7 @@ function reappliedChanges({ metadata: { name }, status }: ClusterPool, now: numb
       reason: Reason.UndoneChangeReapplied,
       cause: describeReapplied(ending.number, remaining),
       since: ending.createdAt,
-      advice: 'remove it from the manifest, unless you meant to keep it',
+      advice: 'unless you meant to keep it, protect the jobs before you correct the manifest',
       command: before ? `kobe pool undo ${name} --to ${before.number}` : `kobe pool history ${name}`,
     }),
   ]

@@ -2,6 +2,7 @@
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { describeWorkload } from '../pool/addon-workloads.ts'
 import { describePause, hasUnobservedChange, revisionOfMember, undoAdvice } from '../pool/revisions/history.ts'
@@ -47,8 +48,16 @@ export function unstartedAddon(
   const first = status?.workloads?.notStarted.find(
     ({ addon, workload }) => addon && !pool?.excusedWorkloads?.includes(workload),
   )
-  if (first === undefined || (isCurrent ? pool.upgrade === undefined : revision.worked)) return undefined
-  const state = revision.outcome === 'Failed' ? 'has failed' : 'has not worked yet'
+  const state = unprovenState(pool, revision)
+  if (first === undefined || state === undefined) return undefined
   const undo = isCurrent && pool.trial?.undoTo ? `; ${undoAdvice(metadata.name, pool.trial.undoTo, pool)}` : ''
   return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
+}
+
+/** The addons of a pool's first template are expected to be starting, so its jobs are warned only once it has failed. */
+function unprovenState(pool: ClusterPool['status'], { number, outcome, worked }: Revision): string | undefined {
+  const state = outcome === 'Failed' ? 'has failed' : 'has not worked yet'
+  if (number !== pool?.revision) return worked ? undefined : state
+  if (pool.upgrade !== undefined) return state
+  return pool.trial?.failure === undefined ? undefined : 'has failed'
 }

@@ -24,6 +24,7 @@ export const UpgradeView = object("The state of a pool's upgrade.", {
   message: text('The progress, or the cause of a failure.'),
   changes: RevisionView.properties.changes,
   ...Type.Pick(PoolView, ['notice', 'undoTo', 'pinned', 'paused']).properties,
+  reapplied: optional(text('Set if the current revision has brought back changes that were undone.')),
   ready: count('Members that can be leased now.'),
   floor: count('Ready members that an upgrade must leave.'),
   members: array(

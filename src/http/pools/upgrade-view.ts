@@ -14,6 +14,7 @@ import {
   currentRevision,
   describePause,
   describePin,
+  describeReapplied,
   hasUnobservedChange,
   revisionOfMember,
 } from '../../core/pool/revisions/history.ts'
@@ -57,6 +58,7 @@ export function upgradeView(
     changes: current ? describeChanges(current) : [],
     notice: isObserved ? conditionView(pool, ConditionType.Notice) : undefined,
     undoTo: facts.trial?.undoTo,
+    reapplied: current?.reapplied && describeReapplied(current.number, current.reapplied),
     pinned: describePin(name, history),
     paused: describePause(name, history),
     ready: by.ready.length,

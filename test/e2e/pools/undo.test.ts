@@ -282,6 +282,17 @@ describe.runIf(needs('kubectl'))('a pool', { timeout: 600_000, concurrent: true 
     expect(versions(await jobs.next(1))).toEqual(['faulty'])
   })
 
+  test('warns when an old pipeline applies the undone manifest after the revert', async () => {
+    for (const version of ['1', 'faulty']) await roll('stale', shop(version))
+    await pool('undo', 'stale')
+    await roll('stale', shop('1'))
+    await edit('stale', shop('faulty'))
+    const undone = /revision 3 still has what was undone: spec\.addons\[shop\]/
+    expect(await wait('stale')).toMatchObject(failure(0, undone))
+    await until('a Warning Event', async () => (await warnings('stale', 'UndoneChangeReapplied')).length)
+    expect(await attention('stale')).toMatchObject([{ cause: expect.stringMatching(undone) }])
+  })
+
   describe('that was pinned and is restored as the guide says', () => {
     async function pinned(name: string): Promise<void> {
       for (const version of ['1', '2', 'faulty']) await roll(name, shop(version))
@@ -398,6 +409,7 @@ describe.runIf(needs('kubectl'))('a pool', { timeout: 600_000, concurrent: true 
     const healthy = cli('pool', 'wait', 'first', '--timeout=4m')
     await pool('wait', 'first', '--for=ready')
     expect(await healthy).toMatchObject(failure(8, /ImagePullBackOff/))
+    expect((await world.job('first')).stderr).toMatch(/warning: revision 1 of pool first has failed/)
     await edit('first', shop('1', POD))
     expect(await cli('pool', 'wait', 'first', '--timeout=4m')).toMatchObject({ code: 0 })
     expect(await world.job('first')).toMatchObject({ code: 0, stdout: '1' })

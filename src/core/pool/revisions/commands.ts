@@ -180,7 +180,7 @@ function clearPin({ history, current }: Subject): Accepted {
   const isLast = applied.number + 1 === nextNumber(history)
   return {
     history: omitUndefined({ ...(isLast ? returnTo(history, applied) : history), pin: undefined }),
-    message: `follows its manifest again${history.pause ? ' when it is resumed' : ''}`,
+    message: `follows its manifest again${history.pause ? ' when it is resumed' : ''}, so jobs get the undone revision ${applied.number} unless you have corrected it`,
   }
 }
 

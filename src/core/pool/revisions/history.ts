@@ -139,4 +139,4 @@ export function describePin(pool: string, { pin, revision }: History): string | 
 }
 
 export const describeReapplied = (revision: number, changes: readonly string[]): string =>
-  `revision ${revision} ended the pin, and still has what was undone: ${someOf(changes)}`
+  `revision ${revision} still has what was undone: ${someOf(changes)}`

@@ -43,14 +43,14 @@ export function stalledByPin(facts: PoolFacts): Note | undefined {
   return pin && { ...pin, message: `the manifest was undone, and is not in use: ${pin.message}` }
 }
 
-/** Warns once when an edit ends a pin and keeps what was undone, and when a pin goes with its pool. */
+/** Warns once when an edit brings back what was undone, and when a pin goes with its pool. */
 export function endOfPinNotes({ observed: { pool }, history }: PoolFacts): Note[] {
   if (history.pin !== undefined && isDeleting(pool)) {
     const message = `the pin of revision ${history.revision} is deleted with the pool; if the pool is created again from this manifest, jobs get the undone revision ${history.pin.from}`
     return [{ reason: Reason.PinLost, message, level: 'Warning' }]
   }
   const current = currentRevision(history)
-  if (current?.reapplied === undefined || pool.status?.pin === undefined || current.number === pool.status.revision)
+  if (current?.reapplied === undefined || pool.status === undefined || current.number === pool.status.revision)
     return []
   const undo = undoAdvice(pool.metadata.name, pool.status.revision ?? 0, history)
   const message = `${describeReapplied(current.number, current.reapplied)}; ${undo}`

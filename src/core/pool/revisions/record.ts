@@ -44,16 +44,25 @@ export function advanceHistory(observed: PoolObserved, now: number): History {
   })
   if (last !== undefined && isUnchanged(last, pool, specHash))
     return { ...before, revisions: revisions.map((one) => (one === last ? { ...one, ...build } : one)) }
-  const reapplied = reappliedChanges(observed)
+  const change = changeSince(observed, last, build)
   const added = omitUndefined<Revision>({
     ...build,
     number: nextNumber(before),
     createdAt: formatTimestamp(now),
-    ...changeSince(observed, last, build),
-    reapplied: reapplied.length > 0 ? reapplied : undefined,
+    ...change,
+    reapplied: reappliedIn(observed, { ...build, ...change }),
     outcome: 'Progressing',
   })
   return { ...before, revision: added.number, revisions: [...revisions, added] }
+}
+
+function reappliedIn(observed: PoolObserved, added: Build & Pick<Revision, 'changes'>): string[] | undefined {
+  const { pin, revisions = [] } = observed.pool.status ?? {}
+  // The pipeline of an old commit may apply an undone manifest again after the pin has ended.
+  if (pin === undefined)
+    return revisions.findLast((one) => isSameContent(one, added))?.undone ? added.changes : undefined
+  const changes = reappliedChanges(observed)
+  return changes.length > 0 ? changes : undefined
 }
 
 /** A new hash algorithm gives the same template another hash. */
