@@ -119,7 +119,7 @@ describe('a source of the spec hash', () => {
       { scaling: { minReady: 1, maxClusters: 4, scaleUpThreshold: 0, scaleDownAfter: '5m', queueTimeout: '5m' } },
     ],
     ['readinessGates', { readinessGates: [{ type: 'CRDExists', name: 'nothing.example.org' }] }],
-  ])('%s is none: nothing is rolled', async (_what, spec) => {
+  ])('%s is none: nothing is rolled', async (what, spec) => {
     await using world = await createOperatorWorld(host)
     await world.makePool('a', { size: 1 })
     await world.untilWarm('a', 1)
@@ -130,7 +130,8 @@ describe('a source of the spec hash', () => {
     await world.quiet()
     expect(world.pool('a')?.status?.currentSpecHash).toBe(currentSpecHash)
     expect(uids(world, 'a')).toEqual(expect.arrayContaining(before))
-    expect(specChanges(world)).toEqual([])
+    // An edit of the gates replaces no member, but it makes a revision.
+    expect(specChanges(world)).toEqual(what === 'readinessGates' ? [expect.stringContaining('revision 2')] : [])
   })
 })
 

@@ -23,12 +23,10 @@ import { NODE, ok, until } from '../../support/run.ts'
 
 const POOLS = ['pinned', 'paused']
 
-/** Returns the resource versions of the two pools, of their members, and of all Secrets but those of the witness. */
-async function resourceVersions(host: KubeClient): Promise<string[]> {
+/** Returns the two pools, their members, and all Secrets but those of the witness. Each write changes a resource version in them. */
+async function storedObjects(host: KubeClient): Promise<object[]> {
   const lists = await Promise.all([host.list(CLUSTER_POOLS), host.list(CLUSTER_INSTANCES), host.list(SECRETS)])
-  return lists
-    .flatMap(({ items }) => items.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`))
-    .filter((line) => !line.includes('witness'))
+  return lists.flatMap(({ items }): object[] => items.filter(({ metadata }) => !metadata.name.includes('witness')))
 }
 
 test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
@@ -108,7 +106,13 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
         async () => ((await status('witness'))?.consecutiveFailures ?? 0) >= count,
       )
     await timeouts(1)
-    const settled = await resourceVersions(host)
+    // On a busy machine, the first checks after the restart may fail, and their repetition is a write.
+    await until('every member has been checked', async () =>
+      (await host.list(CLUSTER_INSTANCES)).items.every(
+        ({ status }) => !status?.workloads?.error && !status?.healthFailures,
+      ),
+    )
+    const settled = await storedObjects(host)
     // A label is no edit, but it makes the operator look at both pools again.
     await host.patch(
       BOOTSTRAP_CONFIGS,
@@ -116,7 +120,7 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
       { type: 'merge', body: { metadata: { labels: { team: 'platform' } } } },
     )
     await timeouts(3)
-    expect(await resourceVersions(host)).toEqual(settled)
+    expect(await storedObjects(host)).toEqual(settled)
     expect(await members()).toEqual(before.members)
 
     // The first job takes the member of the old release, so the second gets one that this Kobe has made.

@@ -33,6 +33,8 @@ const untilSettled = (world: OperatorWorld, ready: number, { leased = 0, version
       world.members('a').length === ready + leased &&
       counted &&
       status.creating === 0 &&
+      // The pool is planned only now and then during a burst, so its last status may still count a lease that has ended.
+      status.queueDepth === 0 &&
       status.upgrade === undefined &&
       status.phase === (ready + leased === 0 ? 'Idle' : 'Healthy')
     )

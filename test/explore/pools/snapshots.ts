@@ -2,15 +2,17 @@
  * Snapshots in the explored world. What a cluster holds is the version of the template that it was set up from, so a snapshot of
  * the wrong template shows in every member that is restored from it.
  */
+
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { CopyState, Snapshots } from '../../../src/backends/backend.ts'
 import type { MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'
+import { digestOfGates } from '../../../src/controllers/pool/spec-inputs.ts'
 import type { Step } from '../engine/model.ts'
 import { workloadsOf } from './broken-templates.ts'
 import { ageOf, momentOf } from './encode-status.ts'
 import type { Session } from './session.ts'
-import { hasBadGate, hashOf, setCluster, TICK_MS, viewed, type World } from './world.ts'
+import { blame, hasBadGate, hashOf, setCluster, TICK_MS, viewed, type World } from './world.ts'
 
 export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
 
@@ -31,6 +33,12 @@ export const worldSetup = (session: Session): MemberSetup => ({
   workloads: async (uid) => workloadsOf(session.world, uid),
   async check({ uid, addons: [addon], readinessGates }) {
     session.world = hold(session.world, uid, addon?.manifest ?? viewed(session.world).pool?.spec.cluster.version ?? '')
+    const { specHash, gates } = session.world.instances.find(({ metadata }) => metadata.uid === uid)?.status ?? {}
+    const { status } = viewed(session.world).pool ?? {}
+    const served = status?.revisions?.find(({ number }) => number === status.fallback?.revision)
+    const isOfFallback = served !== undefined && served.specHash === specHash && served.gates === gates
+    const isOwnGate = !isOfFallback || gates === digestOfGates({ readinessGates })
+    session.world = blame(session.world, isOwnGate, 'Fallback: its member has to pass the edited gate')
     return { passed: !hasBadGate({ readinessGates }), at: session.world.now }
   },
   forget: () => undefined,
