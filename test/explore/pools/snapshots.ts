@@ -37,7 +37,7 @@ export const worldSetup = (session: Session): MemberSetup => ({
     const { status } = viewed(session.world).pool ?? {}
     const served = status?.revisions?.find(({ number }) => number === status.fallback?.revision)
     const isOfFallback = served !== undefined && served.specHash === specHash && served.gates === gates
-    const isOwnGate = !isOfFallback || gates === digestOfGates({ readinessGates })
+    const isOwnGate = !isOfFallback || gates === digestOfGates({ readinessGates: [...readinessGates] })
     session.world = blame(session.world, isOwnGate, 'Fallback: its member has to pass the edited gate')
     return { passed: !hasBadGate({ readinessGates }), at: session.world.now }
   },
