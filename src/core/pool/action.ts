@@ -5,7 +5,7 @@
 
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../instance/instance-status.ts'
-import type { StoredRecord } from './revisions/restore.ts'
+import type { StoredRecord } from './revisions/history.ts'
 
 /** Why a member is recycled: also the `reason` label of `kobe_instance_recycles_total`. */
 export type PoolRecycleReason =

@@ -140,3 +140,13 @@ export function describePin(pool: string, { pin, revision }: History): string | 
 
 export const describeReapplied = (revision: number, changes: readonly string[]): string =>
   `revision ${revision} still has what was undone: ${someOf(changes)}`
+
+/** The counts of jobs and the outcome are left out, because each of their changes would be a write to the Secret. */
+export type StoredRevision = Omit<Revision, 'jobs' | 'outcome'>
+
+/** The part of the history that the Secret of one template holds. */
+export interface StoredRecord extends Pick<History, 'pin' | 'pause'> {
+  readonly revisions: readonly StoredRevision[]
+  /** The number of the pinned revision. It is set with `pin`. */
+  readonly revision?: number
+}

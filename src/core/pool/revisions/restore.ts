@@ -11,17 +11,8 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import type { Note, Plan } from '../../plan.ts'
 import type { PoolObserved } from '../observed.ts'
-import type { Build, History } from './history.ts'
+import type { Build, History, StoredRecord, StoredRevision } from './history.ts'
 import { currentRevision, findRevision } from './history.ts'
-
-/** The counts of jobs and the outcome are left out, because each of their changes would be a write to the Secret. */
-type StoredRevision = Omit<Revision, 'jobs' | 'outcome'>
-
-export interface StoredRecord extends Pick<History, 'pin' | 'pause'> {
-  readonly revisions: readonly StoredRevision[]
-  /** The number of the pinned revision. It is set with `pin`. */
-  readonly revision?: number
-}
 
 /** Returns the part of the history that belongs in the Secret of a template. */
 export function recordFor(history: History, digest: string): StoredRecord {

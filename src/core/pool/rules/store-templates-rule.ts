@@ -9,9 +9,10 @@ import type { PoolAction } from '../action.ts'
 import { hasFallback } from '../addon-workloads.ts'
 import type { PoolFacts, PoolRule } from '../facts.ts'
 import { digestOf } from '../observed.ts'
+import type { StoredRecord } from '../revisions/history.ts'
 import { currentRevision, findRevision, workingRevisions } from '../revisions/history.ts'
 import { recordHistory } from '../revisions/record.ts'
-import { recordFor, type StoredRecord } from '../revisions/restore.ts'
+import { recordFor } from '../revisions/restore.ts'
 
 /** A write that fails does not stop the pool, and is repeated after this time. */
 export const STORE_RETRY_MS = 30_000
