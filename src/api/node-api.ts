@@ -39,8 +39,11 @@ export interface DrillRequest {
 
 /** Failed requests that followed each other closely. Times are milliseconds since the drill began. */
 export interface Outage {
+  /** When the first and the last of the requests were sent. */
   readonly fromMs: number
   toMs: number
+  /** When the first of them had failed. Clusters of earlier releases leave it out. */
+  seenAtMs?: number
   failed: number
   readonly errors: string[]
 }
@@ -53,7 +56,17 @@ export interface Calls {
   readonly outages: Outage[]
 }
 
+/** When a pod could serve its Services. */
+export interface PodTimes {
+  readonly namespace: string | undefined
+  readonly labels: Readonly<Record<string, string>> | undefined
+  readyAtMs?: number
+  evictedAtMs?: number
+}
+
 export interface DrillRecord {
+  /** Clusters of earlier releases leave it out. */
+  readonly pods?: readonly PodTimes[]
   readonly calls: readonly Calls[]
   /** `pod` is `namespace/name`. Without it, the node's power was cut. */
   readonly events: { readonly atMs: number; readonly node: string; readonly pod?: string }[]

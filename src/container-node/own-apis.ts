@@ -105,7 +105,7 @@ async function switchPower({ workers, drills }: Parts, request: IncomingMessage)
       'BadRequest',
       `it is not a worker; this cluster has ${[...workers.keys()].join(', ') || 'none'}`,
     )
-  if (verb !== 'start') drills.note({ node: name })
+  if (verb !== 'start') drills.notePowerCut(name)
   return [200, await worker.switch(verb)]
 }
 

@@ -5,7 +5,8 @@ import https from 'node:https'
 import { finished } from 'node:stream/promises'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Pod } from '../../api/builtin/pod.ts'
-import type { Calls, DrillRecord, DrillRequest } from '../../api/node-api.ts'
+import type { Calls, DrillRecord, DrillRequest, PodTimes } from '../../api/node-api.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
@@ -27,33 +28,29 @@ interface Drill {
   readonly id: string
   readonly request: DrillRequest
   readonly events: DrillRecord['events']
+  /** By the UID of the pod. */
+  readonly pods: Map<string, PodTimes>
   readonly elapsedMs: () => number
   readonly ending: AbortController
   readonly abandonment: NodeJS.Timeout
 }
 
 export class Drills {
-  readonly #evicted = new Set<string>()
+  readonly #pods: Informer<Pod>
   #current: Drill | undefined
   #calls: Promise<Calls>[] = []
 
   constructor(pods: Informer<Pod>) {
-    pods.on(({ object }) => {
-      const { metadata, spec } = object
-      if (metadata.deletionTimestamp && spec.nodeName)
-        this.note({ node: spec.nodeName, pod: objectKey(object) }, metadata.uid)
-    })
+    this.#pods = pods
+    pods.on(({ object }) => this.#current && notePod(this.#current, object))
   }
 
   get endpointDelayMs(): number {
     return this.#current?.request.endpointDelayMs ?? 0
   }
 
-  /** A pod is noted once, by its UID. */
-  note(event: Omit<DrillRecord['events'][number], 'atMs'>, uid?: string): void {
-    if (this.#current === undefined || (uid && this.#evicted.has(uid))) return
-    if (uid) this.#evicted.add(uid)
-    this.#current.events.push({ atMs: this.#current.elapsedMs(), ...event })
+  notePowerCut(node: string): void {
+    this.#current?.events.push({ atMs: this.#current.elapsedMs(), node })
   }
 
   /** Returns the reason if the drill is refused. */
@@ -66,10 +63,12 @@ export class Drills {
       id,
       request,
       events: [],
+      pods: new Map(),
       elapsedMs: () => Math.round(performance.now() - startedAt),
       ending: new AbortController(),
       abandonment: setTimeout(() => this.end(), ABANDONED_MS),
     }
+    for (const pod of this.#pods.list()) notePod(drill, pod)
     this.#current = drill
     this.#calls = request.targets.map((target) => keepCalling(target, drill))
     return undefined
@@ -83,13 +82,28 @@ export class Drills {
   }
 
   async end(): Promise<DrillRecord> {
-    const { events = [], ending, abandonment } = this.#current ?? {}
+    const { events = [], pods, ending, abandonment } = this.#current ?? {}
     this.#current = undefined
-    this.#evicted.clear()
     clearTimeout(abandonment)
     ending?.abort()
-    return { calls: await Promise.all(this.#calls), events }
+    return { calls: await Promise.all(this.#calls), events, pods: [...(pods?.values() ?? [])] }
   }
+}
+
+/** A pod that was already stopping at the start of the drill was not evicted by it. */
+function notePod({ pods, events, elapsedMs }: Drill, pod: Pod): void {
+  const { uid, namespace, labels, deletionTimestamp } = pod.metadata
+  const node = pod.spec.nodeName
+  if (deletionTimestamp === undefined) {
+    const times = pods.get(uid) ?? { namespace, labels }
+    if (hasReadyCondition(pod)) times.readyAtMs ??= elapsedMs()
+    pods.set(uid, times)
+    return
+  }
+  const times = pods.get(uid)
+  if (times === undefined || node === undefined || times.evictedAtMs !== undefined) return
+  times.evictedAtMs = elapsedMs()
+  events.push({ atMs: times.evictedAtMs, node, pod: objectKey(pod) })
 }
 
 async function whyUnsteady(target: Target, request: DrillRequest): Promise<string | undefined> {
@@ -112,7 +126,8 @@ async function keepCalling(target: Target, { request, ending, elapsedMs }: Drill
   while (!ending.signal.aborted) {
     const atMs = elapsedMs()
     calls.requests += 1
-    recorded = Promise.all([call(target, request), recorded]).then(([error]) => error && addFailure(calls, atMs, error))
+    const failure = call(target, request).then((error) => error && { atMs, seenAtMs: elapsedMs(), error })
+    recorded = Promise.all([failure, recorded]).then(([failed]) => failed && addFailure(calls, failed))
     await pause(CALL_EVERY_MS)
     calls.longestPauseMs = Math.max(calls.longestPauseMs, elapsedMs() - atMs)
   }
@@ -120,13 +135,20 @@ async function keepCalling(target: Target, { request, ending, elapsedMs }: Drill
   return calls
 }
 
-function addFailure({ outages }: Calls, atMs: number, error: string): void {
+interface Failure {
+  readonly atMs: number
+  readonly seenAtMs: number
+  readonly error: string
+}
+
+function addFailure({ outages }: Calls, { atMs, seenAtMs, error }: Failure): void {
   const last = outages.at(-1)
   if (last === undefined || atMs - last.toMs > OUTAGE_GAP_MS) {
-    outages.push({ fromMs: atMs, toMs: atMs, failed: 1, errors: [error] })
+    outages.push({ fromMs: atMs, toMs: atMs, seenAtMs, failed: 1, errors: [error] })
     return
   }
   last.toMs = atMs
+  last.seenAtMs = Math.min(last.seenAtMs ?? seenAtMs, seenAtMs)
   last.failed += 1
   if (!last.errors.includes(error)) last.errors.push(error)
 }

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { judgeDrill, type ObservedDrill, whyUntested } from './judge-drill.ts'
+import type { Outage } from '../../api/node-api.ts'
+import { judgeDrill, whyUntested } from './judge-drill.ts'
+import type { ObservedDrill } from './observed.ts'
 import { type DrillTarget, drillTarget } from './targets.ts'
 
 const service = (name: string, spec = {}) => ({
@@ -20,19 +22,36 @@ const pod = (app: string, container = {}, spec = {}) => ({
 const services = [service('shop'), service('db'), service('peers', { clusterIP: 'None' })]
 const targetOf = (url: string) => drillTarget(new URL(url), services, 'default')
 
-function judge(more: Partial<ObservedDrill>, longestPauseMs = 50) {
-  const outages = [{ fromMs: 0, toMs: 1, failed: 2, errors: [] }]
+const times = (app: string, evictedAtMs?: number, readyAtMs = 0) => ({
+  ...{ namespace: 'default', labels: { app }, readyAtMs },
+  ...(evictedAtMs && { evictedAtMs }),
+})
+const outage = (fromMs: number, toMs: number, error = 'connection reset', seenAtMs = fromMs): Outage => ({
+  ...{ fromMs, toMs, seenAtMs },
+  ...{ failed: 2, errors: [error] },
+})
+const BUDGET = { metadata: { name: 'shop', namespace: 'default', uid: 'shop' }, spec: { selector: {} } }
+
+/** By default, one of two pods is evicted after 10 s, and requests fail right then. */
+function judge(
+  more: Partial<ObservedDrill>,
+  { longestPauseMs = 50, outages = [outage(10_100, 11_000)], pods = [times('shop', 10_000), times('shop')] } = {},
+) {
+  const events = [{ atMs: 10_000, node: 'worker-1', pod: 'default/shop' }]
   return judgeDrill({
     targets: [targetOf('http://shop/') as DrillTarget],
-    record: { calls: [{ url: 'http://shop/', requests: 100, longestPauseMs, outages }], events: [] },
+    record: { calls: [{ url: 'http://shop/', requests: 100, longestPauseMs, outages }], events, pods },
     services,
     pods: [pod('shop'), pod('shop')],
+    budgets: [],
     workers: [{ name: 'worker-1', restarted: true }],
+    hasHost: false,
     endpointDelayMs: 1000,
     maxFailed: 2,
     ...more,
   })
 }
+const reasonsOf = ({ urls }: ReturnType<typeof judge>) => urls[0]?.causes.map(({ reason }) => reason)
 
 test.each([
   ['only one replica', []],
@@ -40,18 +59,64 @@ test.each([
   ['no delay', [pod('shop', { lifecycle: undefined })]],
   ['a delay of only 1 s', [pod('shop', { lifecycle: { preStop: { exec: { command: ['sleep', '1'] } } } })]],
   ['a delay of only 2 s', [pod('shop', {}, { terminationGracePeriodSeconds: 2 })]],
-  ['default/db has only one replica, and the URL may depend on it', [pod('shop'), pod('db')]],
 ])('the likely cause is: %s', (text, others) => {
   expect(judge({ pods: [pod('shop'), ...others] }).urls[0]?.causes).toMatchObject([
     { message: expect.stringContaining(text) },
   ])
 })
 
+test('a budget is blamed if the last Ready pod was evicted, and requests failed after it had stopped', () => {
+  const pods = [times('shop', 10_000), times('shop', 10_010), times('shop', undefined, 22_000)]
+  const outages = [outage(15_000, 23_000)]
+  expect(judge({}, { pods, outages })).toMatchObject({ urls: [{ causes: [{ reason: 'NoBudget' }] }], warnings: [] })
+  expect(reasonsOf(judge({ budgets: [BUDGET] }, { pods, outages }))).toEqual(['LooseBudget'])
+  expect(reasonsOf(judge({}, { pods, outages: [outage(12_000, 15_000)] }))).toEqual([])
+  expect(reasonsOf(judge({}, { outages }))).toEqual([])
+})
+
+test('a missing budget that cost no request is a warning', () => {
+  expect(judge({}, { outages: [] })).toMatchObject({
+    problems: [],
+    warnings: [{ message: expect.stringContaining('default/shop has no') }],
+  })
+  expect(judge({ budgets: [BUDGET] }, { outages: [] }).warnings).toEqual([])
+})
+
+test.each<[string, number | undefined, Outage, boolean, string[]]>([
+  ['it is never evicted', undefined, outage(10_100, 20_000), false, []],
+  ['the failures began before its eviction', 45_000, outage(10_100, 50_000), false, []],
+  ['the failures began long after its eviction', 10_000, outage(40_000, 41_000), false, []],
+  ["the URL's own pod was leaving too", 10_000, outage(10_100, 12_000), false, []],
+  ["the URL's own pod answered 503 as it left", 10_000, outage(10_100, 12_000, 'HTTP 503'), false, []],
+  ['an Ingress controller found no endpoint', 10_000, outage(10_100, 12_000, 'HTTP 503'), true, ['OneReplica']],
+  ["the failures outlast the URL's own pod", 10_000, outage(10_100, 20_000), false, ['OneReplica']],
+  ['the failures follow its eviction alone', 45_000, outage(46_000, 48_000), false, ['OneReplica']],
+])('a Service with one replica, if %s', (_, ...[evictedAtMs, failures, hasHost, reasons]) => {
+  const pods = [times('shop', 10_000), times('shop'), times('db', evictedAtMs)]
+  const result = judge({ pods: [pod('shop'), pod('shop'), pod('db')], hasHost }, { pods, outages: [failures] })
+  expect(reasonsOf(result)).toEqual(reasons)
+})
+
+test('failures before the first eviction are inconclusive, unless they are allowed or the eviction cut them off', () => {
+  const early = { outages: [outage(1_800, 12_000)] }
+  expect(judge({ maxFailed: 0, pods: [pod('shop')] }, early)).toMatchObject({
+    inconclusive: true,
+    problems: [expect.stringContaining('before the first eviction'), expect.anything()],
+    urls: [{ causes: [] }],
+  })
+  expect(judge({}, early)).toMatchObject({ inconclusive: false, problems: [] })
+  const cutOff = { outages: [outage(7_000, 11_000, 'connection reset', 10_000)] }
+  expect(judge({ maxFailed: 0 }, cutOff)).toMatchObject({ inconclusive: false, problems: [expect.anything()] })
+})
+
 test('a drill passes only within --max-failed, and if it has tested something throughout', () => {
   expect(judge({}).problems).toEqual([])
   expect(judge({ maxFailed: 1 }).problems).toEqual(['2 of 100 requests to http://shop/ failed'])
   expect(judge({ workers: [{ name: 'worker-1', restarted: false }] }).problems).toEqual(['worker-1 was not restarted'])
-  expect(judge({}, 3000).problems.join()).toContain('was not called for 3 s')
+  expect(judge({}, { longestPauseMs: 3000 })).toMatchObject({
+    inconclusive: true,
+    problems: [expect.stringContaining('was not called for 3 s')],
+  })
   expect(judge({ pods: [pod('shop', {}, { nodeName: 'control' })] }).problems.join()).toContain('nothing was tested')
 })
 

@@ -5,6 +5,7 @@ import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
 import type { RecordedGap } from '../../api/v1alpha1/operation-result.ts'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
+import type { DrillPace } from '../nodes/state/command.ts'
 import type { Retirement } from '../nodes/state/retirement.ts'
 
 /** The ConfigMap with the record, and the Lease that guards it. */
@@ -16,6 +17,8 @@ export const MOST_NODES = 2_000
 export interface RunOptions {
   /** Absent in a run of `kobe node maintain`. */
   readonly retirement?: Retirement
+  /** Set only in a run of `kobe node drill`. */
+  readonly drill?: DrillPace
   readonly commandTimeout: string
   readonly nodeTimeout: string
   readonly settleTime: string

@@ -23,12 +23,17 @@ export function renderCluster(options: RunOptions, healthChecks: NodeHealthCheck
     allowUnreadyWorkers,
     soak,
     retirement,
+    drill,
   } = options
   return withManagedClusterDefaults({
     metadata: MAINTAINED_CLUSTER,
     spec: {
       connection: { inCluster: true },
-      provider: { type: COMMAND_PROVIDER as ManagedClusterSpec['provider']['type'], ...(retirement && { retirement }) },
+      provider: {
+        type: COMMAND_PROVIDER as ManagedClusterSpec['provider']['type'],
+        ...(retirement && { retirement }),
+        ...(drill && { drill }),
+      },
       nodeGroups: [...NODE_GROUPS],
       nodeTimeout,
       healthChecks,

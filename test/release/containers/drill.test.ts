@@ -1,6 +1,6 @@
-/** Workers, their power, and drills. KOBE_TEST_DRILLS=10 repeats the drills with and without a delay that often. */
+/** Workers, their power, and drills. KOBE_TEST_DRILLS=10 repeats the drills with and without a delay or a budget that often. */
 
-import { afterAll, assert, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, assert, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { DrillResult } from '../../../src/core/drill/judge-drill.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
@@ -14,6 +14,39 @@ const DRILL = 'kobe node drill --url http://shop/'
 const ROUNDS = Array.from({ length: Number(process.env['KOBE_TEST_DRILLS'] ?? 1) }, (_, at) => at + 1)
 const WORKERS = ['worker-1', 'worker-2']
 
+/** Edits of the guide's manifest, for `sed`. */
+const NO_BUDGET = '/^apiVersion: policy/,/^---/d'
+/** The pods need longer to start than a worker needs to restart. */
+const SLOW_START =
+  's|image: shop:dev|&\\n          command: [sh, -c, "trap exit TERM; sleep 20; httpd -f -p 8080 -h /www \\& wait"]|'
+/** Each request takes three seconds, so the server stops while some are open. */
+const DROPS_REQUESTS = 's/seconds: 5/seconds: 3/; s/shop:dev/slow:dev/'
+const SLOW_PAGE = `#!/bin/sh
+sleep 3
+printf 'Content-Type: text/plain\\r\\nContent-Length: 2\\r\\n\\r\\nok'
+`
+
+const DATABASE = `
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: kv}
+spec: {maxUnavailable: 1, selector: {matchLabels: {app: kv}}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: kv}
+spec:
+  replicas: 3
+  selector: {matchLabels: {app: kv}}
+  volumeClaimTemplates:
+    - metadata: {name: data, labels: {app: kv}}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+  template:
+    metadata: {labels: {app: kv}}
+    spec:
+      containers: [{name: kv, image: 'shop:dev', volumeMounts: [{name: data, mountPath: /data}]}]
+`
+
 async function startShop(): Promise<EngineWorld> {
   const world = await startEngineWorld('docker')
   for (const { file, lines } of blocksOf(GUIDE)) if (file) world.write(file, `${lines.join('\n')}\n`)
@@ -26,24 +59,28 @@ async function startShop(): Promise<EngineWorld> {
 describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
   let world: EngineWorld
   const sh = (script: string) => world.sh(script)
+  const afterTest = (script: string) =>
+    onTestFinished(async () => {
+      await sh(script)
+    })
   const bootIds = () => sh('kubectl get nodes -o jsonpath={..bootID}')
   const onControlNode = (command: string) => `docker exec $(docker ps --quiet) ${command}`
   const install = (edit = '') =>
-    sh(`kubectl delete deployment shop --ignore-not-found --cascade=foreground
+    sh(`kubectl delete deployment,poddisruptionbudget shop --ignore-not-found --cascade=foreground
       sed '${edit}' shop.yaml | kubectl apply -f -; kubectl rollout status deployment/shop --timeout 2m`)
 
-  async function drill(edit: string) {
+  async function drill(edit: string, url = 'http://shop/', options = '') {
     await install(edit)
-    const { code, stdout, stderr } = await world.attempt(`${DRILL} -o json`)
+    const { code, stdout, stderr } = await world.attempt(`kobe node drill --url ${url} -o json ${options}`)
     const line = stdout.split('\n').find((one) => one.includes('"event":"drill"')) ?? assert.fail(stdout + stderr)
     const {
-      urls: [url],
+      urls: [calls],
       workers,
     }: DrillResult = JSON.parse(line)
-    console.info(`${edit || 'unchanged'}: ${url!.failed} of ${url!.requests} requests failed`)
+    console.info(`${edit || 'unchanged'}: ${calls!.failed} of ${calls!.requests} requests failed`)
     expect(workers, stderr).toEqual(WORKERS.map((name) => ({ name, restarted: true })))
-    expect(url!.requests).toBeGreaterThan(250)
-    return { outcome: [code, ...url!.causes.map(({ reason }) => reason)], line }
+    expect(calls!.requests).toBeGreaterThan(100)
+    return { outcome: [code, ...calls!.causes.map(({ reason }) => reason)], line }
   }
 
   beforeAll(async () => {
@@ -93,6 +130,46 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
     expect(broken.outcome, broken.line).toEqual([9, 'NoStopDelay'])
     const mended = await drill('')
     expect(mended.outcome, mended.line).toEqual([0])
+  })
+
+  test.each(ROUNDS)('slow pods fail without a budget, and pass with one (round %i)', async () => {
+    const broken = await drill(`${SLOW_START}; ${NO_BUDGET}`)
+    expect(broken.outcome, broken.line).toEqual([9, 'NoBudget'])
+    const mended = await drill(SLOW_START)
+    expect(mended.outcome, mended.line).toEqual([0])
+  })
+
+  test('--careful lets slow pods pass without a budget, and warns of it', async () => {
+    const { outcome, line } = await drill(`${SLOW_START}; ${NO_BUDGET}`, 'http://shop/', '--careful')
+    expect(outcome, line).toEqual([0])
+    expect(line).toContain('default/shop has no PodDisruptionBudget')
+  })
+
+  test('a Service that the URL does not use is not blamed for dropped requests', async () => {
+    afterTest('kubectl delete namespace tools')
+    world.write('slow', SLOW_PAGE)
+    world.write('slow.Dockerfile', 'FROM shop:dev\nCOPY slow /www/cgi-bin/')
+    await sh(
+      'chmod +x slow; docker build --quiet --tag slow:dev --file slow.Dockerfile .; kobe load dev --image slow:dev',
+    )
+    await sh(`kubectl create namespace tools; kubectl -n tools create deployment docs --image shop:dev --port 8080
+      kubectl -n tools expose deployment docs; kubectl -n tools rollout status deployment/docs --timeout 2m`)
+    const { outcome, line } = await drill(DROPS_REQUESTS, 'http://shop/cgi-bin/slow')
+    expect(line).toContain('"pod":"tools/docs-')
+    expect(outcome, line).toEqual([9])
+  })
+
+  test('a drain that claims and a budget would block is refused at once', async () => {
+    afterTest('kubectl delete -f kv.yaml; kubectl delete pvc --selector app=kv')
+    world.write('kv.yaml', DATABASE)
+    await install()
+    await sh('kubectl apply -f kv.yaml; kubectl rollout status statefulset/kv --timeout 2m')
+    const before = await bootIds()
+    expect(await world.attempt(DRILL)).toMatchObject({
+      code: 11,
+      stderr: expect.stringMatching(/default\/kv-\d.*--nodes\s+4/s),
+    })
+    expect(await bootIds()).toBe(before)
   })
 
   test('each worker has traffic, DNS, logs and exec, and a claim that keeps its data through a restart', async () => {

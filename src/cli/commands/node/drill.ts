@@ -31,10 +31,11 @@ export const powerCommand = defineCommand({
 
 export const drillCommand = defineCommand({
   details: [
-    'Drains and restarts each worker as `kobe node maintain` does, while the control',
-    'node calls each URL 25 times a second. It lists the failed requests beside the',
-    'evictions, and names the likely causes. It needs a cluster of --nodes 3 or more.',
-    'Exit codes: 0 passed, 9 failed, 11 refused.',
+    'Drains and restarts each worker, while the control node calls each URL 25 times',
+    'a second. As with `kubectl drain`, only disruption budgets hold an eviction.',
+    'It lists the failed requests beside the evictions, and names the likely causes.',
+    'It needs a cluster of --nodes 3 or more.',
+    'Exit codes: 0 passed, 9 failed, 11 refused, 14 inconclusive.',
   ].join('\n'),
   examples: [
     ['kobe node drill --url http://shop/', 'call the Service shop'],
@@ -46,6 +47,7 @@ export const drillCommand = defineCommand({
     { flags: '--header <header>', description: "send this 'Name: value'; may be repeated", repeatable: true },
     { flags: '-n, --namespace <name>', description: 'namespace of a Service whose URL names none', default: 'default' },
     { flags: '--max-failed <count>', description: 'failed requests to allow for each URL', default: '0' },
+    { flags: '--careful', description: 'wait for Ready replacements, as `kobe node maintain` does' },
     {
       flags: '--endpoint-delay <duration>',
       description: 'how late kube-proxy learns of changed endpoints, from 0s to 10s',

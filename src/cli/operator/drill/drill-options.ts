@@ -12,6 +12,7 @@ export interface DrillOptions extends Omit<DrillRequest, 'targets'> {
   readonly urls: readonly URL[]
   readonly namespace: string
   readonly maxFailed: number
+  readonly hasHost: boolean
 }
 
 /** With more, the control node would use a source port again too soon. */
@@ -52,9 +53,11 @@ export function drillOptions(input: CommandInput): DrillOptions {
   const endpointDelayMs = parseDuration(durationOrZero(input, 'endpointDelay') ?? '') ?? 0
   if (endpointDelayMs > MAX_DELAY_MS)
     throw usageError('--endpoint-delay is too long', `pass at most ${MAX_DELAY_MS / 1000}s`)
+  const headers = Object.fromEntries(listOption(input, 'header').map(parseHeader))
   return {
     urls,
-    headers: Object.fromEntries(listOption(input, 'header').map(parseHeader)),
+    headers,
+    hasHost: 'host' in headers,
     namespace: stringOption(input, 'namespace') ?? 'default',
     maxFailed: Number(maxFailed),
     endpointDelayMs,

@@ -25,10 +25,10 @@ export async function printDrill(context: CommandContext, result: DrillResult, i
     result.urls.map(({ url, requests, failed }) => [url, `${requests}`, `${failed}`]),
   )
   output.line()
-  output.wrap(
-    '',
-    'Kobe waits for a Ready replacement before it evicts the next replica. A plain drain loop may lose more, unless a PodDisruptionBudget holds it back.',
-  )
+  for (const { message, fix } of result.warnings) {
+    output.wrap('Warning: ', message)
+    output.wrap('    fix: ', fix)
+  }
   for (const [message, fix] of new Map(
     result.urls.flatMap(({ causes }) => causes.map((cause) => [cause.message, cause.fix])),
   )) {
@@ -52,8 +52,14 @@ function timelineOf({ events, urls }: DrillResult): { atMs: number; text: string
   return [...changes, ...failures].sort((one, other) => one.atMs - other.atMs)
 }
 
-export function verdictOf({ problems, urls }: DrillResult): ExitCode {
+export function verdictOf({ problems, urls, inconclusive }: DrillResult): ExitCode {
   if (problems.length === 0) return EXIT.ok
+  if (inconclusive)
+    throw new UserError('the drill is inconclusive', {
+      why: problems.join('; '),
+      fix: 'check that the machine has spare cores, and that the application answers steadily without a drain; then run the drill again',
+      exitCode: EXIT.doubtful,
+    })
   const isUnexplained = urls.some(({ failed, causes }) => failed > 0 && causes.length === 0)
   throw new UserError('the drill has failed', {
     why: problems.join('; '),

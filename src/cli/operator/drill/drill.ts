@@ -4,6 +4,8 @@ import { randomUUID } from 'node:crypto'
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
 import type { Node } from '../../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../api/builtin/policy.ts'
+import { MAX_REAL_NODES } from '../../../api/kubernetes-versions.ts'
 import type { DrillRecord, DrillRequest } from '../../../api/node-api.ts'
 import { MACHINE_LABEL, NODE_API } from '../../../api/node-api.ts'
 import { plural } from '../../../base/plural.ts'
@@ -11,6 +13,7 @@ import { judgeDrill, whyUntested } from '../../../core/drill/judge-drill.ts'
 import type { DrillTarget } from '../../../core/drill/targets.ts'
 import { drillTarget } from '../../../core/drill/targets.ts'
 import { currentBootId, nodesByName } from '../../../core/maintain/node-changes.ts'
+import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
@@ -19,7 +22,8 @@ import { hasTraces, listNodes } from '../../../operator/maintain/node-marks.ts'
 import type { CommandContext, CommandInput } from '../../define-command.ts'
 import { LAUNCHER } from '../../up/detach.ts'
 import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
-import { maintain } from '../maintain/maintain.ts'
+import { runRequest } from '../maintain/maintain.ts'
+import { parseRequest } from '../maintain/request.ts'
 import { refusal } from '../maintain/session.ts'
 import type { UserCluster } from '../user-cluster.ts'
 import type { DrillOptions } from './drill-options.ts'
@@ -43,15 +47,18 @@ export function drill(context: CommandContext, input: CommandInput): Promise<Exi
       targets: targets.map(({ url, address }) => ({ url, address })),
     })
     const pods = await listInPages(client, PODS, (pod) => pod)
+    const budgets = await listInPages(client, DISRUPTION_BUDGETS, (budget) => budget)
     // Pods may have started while the URLs were checked, so they are judged only now.
-    const failure = whyRefused(targets, pods, before, options) ?? (await restartWorkers(context, input, cluster))
+    const failure =
+      whyRefused(targets, pods, before, options) ??
+      (await restartWorkers(context, input, { ...cluster, workers: before.length }))
     const record = await endCalls().catch((error: unknown) => Promise.reject(failure ?? error))
     const after = nodesByName(await listWorkers(client))
     const workers = [...nodesByName(before)].map(([name, node]) => ({
       name,
       restarted: currentBootId(after.get(name) ?? node) !== currentBootId(node),
     }))
-    const result = judgeDrill({ ...options, targets, record, services, pods, workers })
+    const result = judgeDrill({ ...options, targets, record, services, pods, budgets, workers })
     if (failure === undefined || record.events.length > 0) await printDrill(context, result, failure === undefined)
     if (failure !== undefined) throw failure
     return verdictOf(result)
@@ -77,10 +84,10 @@ function whyRefused(
   targets: readonly DrillTarget[],
   pods: readonly Pod[],
   workers: readonly Node[],
-  { headers }: DrillOptions,
+  { hasHost }: DrillOptions,
 ): UserError | undefined {
   const names = workers.map(({ metadata }) => metadata.name)
-  const [why] = targets.flatMap((target) => whyUntested(target, pods, names, 'host' in headers) ?? [])
+  const [why] = targets.flatMap((target) => whyUntested(target, pods, names, hasHost) ?? [])
   return why === undefined
     ? undefined
     : refusal(REFUSED, why, "run its pods on the workers; if they are an Ingress controller, add --header 'Host: NAME'")
@@ -127,11 +134,33 @@ async function startCalls(
   }
 }
 
+/** A blocked drain would wait out its timeout, and then look like a fault of the application. */
+function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
+  const blocked = batches
+    .flatMap(({ nodes }) => nodes)
+    .flatMap((node) => node.findings.filter(({ blocks }) => blocks).map((finding) => ({ node, finding })))
+  if (blocked[0] === undefined) return
+  const { node, finding } = blocked[0]
+  const { pod, reason } = node.pods?.find((one) => one.verdict === 'DoesNotFit') ?? {}
+  if (finding.kind !== 'NoRoom' || reason === undefined)
+    throw refusal(
+      REFUSED,
+      `the drain of ${node.name} would fail: ${finding.message}`,
+      'remove that cause, and run the drill again',
+    )
+  const more = workers + 2 > MAX_REAL_NODES ? 'run fewer replicas' : `start the cluster with --nodes ${workers + 2}`
+  throw refusal(
+    REFUSED,
+    `the drain of ${node.name} would fail, because ${pod} has no other place: ${reason}`,
+    `${more}; in this cluster, a claim ties its pod to one worker, so each replica with a claim needs a worker of its own`,
+  )
+}
+
 /** Returns the error if the rollout does not finish. */
 async function restartWorkers(
   context: CommandContext,
   { options }: CommandInput,
-  cluster: UserCluster,
+  cluster: Pick<UserCluster, 'context'> & { readonly workers: number },
 ): Promise<unknown> {
   const kubeconfig = options['kubeconfig'] ? [`--kubeconfig=${options['kubeconfig']}`] : []
   const rest = [
@@ -144,17 +173,17 @@ async function restartWorkers(
     `--context=${cluster.context}`,
     ...kubeconfig,
   ]
+  // No load balancer outside of the cluster sends requests to these nodes.
+  const settings = { context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' }
+  const input = { args: [], rest, options: { ...options, ...settings } }
   try {
-    // No load balancer outside of the cluster sends requests to these nodes.
-    await maintain(
-      context,
-      {
-        args: [],
-        rest,
-        options: { ...options, context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' },
-      },
-      'kobe node power restart',
-    )
+    const request = parseRequest(input)
+    await runRequest(context, input, {
+      ...request,
+      options: { ...request.options, drill: options['careful'] ? 'Careful' : 'Plain' },
+      commandTitle: 'kobe node power restart',
+      requireRunnable: (plan) => requireUnblocked(plan, cluster.workers),
+    })
     return undefined
   } catch (error) {
     if (!(error instanceof UserError && /--abort|--node\b/.test(error.fix ?? ''))) return error

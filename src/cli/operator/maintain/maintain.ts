@@ -41,16 +41,17 @@ import { readSurroundings } from './surroundings.ts'
 
 const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
 
-export const maintain = async (
-  context: CommandContext,
-  input: CommandInput,
-  commandTitle?: string,
-): Promise<ExitCode> => await runRequest(context, input, { ...parseRequest(input), commandTitle })
+export const maintain = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
+  await runRequest(context, input, parseRequest(input))
 
 export const retire = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
   await runRequest(context, input, parseRetirement(input))
 
-async function runRequest(context: CommandContext, input: CommandInput, request: MaintainRequest): Promise<ExitCode> {
+export async function runRequest(
+  context: CommandContext,
+  input: CommandInput,
+  request: MaintainRequest,
+): Promise<ExitCode> {
   const { output, signal } = context
   requireProgram(request.command, context.cwd)
   requireProgram(request.onlyIf ?? [], context.cwd)
@@ -133,6 +134,7 @@ async function planAndRun(session: Session, stored: StoredRun | undefined, check
   try {
     const { plan: planned, skipped } = await makePlan({ ...session, engine, store }, nodes)
     const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
+    request.requireRunnable?.(plan)
     await showPlan(session, engine, { plan, skipped }, record)
     warnWithoutPlaceholder(session)
     if (needsHealthyService(request, plan)) await checks.requireHealthyService()

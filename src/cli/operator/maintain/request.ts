@@ -6,6 +6,7 @@ import type { RunCheck } from '../../../core/maintain/checks.ts'
 import type { RunOptions, RunRecord } from '../../../core/maintain/record.ts'
 import type { Resumption } from '../../../core/maintain/resume.ts'
 import { hasPlaceholder } from '../../../core/maintain/targets.ts'
+import type { RolloutPlan } from '../../../core/nodes/state/cluster-insight.ts'
 import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../define-command.ts'
 import { ASK_TIMEOUT, REFUSED_OPTIONS } from '../../nodes/maintain-options.ts'
 import { restartOf, scopeOf } from '../../nodes/rollout-options.ts'
@@ -18,6 +19,8 @@ export interface MaintainRequest extends Resumption {
   readonly command: readonly string[]
   /** What the output calls a command that the user has not typed. */
   readonly commandTitle?: string | undefined
+  /** Throws if the caller does not want this plan to run. */
+  readonly requireRunnable?: (plan: RolloutPlan) => void
   /** The words of `--only-if`. Like the command, they are never stored. */
   readonly onlyIf: readonly string[] | undefined
   /** The commands of `--healthy-if` and `--next-if`. They are never stored either. */

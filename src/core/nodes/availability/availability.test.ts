@@ -109,6 +109,16 @@ describe('the last Ready replica', () => {
   })
 
   test.each([
+    ['Plain', 0, false],
+    ['Careful', 1, true],
+  ])('in a drill with the pace %s', (drill, count, readyPods) => {
+    const { observed, lock, spec } = factsOf([pod('a', 'w1'), last])
+    const cluster = { ...observed.cluster, spec: { ...spec, provider: { ...spec.provider, drill } } }
+    const facts = runFacts({ ...observed, cluster }, lock, T0)
+    expect([keptPods(facts).size, facts.requires.readyPods]).toEqual([count, readyPods])
+  })
+
+  test.each([
     ['OrderedReady', ['web-1'], 'w2'],
     ['Parallel', ['web-1'], 'w2'],
   ])('behind a broken member of a StatefulSet that is %s', (podManagementPolicy, expected, first) => {

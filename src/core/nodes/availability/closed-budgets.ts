@@ -14,6 +14,7 @@ import { podName } from '../../drain/pod.ts'
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { drainPolicyOf } from '../limits/drain-policy.ts'
 import type { ClusterNode } from '../model.ts'
+import { drainsPlainly } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { isUnready } from './pod-health.ts'
@@ -40,7 +41,10 @@ export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]
 
 /** Whoever has chosen to skip or force a blocked drain does not want the wait. */
 export const isAwaitedBudget = (facts: RunFacts, name: string): boolean =>
-  facts.spec.drain.onTimeout === 'Fail' && !isForced(facts) && openBudgets(facts)?.includes(name) === true
+  facts.spec.drain.onTimeout === 'Fail' &&
+  !isForced(facts) &&
+  !drainsPlainly(facts) &&
+  openBudgets(facts)?.includes(name) === true
 
 const closedOver = (facts: RunFacts, pod: TrimmedPod): DisruptionBudget[] =>
   budgetsCovering(facts, pod).filter(

@@ -28,6 +28,7 @@
  * and the API server still enforces budgets. A forced drain cordons despite floors, and skips rule 4 and the soak. Repairs and rollbacks
  * go ahead despite damage. `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not expected. `allowPendingPods`
  * clears all of `facts.requires`: no rule waits for a Failing successor either, and recovery, the floors, and rules 1, 3 and 6 are off.
+ * The plain drain of `kobe node drill` clears them too, and skips all six rules, so that a missing budget shows.
  *
  * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so pod A is evicted and
  * pod B is kept. While A's successor is Pending, Starting or Failing, it is expected, and B stays. Once it is Ready, B is evicted. If it
@@ -38,6 +39,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
 import { podName } from '../../drain/pod.ts'
 import type { ClusterNode } from '../model.ts'
+import { drainsPlainly } from '../state/command.ts'
 import type { Problem } from '../state/problem.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import {
@@ -69,6 +71,7 @@ const RULES: readonly Rule[] = [
 
 /** Returns the pods that the drains of the batch must not evict yet, by UID. */
 export const keptPods = memoize((facts: RunFacts): ReadonlyMap<string, Kept> => {
+  if (drainsPlainly(facts)) return new Map()
   const kept = RULES.reduce<readonly Kept[]>((earlier, rule) => earlier.concat(rule(facts, earlier)), [])
   return new Map(kept.map((one) => [one.pod.metadata.uid, one]))
 })

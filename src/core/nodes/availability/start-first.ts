@@ -19,6 +19,7 @@ import type { Note } from '../../plan.ts'
 import { placementRequest } from '../limits/room.ts'
 import type { ClusterNode } from '../model.ts'
 import type { NodeAction } from '../state/action.ts'
+import { drainsPlainly } from '../state/command.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 import { fullQuota } from './refusals/quotas.ts'
@@ -38,7 +39,7 @@ export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
 
 /** Kobe's own Deployments never opt in: each runs a leasable cluster, and a second pod would be a second cluster. */
 export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
-  if (workload.kind !== 'Deployment') return false
+  if (workload.kind !== 'Deployment' || drainsPlainly({ spec })) return false
   const { annotations, labels } = workload.object.metadata
   if (labels?.[Label.managedBy] === OPERATOR_NAME) return false
   const own = annotations?.[Annotation.startFirst]

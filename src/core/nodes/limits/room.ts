@@ -13,6 +13,7 @@ import type { PlacementNode, PodPlacement, SchedulingFacts } from '../../placeme
 import { schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { ClusterNode } from '../model.ts'
+import { drillPaceOf } from '../state/command.ts'
 import { inheritanceOf } from '../state/inheritance.ts'
 import { isAlive, isInLedger, notInService, surgeRoom } from '../state/ledger.ts'
 import { allowedTaintKeys, overridesOf } from '../state/overrides.ts'
@@ -53,8 +54,9 @@ export function placementRequest(facts: RunFacts, going: readonly ClusterNode[])
     leaving: going.map(({ name }) => name),
     notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
-    // Storage operators pin their pods to a node, and lift the budget once they see its drain.
-    budgetsMayOpen: going.length === 1 && !isReplace(observed) && !isRetirement(facts) && !isForced(facts),
+    // Storage operators pin their pods to a node, and lift the budget once they see its drain. The claims of a drill have no such operator.
+    budgetsMayOpen:
+      going.length === 1 && !isReplace(observed) && !isRetirement(facts) && !isForced(facts) && !drillPaceOf(facts),
     ...futureRoom(facts, going),
   }
 }

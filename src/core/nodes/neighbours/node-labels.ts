@@ -6,6 +6,7 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { type BatchSelection, workOf } from '../batches/pick-batch.ts'
 import type { ClusterNode, NodeFacts, RotationLabel } from '../model.ts'
 import { type NodeAction, type NodeWrite, nodeFence, releaseNode } from '../state/action.ts'
+import { drainsPlainly } from '../state/command.ts'
 import { carryOver } from '../state/inheritance.ts'
 import { notInService, replacementRecordOf } from '../state/ledger.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
@@ -40,7 +41,7 @@ export function untaintNode(node: NodeFacts): NodeWrite | undefined {
 
 /** Runs before each batch of a restart or an upgrade, so that evicted pods prefer the workers that are done. */
 export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
-  if (!facts.observed.scheduling?.pods.some(needsNewPlace)) return []
+  if (drainsPlainly(facts) || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
   const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
   return forNodes(facts, (node, member) => {
     if (!waiting.has(member)) return untaintNode(node)

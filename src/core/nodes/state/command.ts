@@ -13,6 +13,15 @@ export const MAINTENANCE_OWNER = `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_C
 
 export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
 
+/** `Plain` evicts as `kubectl drain` does, so only disruption budgets hold it. `Careful` keeps every rule of a rollout. */
+export type DrillPace = 'Plain' | 'Careful'
+
+/** Returns undefined unless the run is one of `kobe node drill`. Like the provider, the field exists only in that process. */
+export const drillPaceOf = ({ spec }: Pick<ManagedCluster, 'spec'>): DrillPace | undefined =>
+  (spec.provider as { readonly drill?: DrillPace }).drill
+
+export const drainsPlainly = (cluster: Pick<ManagedCluster, 'spec'>): boolean => drillPaceOf(cluster) === 'Plain'
+
 export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER
 
 /** The time between `since` and `now` that commands have taken. Where they overlap, it counts once. */

@@ -7,21 +7,26 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
 import type { Note } from '../../plan.ts'
 import type { NodesObserved } from '../model.ts'
+import { drainsPlainly } from './command.ts'
 import { named, type Problem } from './problem.ts'
 import { isRetirement } from './retirement.ts'
 import { note } from './step.ts'
 
 export const overridesOf = ({ operation }: NodesObserved): Overrides => operation.spec.overrides ?? {}
 
-/** What an operation insists on, once its overrides are applied. `allowPendingPods` turns off all three. */
-export const requirementsOf = ({ allowPendingPods, allowNoRoom, acceptDamage }: Overrides, retires = false) => ({
-  /** Workloads and DaemonSets must be Ready again, and a pod whose successor would fail keeps its node up. */
-  readyPods: !allowPendingPods,
-  /** Evicted pods must find a node. In a retirement, `allowNoRoom` only says that an autoscaler will add that node. */
-  room: !allowPendingPods && (retires || !allowNoRoom),
-  /** What earlier operations have damaged must recover first. */
-  repair: !allowPendingPods && !acceptDamage,
-})
+/** What an operation insists on, once its overrides are applied. `allowPendingPods` and a plain drain turn off all three. */
+export function requirementsOf(observed: NodesObserved) {
+  const { allowPendingPods, allowNoRoom, acceptDamage } = overridesOf(observed)
+  const awaitsPods = !allowPendingPods && !drainsPlainly(observed.cluster)
+  return {
+    /** Workloads and DaemonSets must be Ready again, and a pod whose successor would fail keeps its node up. */
+    readyPods: awaitsPods,
+    /** Evicted pods must find a node. In a retirement, `allowNoRoom` only says that an autoscaler will add that node. */
+    room: awaitsPods && (isRetirement(observed.cluster) || !allowNoRoom),
+    /** What earlier operations have damaged must recover first. */
+    repair: awaitsPods && !acceptDamage,
+  }
+}
 
 /** A taint may also be given as kubectl or Kobe print it, with a value or an effect. */
 export const allowedTaintKeys = ({ allowTaints = [] }: Overrides): string[] =>

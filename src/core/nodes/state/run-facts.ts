@@ -18,9 +18,8 @@ import type { Settings } from '../provider-facts.ts'
 import { commandTimeMs, runsCommands } from './command.ts'
 import { isFailedReplacement, replacementRecordOf, withGroupImage } from './ledger.ts'
 import { launchedAtOf, outOfDate, type ReplacementTarget, replacementReasons } from './out-of-date.ts'
-import { overridesOf, requirementsOf } from './overrides.ts'
+import { requirementsOf } from './overrides.ts'
 import type { Problem } from './problem.ts'
-import { isRetirement } from './retirement.ts'
 import { isReplace } from './strategy.ts'
 import { isSuspect } from './suspect.ts'
 import { nodeTimeoutOf } from './timeouts.ts'
@@ -56,7 +55,7 @@ export function runFacts(observed: NodesObserved, lock: OperationLock, now: numb
     now,
     spec,
     lock,
-    requires: requirementsOf(overridesOf(observed), isRetirement(observed.cluster)),
+    requires: requirementsOf(observed),
     groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
     byName: new Map(observed.members.map((member) => [member.name, member])),
     byGroup: Map.groupBy(observed.members, ({ group }) => group),

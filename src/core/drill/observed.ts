@@ -1,0 +1,36 @@
+/** What a drill has seen, and which of its pods belong to a Service. */
+
+import type { Service } from '../../api/builtin/core.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import type { DrillRecord, Outage, PodTimes } from '../../api/node-api.ts'
+import { isDeleting } from '../../api/resource.ts'
+import { labelsMatch } from '../../base/label-selector.ts'
+import type { DrillTarget } from './targets.ts'
+
+export interface ObservedDrill {
+  readonly targets: readonly DrillTarget[]
+  readonly record: DrillRecord
+  /** The Services, pods and budgets are those from before the first drain. */
+  readonly services: readonly Service[]
+  readonly pods: readonly Pod[]
+  readonly budgets: readonly DisruptionBudget[]
+  readonly workers: readonly { readonly name: string; readonly restarted: boolean }[]
+  /** Whether the requests have a Host header, which says that the URLs lead to an Ingress controller. */
+  readonly hasHost: boolean
+  readonly endpointDelayMs: number
+  readonly maxFailed: number
+}
+
+export const selects = ({ metadata, spec }: Service, pod: Partial<Pick<PodTimes, 'namespace' | 'labels'>>): boolean =>
+  spec?.selector !== undefined && pod.namespace === metadata.namespace && labelsMatch(spec.selector, pod.labels)
+
+export const podsOf = (service: Service, { pods }: Pick<ObservedDrill, 'pods'>): Pod[] =>
+  pods.filter((pod) => selects(service, pod.metadata) && !isDeleting(pod) && pod.status?.phase === 'Running')
+
+/** A kubelet may stop a pod a moment before the control node learns of the eviction. */
+const WATCH_LAG_MS = 1_000
+
+/** Whether a request had failed before that moment. One that was only sent before it may have been cut off by an eviction. */
+export const failedBefore = ({ seenAtMs, fromMs }: Outage, atMs: number): boolean =>
+  (seenAtMs ?? fromMs) < atMs - WATCH_LAG_MS
