@@ -30,7 +30,9 @@ import { ensureNodeImage, nodeImageArchive } from '../node-image/build-node-imag
 const ROOT = join(import.meta.dirname, '..', '..')
 const MACHINE = join(import.meta.dirname, 'machine.sh')
 const COMMON = ['runc', 'util-linux', 'libstdc++6', 'curl', 'make', 'dnsmasq-base', 'docker-registry']
-const PACKAGES = { docker: ['docker.io', 'docker-cli', ...COMMON], podman: ['podman', ...COMMON] }
+/** With these, tests imitate other machines: BuildKit, the tar of macOS, and its extended attributes. */
+const OF_OTHER_MACHINES = ['docker-buildx', 'libarchive-tools', 'attr']
+const PACKAGES = { docker: ['docker.io', 'docker-cli', ...OF_OTHER_MACHINES, ...COMMON], podman: ['podman', ...COMMON] }
 
 export interface EngineMachine extends AsyncDisposable {
   /** The folder that is `/work` in the machine, where commands start. */

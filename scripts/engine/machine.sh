@@ -13,8 +13,9 @@ command=$1 dir=$2
 shift 2
 root=$dir/root
 # A build of the node image first fetches the programs, so one without a mirror of its own fails before it asks any default source.
+# Docker uses its legacy builder unless a command asks for BuildKit, so that the tests cover both.
 inside=(/usr/bin/env -i PATH=/work/bin:/usr/sbin:/usr/bin HOME=/root KOBE_KUBERNETES_MIRROR=/no-mirror "TERM=${TERM:-dumb}"
-  setpriv --bounding-set -sys_module,-sys_boot,-sys_time,-sys_rawio)
+  DOCKER_BUILDKIT=0 setpriv --bounding-set -sys_module,-sys_boot,-sys_time,-sys_rawio)
 
 run() {
   local group status=0

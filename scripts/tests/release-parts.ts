@@ -38,11 +38,12 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   containers: [
     'src/{container-engine,container-node,backends/embedded/containers}/**',
     REAL_PODS,
-    'src/client/load-images.ts',
+    'src/{client/load-images,net/tar}.ts',
     'src/{core,cli/operator}/drill/**',
     'src/api/{kubernetes-versions,node-api}.ts',
     'scripts/{engine,node-image}/**',
     'deploy/node-image/**',
+    '{Dockerfile,.dockerignore}',
   ],
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
   velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
