@@ -146,11 +146,11 @@ function loaderOn({ metadata, status }: GuestNode): object {
 /** Adds the node's name to an error. */
 function onEach<T, R>(
   byNode: ReadonlyMap<string, T>,
-  work: (value: T) => Promise<R>,
+  work: (value: T, node: string) => Promise<R>,
   remedy = 'run the command again',
 ): Promise<R[]> {
   const onNode = ([node, value]: [string, T]) =>
-    work(value).catch((error: unknown) => {
+    work(value, node).catch((error: unknown) => {
       if (!(error instanceof KobeError)) throw error
       const why = [error.message, error.why].filter(Boolean).join(': ')
       const fix = error.fix ?? remedy
@@ -208,8 +208,13 @@ async function completeNames(load: Load, pod: string, names: readonly string[]):
   return images
 }
 
+function platformOf(node: GuestNode | undefined): string | undefined {
+  const architecture = node?.status?.nodeInfo?.architecture
+  return architecture && `linux/${architecture}`
+}
+
 function remedyFor([node]: readonly GuestNode[]): string {
-  const platform = `linux/${node?.status?.nodeInfo?.architecture}`
+  const platform = platformOf(node) ?? "the nodes' platform"
   return `check that the archive is complete and has images for ${platform}, then run the command again`
 }
 
@@ -217,7 +222,11 @@ function remedyFor([node]: readonly GuestNode[]): string {
 async function importArchive(load: Load, pods: ReadonlyMap<string, string>): Promise<string[]> {
   const { nodes, archive, signal } = load
   const names = new Set<string>()
-  const imports = await onEach(pods, (pod) => startCtr(load, pod, ['import', '-']))
+  const imports = await onEach(pods, (pod, name) => {
+    // The index of a pulled image lists platforms that the archive lacks. By default, ctr also looks for 386 on amd64, and arm on arm64.
+    const platform = platformOf(nodes.find(({ metadata }) => metadata.name === name))
+    return startCtr(load, pod, ['import', ...(platform ? [`--platform=${platform}`] : []), '-'])
+  })
   const byNode = new Map([...pods.keys()].map((node, at) => [node, imports[at]]))
   const feed = async (): Promise<void> => {
     for await (const chunk of collectNames(archive, names)) {
