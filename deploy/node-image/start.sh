@@ -36,12 +36,24 @@ prepare_cgroups() {
   sed 's/[^ ]\+/+&/g' /sys/fs/cgroup/cgroup.controllers >/sys/fs/cgroup/cgroup.subtree_control
 }
 
+# The range has the pods of all nodes, and the workers themselves.
+masquerade() { iptables -t nat -A POSTROUTING -s 10.244.0.0/15 -o eth+ -j MASQUERADE; }
+
+# Some kernels have only the older interface of iptables. The workers follow this choice, because they get a copy of /etc.
+use_legacy_iptables() {
+  update-alternatives --quiet --set iptables /usr/sbin/iptables-legacy &&
+    update-alternatives --quiet --set ip6tables /usr/sbin/ip6tables-legacy
+}
+
 prepare_network() {
+  local setting
   [ -e /sys/class/net/eth0 ] || fail "the container has no interface eth0; enable the engine's default bridge network"
   echo 1 >/proc/sys/net/ipv4/ip_forward
-  # The range has the pods of all nodes, and the workers themselves.
-  [ "$index" != 0 ] || iptables -t nat -A POSTROUTING -s 10.244.0.0/15 -o eth+ -j MASQUERADE ||
-    fail "this machine's kernel lacks nftables with NAT; load the modules nf_tables, nft_compat and nft_chain_nat"
+  # A namespace inherits this setting from the machine, where some VPNs set it to 2. The gateways of pods and workers have
+  # addresses without a subnet, and would then answer no ARP request.
+  for setting in /proc/sys/net/ipv4/conf/*/arp_ignore; do echo 0 >"$setting"; done
+  [ "$index" != 0 ] || masquerade 2>/dev/null || { use_legacy_iptables && masquerade; } ||
+    fail "this machine's kernel lacks NAT for iptables; load the modules nf_tables, nft_compat and nft_chain_nat, or iptable_nat"
   # Packets for a pod that has ended would otherwise travel back and forth.
   [ "$index" = 0 ] || ip route add unreachable "10.244.$index.0/24"
   mkdir /run/cni
@@ -88,7 +100,7 @@ run_program() {
   fi
   await_file "/run/kobe/$1.args"
   cd /run/kobe
-  [ ! -e "$1.rules" ] || iptables-restore --noflush "$1.rules"
+  [ ! -e "$1.rules" ] || iptables-restore --wait --noflush "$1.rules"
   mapfile -t args <"$1.args"
   # The proxy variables are only for containerd's pulls.
   exec env -i PATH=/usr/sbin:/usr/bin "$1" "${args[@]}"

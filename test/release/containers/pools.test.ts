@@ -221,9 +221,9 @@ describe.runIf(needs('docker', 'podman')).each(ENGINES)('under %s', (engine) => 
 
   test('a node that cannot start says why at once', async () => {
     await sh(
-      `mkdir -p next; printf 'FROM ${nodeImageName()}\\nRUN ln -sf /usr/bin/false /usr/sbin/iptables' > next/Dockerfile; ${engine} build --tag ${nodeImageName()} next`,
+      `mkdir -p next; printf 'FROM ${nodeImageName()}\\nRUN for kind in nft legacy; do ln -sf /usr/bin/false /usr/sbin/xtables-$kind-multi; done' > next/Dockerfile; ${engine} build --tag ${nodeImageName()} next`,
     )
-    expect(await refusal(`${LOCAL} -- true`)).toContain('lacks nftables')
+    expect(await refusal(`${LOCAL} -- true`)).toContain('lacks NAT for iptables')
     expect(await world.inventory()).toBe(foreign)
   })
 })
