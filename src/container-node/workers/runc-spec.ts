@@ -1,6 +1,7 @@
-/** What runc needs to run a worker: namespaces of its own, all of the container's privileges, and the container's `/usr`. */
+/** What runc needs to run a worker: namespaces of its own, all of the container's privileges and devices, and the container's `/usr`. */
 
-import { readFileSync } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Machine } from '../cluster.ts'
 
 /** In the order of their bits. */
@@ -16,17 +17,33 @@ function ownCapabilities(): string[] {
   return CAPABILITIES.filter((_, bit) => (bits >> BigInt(bit)) & 1n).map((name) => `CAP_${name}`)
 }
 
+/** Each container has its own terminals and shared memory. */
+const OWN_IN_DEV = new Set(['/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'])
+
+/** A privileged pod gets only the devices that its node has. The kubelet also needs `/dev/kmsg`, where it learns of OOM kills. */
+function devicesAt(path: string): object[] {
+  if (OWN_IN_DEV.has(path)) return []
+  const stats = lstatSync(path)
+  if (stats.isDirectory()) return readdirSync(path).flatMap((name) => devicesAt(join(path, name)))
+  if (!stats.isCharacterDevice() && !stats.isBlockDevice()) return []
+  const { rdev, mode, uid, gid } = stats
+  // Linux stores the 12 bits of the major number between the lowest 8 bits of the minor number and its other 12.
+  const major = (rdev >>> 8) & 0xfff
+  const minor = (rdev & 0xff) | ((rdev >>> 12) & 0xfff00)
+  return [{ path, type: stats.isBlockDevice() ? 'b' : 'c', major, minor, fileMode: mode & 0o777, uid, gid }]
+}
+
 const fresh = (type: string, destination: string, ...options: string[]): object => ({
   type,
   source: type,
   destination,
   options,
 })
-const shared = (source: string, destination: string, mode: 'ro' | 'rw'): object => ({
+const readOnly = (source: string, destination: string): object => ({
   type: 'bind',
   source,
   destination,
-  options: ['bind', mode],
+  options: ['bind', 'ro'],
 })
 
 export function runcSpec({ name, index, root, settings }: Machine, bootId: string): object {
@@ -51,13 +68,12 @@ export function runcSpec({ name, index, root, settings }: Machine, bootId: strin
       fresh('tmpfs', '/dev', 'mode=755'),
       fresh('tmpfs', '/dev/shm'),
       fresh('devpts', '/dev/pts', 'newinstance', 'ptmxmode=666'),
-      // The kubelet learns of OOM kills there.
-      shared('/dev/kmsg', '/dev/kmsg', 'rw'),
-      shared('/usr', '/usr', 'ro'),
-      shared(settings, '/run/kobe', 'ro'),
+      readOnly('/usr', '/usr'),
+      readOnly(settings, '/run/kobe'),
     ],
     linux: {
       cgroupsPath: `/machines/${name}`,
+      devices: devicesAt('/dev'),
       resources: { devices: [{ allow: true, access: 'rwm' }] },
       namespaces: [
         ...['pid', 'ipc', 'uts', 'mount', 'cgroup'].map((type) => ({ type })),
