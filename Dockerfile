@@ -17,6 +17,8 @@ COPY scripts/image/fetch-helm.ts /tmp/fetch-helm.mts
 RUN command -v helm || NODE_USE_ENV_PROXY=1 node /tmp/fetch-helm.mts "${HELM_VERSION}" "${HELM_MIRROR}" /usr/local/bin
 COPY package.json LICENSE NOTICE /opt/kobe/
 COPY bin /opt/kobe/bin
+# `--containers` derives the name of the node image from these files, and builds it from them.
+COPY deploy/node-image /opt/kobe/deploy/node-image
 COPY --from=build /build/dist /opt/kobe/dist
 RUN chmod -R a+rX /opt/kobe \
  && ln -s /opt/kobe/bin/kobe.js /usr/local/bin/kobe \

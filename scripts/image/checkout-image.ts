@@ -8,7 +8,7 @@ import { buildImage } from './build-image.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 const CACHE = join(ROOT, '.cache', 'image', 'checkout')
-const INPUTS = [...BUILD_INPUTS, '{Dockerfile,.dockerignore}', '{bin,scripts/image}/**/*.*']
+const INPUTS = [...BUILD_INPUTS, '{Dockerfile,.dockerignore}', '{bin,scripts/image}/**/*.*', 'deploy/node-image/*']
 
 /** Its base has Node.js, glibc and busybox. */
 export const KOBE_IMAGE = `localhost/kobe:${KOBE_VERSION}`
