@@ -37,6 +37,13 @@ const REQUIRE_IPV4 = `case $POD_IPS in *.*) ;; *)
 esac`
 
 /**
+ * Without this module, replies between pods on one bridge bypass NAT, and k3s cannot load it from a pod. The start goes on, because a
+ * rule of k3s's policy controller may still make the kernel load it. Before Linux 5.3, a pod does not see the module's settings.
+ */
+const NAME_MISSING_MODULE = `[ -e /proc/sys/net/bridge ] || [ -e /sys/module/br_netfilter ] ||
+  echo "warning: the host node has not loaded br_netfilter, so the guest's DNS and Services may fail. Run 'modprobe br_netfilter' there" >&2`
+
+/**
  * Left to itself, k3s hands the pod's resolver file to guest pods, whose short names then find the host's Services. And if the
  * name server is link-local, as a node-local cache is, it takes a public one instead. The first three search domains are the host cluster's.
  */
@@ -58,7 +65,7 @@ export function startScript(input: K3sInput, role: K3sRole): string {
     ...(refusesCgroupV1(input) ? [ALLOW_CGROUP_V1] : []),
     ...reserveHostCapacity(input, role),
     ...(settingsOf(input).imageArchives === undefined ? [] : [LINK_ARCHIVES]),
-    ...(input.forFingerprint ? [] : [REQUIRE_IPV4, OWN_RESOLVER, ...recoveryScript(role)]),
+    ...(input.forFingerprint ? [] : [REQUIRE_IPV4, NAME_MISSING_MODULE, OWN_RESOLVER, ...recoveryScript(role)]),
     // k3s reaps orphaned processes only as PID 1.
     `exec k3s ${role} "$@"`,
   ].join('\n')
