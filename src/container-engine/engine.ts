@@ -80,6 +80,8 @@ export interface Work {
 }
 
 const KEPT_LINES = 8
+/** After the output of a failed step, BuildKit quotes the Dockerfile between rules, which would displace the cause. */
+const NO_CAUSE = /^$|^-+$|^Dockerfile:\d+$|^\d+ \|/
 
 /** Runs a long command that reads `input`, so that the engine need not see Kobe's files. @throws EngineError */
 export async function feedEngine(
@@ -92,7 +94,8 @@ export async function feedEngine(
   let lines: string[] = []
   for (const output of [child.stdout, child.stderr])
     createInterface({ input: output }).on('line', (line) => {
-      if (line.trim() !== '') lines = [...lines, stripVTControlCharacters(line).trim().slice(0, 300)].slice(-KEPT_LINES)
+      const plain = stripVTControlCharacters(line).trim()
+      if (!NO_CAUSE.test(plain)) lines = [...lines, plain.slice(0, 300)].slice(-KEPT_LINES)
       onLine?.(line)
     })
   // A command that fails stops reading, and its own output has the cause.
