@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { pipeline } from 'node:stream/promises'
 import { stripVTControlCharacters } from 'node:util'
 import { codeOf } from '../base/error-code.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { ConfigError, processEnv } from '../config.ts'
 
 const ENGINE_NAMES = ['docker', 'podman'] as const
@@ -101,10 +102,20 @@ export async function feedEngine(
   // A command that fails stops reading, and its own output has the cause.
   const [[code], unsent] = await Promise.all([
     once(child, 'close'),
-    pipeline(input, child.stdin).catch((error: unknown) => error),
+    pipeline(withReadErrors(input), child.stdin).catch((error: unknown) => error),
   ])
   if (unsent instanceof EngineError) throw unsent
   if (code !== 0) throw new EngineError(`\`${engine.name} ${args[0]}\` failed: ${lines.join(' | ')}`, fix)
+}
+
+/** Tells a failure to read the input from a failure to send it. */
+async function* withReadErrors(input: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  try {
+    yield* input
+  } catch (cause) {
+    const message = `a file for the engine cannot be read: ${errorMessage(cause)}`
+    throw new EngineError(message, 'remove that cause, and try again', { cause })
+  }
 }
 
 /** Returns the engine of `KOBE_CONTAINER_ENGINE`, or else the first that is installed. It contacts no daemon. */

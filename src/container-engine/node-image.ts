@@ -8,11 +8,12 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { DEFAULT_KUBERNETES } from '../api/kubernetes-versions.ts'
 import { processEnv } from '../config.ts'
+import { tarOf } from '../net/tar.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { callEngine, type Engine, EngineError, feedEngine, proxyVariables, type Work } from './engine.ts'
 import { fetchChecked, readRemote } from './fetch-file.ts'
 import { KUBERNETES_PROGRAMS, providePrograms } from './kubernetes-programs.ts'
-import { tarOf } from './program-output.ts'
+import { proxyFlags, usableProxies } from './proxies.ts'
 import type { SuitableEngine } from './suitable-engine.ts'
 
 export const NODE_IMAGE_FILE = `kobe-node-${KOBE_VERSION}-linux-amd64.tar.gz`

@@ -100,7 +100,7 @@ export const withLeaseCommand = defineCommand({
     try {
       const openFile = await fileOption(context, input)
       const engine = choice.containers && (await findSuitableEngine())
-      const archives = await engineArchives(images, context.signal, engine?.engine)
+      const archives = await engineArchives(images, context.signal, engine)
       return await (isLocal ? runLocally : runOnEndpoint)(
         context,
         { ...flags, openFile, archives },

@@ -3,17 +3,18 @@
  * like the state of a Kobe that has stopped, so a restore adopts none of the processes of the original.
  */
 
-import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { cp, mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { createWriteStream, existsSync } from 'node:fs'
+import { cp, mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
-import { promisify } from 'node:util'
+import { pipeline } from 'node:stream/promises'
+import { createGzip } from 'node:zlib'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { backUpMember, hasDamagedLog } from '../../backends/embedded/records/back-up-member.ts'
 import { codeOf } from '../../base/error-code.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { linkTarget } from '../../client/save-file.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
+import { tarOf } from '../../net/tar.ts'
 import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../operator/start/state-dir.ts'
 import { IGNORE_ALL, isKobeState } from '../../operator/start/state-owner.ts'
 import type { CommandContext } from '../define-command.ts'
@@ -152,12 +153,11 @@ async function copyMembers(dir: StateDir, copy: StateDir, signal: AbortSignal): 
 }
 
 async function pack(folder: string, archive: string, signal: AbortSignal): Promise<number> {
-  const file = await open(archive, 'wx', 0o600)
-  try {
-    await promisify(execFile)('tar', ['-czf', archive, '-C', dirname(folder), `./${basename(folder)}`], { signal })
-    await file.sync()
-    return (await file.stat()).size
-  } finally {
-    await file.close()
-  }
+  await pipeline(
+    tarOf(dirname(folder), [`./${basename(folder)}`], { withOwners: true }),
+    createGzip(),
+    createWriteStream(archive, { flags: 'wx', mode: 0o600, flush: true }),
+    { signal },
+  )
+  return (await stat(archive)).size
 }

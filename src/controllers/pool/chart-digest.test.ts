@@ -2,10 +2,13 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { aPool, aReady, observedPool, T0 } from '../../../test/support/fixtures/builders.ts'
 import type { Chart } from '../../api/v1alpha1/cluster-template.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
+import { tarOf } from '../../net/tar.ts'
 import { createLocalCharts } from './chart-digest.ts'
 import { createSpecInputs } from './spec-inputs.ts'
 
@@ -60,13 +63,15 @@ test.each<[string, () => string | Buffer]>([
   expect(hash()).toBe(before)
 })
 
-test('a backup is not, but another archive is', () => {
+test('a backup is not, but another archive is', async () => {
   const { path, write, hash } = aChart()
   write('.kobe/host.kubeconfig', 'a')
+  write('état/host.kubeconfig', 'a')
   write('files/host.txt', 'a')
   const before = hash()
   write('.kobe-backup-a1B2c3/archive', '')
   execFileSync('tar', ['-czf', 'backup.tgz', './.kobe'], { cwd: path })
+  for (const name of ['.kobe', 'état']) write(`of-${name}.tgz`, gzipSync(await buffer(tarOf(path, [`./${name}`]))))
   expect(hash()).toBe(before)
   execFileSync('tar', ['-czf', 'files.tgz', './files'], { cwd: path })
   expect(hash()).not.toBe(before)

@@ -71,8 +71,11 @@ interface Files {
   digest(path: string, stats: Stats): string
 }
 
-/** An archive of the state directory begins with one of these entries, or with small files before them. */
-const STATE_ENTRY = /\0\.\/[^/\0]+\/(\.kobe-state|host\.kubeconfig|(host|members|diagnostics)\/)\0/
+/**
+ * An archive of the state directory begins with one of these entries, or with small files before them. A name that is not ASCII may be
+ * in a line of an extended header.
+ */
+const STATE_ENTRY = /(\0| path=)\.\/[^/\0]+\/(\.kobe-state|host\.kubeconfig|(host|members|diagnostics)\/)[\0\n]/
 
 function holdsCredentials(head: Buffer): boolean {
   if (CREDENTIALS.test(head.toString('latin1'))) return true

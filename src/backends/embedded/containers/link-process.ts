@@ -13,7 +13,7 @@ import { Duplex, Readable, type Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
 import { commandOf, remoteAddress } from '../../../container-engine/engine.ts'
 import { hasMysqlProfile } from '../../../container-engine/examine-engine.ts'
-import { tarOf } from '../../../container-engine/program-output.ts'
+import { tarOf } from '../../../net/tar.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { openMemberFolder } from '../records/member-folder.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
@@ -97,7 +97,6 @@ async function main(): Promise<void> {
   const record = (await ownRecord()) ?? fail("the member's folder is gone")
   announceAwaited(`${nodeOf(record).engine.name} to start the container`)
   const { stdin, stdout } = startClient(record)
-  // The tar of BusyBox cannot exclude files.
   const names = globSync(['package.json', 'dist/**/*.*'], { cwd: ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
   const code: Buffer[] = await Readable.from(tarOf(ROOT, names)).toArray()
   stdin.write(`${code.reduce((sum, { length }) => sum + length, 0)}\n`)
