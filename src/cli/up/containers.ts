@@ -23,7 +23,7 @@ export async function prepareContainers(
   known?: SuitableEngine,
 ): Promise<NodeRuntime> {
   const suitable = known ?? (await findSuitableEngine())
-  const { engine, pulls, warnings } = suitable
+  const { engine, architecture, pulls, warnings } = suitable
   const remote = describeRemote(engine)
   if (remote !== undefined) output.note(`kobe: ${remote}`)
   for (const { message, fix } of warnings) output.note(`kobe: warning: ${message}; ${fix}`)
@@ -36,5 +36,5 @@ export async function prepareContainers(
   const image = await provideNodeImage(suitable, work).finally(output.progressDone)
   // The backend would provide it too, but under the timeouts of a lease, and after the pool has been changed.
   if (kubernetes) await provideVersion({ engine, image }, kubernetes, work).finally(output.progressDone)
-  return { engine, image, pulls, owner: randomBytes(8).toString('hex') }
+  return { engine, architecture, image, pulls, owner: randomBytes(8).toString('hex') }
 }

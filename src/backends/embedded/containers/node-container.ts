@@ -28,10 +28,12 @@ export function nodeOf({ name, node }: MemberRecord): NodeSettings {
 
 /** The container has no bind mount and no published port, so the engine may be on any machine. */
 export function runArguments(record: LaunchedRecord): string[] {
-  const { image, pulls, upstream } = nodeOf(record)
+  const { engine, architecture, image, pulls, upstream } = nodeOf(record)
   return [
     ...['run', '--rm', '--interactive', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
     ...labelsOf(record).map((label) => `--label=${label}`),
+    // DOCKER_DEFAULT_PLATFORM may name another platform, for which the engine would refuse the image.
+    ...(architecture ? [`--platform=linux/${architecture}`] : []),
     // The kubelet and containerd mount file systems, and make namespaces and cgroups.
     '--privileged',
     // The kubelet must see only the node's own cgroups.

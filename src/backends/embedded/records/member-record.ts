@@ -47,6 +47,8 @@ export interface SimulationSettings {
 /** Where a member with the isolation `container` runs. */
 export interface NodeRuntime {
   readonly engine: Engine
+  /** The engine's own. Records of earlier releases have none. */
+  readonly architecture?: string
   /** The name of the node image. */
   readonly image: string
   readonly pulls?: PullSettings
