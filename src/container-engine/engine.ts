@@ -134,9 +134,3 @@ export async function findEngine(): Promise<Engine> {
   }
   throw new EngineError(`there is no ${names.join(' or ')} on the PATH`, 'install Docker or Podman')
 }
-
-/** The names of the proxy variables that are set. Passing one that is not would suppress the proxy in the client's configuration. */
-export const proxyVariables = (): string[] =>
-  ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY']
-    .flatMap((name) => [name, name.toLowerCase()])
-    .filter((name) => processEnv()[name])

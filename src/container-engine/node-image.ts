@@ -10,7 +10,7 @@ import { DEFAULT_KUBERNETES } from '../api/kubernetes-versions.ts'
 import { processEnv } from '../config.ts'
 import { tarOf } from '../net/tar.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { callEngine, type Engine, EngineError, feedEngine, proxyVariables, type Work } from './engine.ts'
+import { callEngine, type Engine, EngineError, feedEngine, type Work } from './engine.ts'
 import { fetchChecked, readRemote } from './fetch-file.ts'
 import { KUBERNETES_PROGRAMS, providePrograms } from './kubernetes-programs.ts'
 import { proxyFlags, usableProxies } from './proxies.ts'
@@ -124,20 +124,22 @@ async function build({ engine, architecture, pulls }: SuitableEngine, folder: st
   await providePrograms(folder, { version: DEFAULT_KUBERNETES, architecture }, work)
   progress(`building the node image in ${engine.name}, which takes a minute or two`)
   const base = processEnv()['KOBE_NODE_BASE']
-  const given = proxyVariables()
   // apt reads only the names in lower case.
-  const proxies =
-    given.length > 0
-      ? given
-      : Object.entries(pulls.proxies).flatMap(([name, value]) => (value ? `${name.toLowerCase()}=${value}` : []))
-  const args = [...(base ? [`BASE=${base}`] : []), ...proxies].map((arg) => `--build-arg=${arg}`)
+  const ofDaemon = Object.entries(pulls.proxies).flatMap(([name, value]) =>
+    value ? `--build-arg=${name.toLowerCase()}=${value}` : [],
+  )
+  const args = [
+    ...(base ? [`--build-arg=BASE=${base}`] : []),
+    ...proxyFlags(engine, '--build-arg'),
+    ...(usableProxies().length > 0 ? [] : ofDaemon),
+  ]
   await feedEngine(
     engine,
     ['build', '--force-rm', `--platform=linux/${architecture}`, `--tag=${nodeImageName()}`, ...args, '-'],
     tarOf(folder, [...RECIPE, ...KUBERNETES_PROGRAMS]),
     {
       signal,
-      fix: "the build needs its base image and Debian's packages; set http_proxy, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 24 that uses your mirror",
+      fix: "the build needs its base image and Debian's packages; set http_proxy to a proxy that containers reach, or set KOBE_NODE_BASE to an image of Debian 13 with Node.js 24 that uses your mirror",
       onLine(line) {
         const [, step, steps, instruction] = STEP.exec(line) ?? []
         if (step !== undefined) progress(`building the node image: step ${step} of ${steps} (${instruction})`)

@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { processEnv } from '../config.ts'
+import { proxyFlags } from './proxies.ts'
 import { findSuitableEngine } from './suitable-engine.ts'
 
 let bin: string
@@ -10,8 +12,8 @@ let bin: string
 beforeEach(() => {
   bin = mkdtempSync(join(tmpdir(), 'kobe-bin-'))
   vi.stubEnv('PATH', bin)
-  for (const name of ['KOBE_CONTAINER_ENGINE', 'DOCKER_HOST', 'DOCKER_TLS_VERIFY', 'HTTPS_PROXY', 'https_proxy'])
-    vi.stubEnv(name, '')
+  for (const name of ['KOBE_CONTAINER_ENGINE', 'DOCKER_HOST', 'DOCKER_TLS_VERIFY']) vi.stubEnv(name, '')
+  for (const name of Object.keys(processEnv()).filter((one) => /_proxy$/i.test(one))) vi.stubEnv(name, '')
 })
 afterEach(() => {
   vi.unstubAllEnvs()
@@ -46,6 +48,20 @@ test.each([
   installDocker(answers)
   expect((await findSuitableEngine()).warnings).toMatchObject([{ message: expect.stringContaining(text) }])
 })
+
+test.each(['http://127.0.0.1:3128', 'localhost:3128', 'http://ada:secret@[::1]:3128', 'socks5://127.0.1.1'])(
+  'the proxy %s is left out, with a warning that shows no login',
+  async (proxy) => {
+    installDocker({})
+    vi.stubEnv('https_proxy', proxy)
+    vi.stubEnv('http_proxy', 'http://localhost.example.invalid:3128')
+    const { engine, warnings } = await findSuitableEngine()
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('do not get https_proxy, because') }])
+    expect(JSON.stringify(warnings)).not.toContain('secret')
+    expect(proxyFlags(engine, '--env')).toEqual(['--env=http_proxy'])
+    expect(proxyFlags({ name: 'podman' }, '--env')).toEqual(['--http-proxy=false', '--env=http_proxy'])
+  },
+)
 
 test('a missing engine and an unknown one are refused', async () => {
   await expect(findSuitableEngine()).rejects.toThrow('there is no docker or podman on the PATH')

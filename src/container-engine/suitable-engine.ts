@@ -3,6 +3,7 @@ import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { processEnv } from '../config.ts'
 import { callEngine, type Engine, EngineError, findEngine, remoteAddress } from './engine.ts'
+import { isOnLoopback, loopbackProxies, usableProxies } from './proxies.ts'
 
 /** How the engine pulls images. It holds no credential, because it is stored with each member. */
 export interface PullSettings {
@@ -35,9 +36,8 @@ const LIMIT = { timeoutMs: 20_000 }
 /** @throws EngineError */
 export async function findSuitableEngine(): Promise<SuitableEngine> {
   const found = await findEngine()
-  const { platform, warnings, ...rest } = await (found.name === 'docker'
-    ? describeDocker(found)
-    : describePodman(found))
+  const { platform, ...rest } = await (found.name === 'docker' ? describeDocker(found) : describePodman(found))
+  const warnings = [...rest.warnings, ...warnOfLoopbackProxies()]
   if (/^linux\/(amd64|x86_64)$/.test(platform)) return { ...rest, warnings, architecture: 'amd64' }
   if (/^linux\/(arm64|aarch64)$/.test(platform))
     return { ...rest, warnings: [...warnings, untested('on arm64')], architecture: 'arm64' }
@@ -51,6 +51,17 @@ const untested = (where: string): EngineWarning => ({
   message: `--containers has not been tested ${where}`,
   fix: 'if a node does not start, use an engine on Linux with amd64',
 })
+
+function warnOfLoopbackProxies(): EngineWarning[] {
+  const names = loopbackProxies()
+  if (names.length === 0) return []
+  return [
+    {
+      message: `nodes and the build of their image do not get ${names.join(', ')}, because a container cannot reach a proxy on loopback`,
+      fix: 'if they need a proxy, let it listen on an address that containers reach, and name that address',
+    },
+  ]
+}
 
 async function addressOfDocker(found: Engine): Promise<Engine> {
   const { DOCKER_HOST, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, DOCKER_CONFIG } = processEnv()
@@ -106,10 +117,10 @@ function proxiesOf({
   // Docker Desktop passes the traffic of containers through its proxy by itself.
   if (OperatingSystem.includes('Docker Desktop')) return { proxies: {}, warnings: [untested('with Docker Desktop')] }
   // Docker masks a login, and the node has a loopback of its own.
-  if (![HttpProxy, HttpsProxy].some((proxy) => /@|(^|\/\/)(localhost|127\.|\[::1])/.test(proxy)))
+  if (![HttpProxy, HttpsProxy].some((proxy) => proxy.includes('@') || isOnLoopback(proxy)))
     return { proxies: { HTTP_PROXY: HttpProxy, HTTPS_PROXY: HttpsProxy, NO_PROXY: NoProxy }, warnings: [] }
   const message = "the node cannot use the daemon's proxy, because that has a login or is on loopback"
-  const isReplaced = processEnv()['HTTPS_PROXY'] || processEnv()['https_proxy']
+  const isReplaced = usableProxies().some((name) => name.toUpperCase() === 'HTTPS_PROXY')
   return {
     proxies: {},
     warnings: isReplaced ? [] : [{ message, fix: 'set HTTPS_PROXY to a proxy that containers reach' }],

@@ -3,8 +3,9 @@
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
-import { callEngine, type Engine, EngineError, proxyVariables } from '../../../container-engine/engine.ts'
+import { callEngine, type Engine, EngineError } from '../../../container-engine/engine.ts'
 import { CONTROL_PROGRAMS } from '../../../container-engine/kubernetes-programs.ts'
+import { proxyFlags } from '../../../container-engine/proxies.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import { CorruptRecordError, type MemberRecord, memberFile, type NodeSettings } from '../records/member-record.ts'
@@ -48,7 +49,7 @@ export function runArguments(record: LaunchedRecord): string[] {
     '--log-driver=none',
     '--tmpfs=/run:exec',
     volume(record),
-    ...proxyVariables().map((name) => `--env=${name}`),
+    ...proxyFlags(engine, '--env'),
     ...Object.entries(pulls?.proxies ?? {}).map(([name, value]) => `--env=ENGINE_${name}=${value}`),
     image,
     // The start script takes the node's index, and the programs that it runs besides those of every node.
