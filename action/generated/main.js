@@ -1453,6 +1453,7 @@ const NODE_API = {
 	report: `${root}/report`,
 	drills: `${root}/drills`
 };
+const LOG_CUT = "earlier lines are left out";
 // src/base/builtin-group.ts
 const GROUPS = new Set("admissionregistration apiextensions apiregistration authentication authorization certificates coordination discovery events flowcontrol.apiserver internal.apiserver networking node rbac.authorization resource scheduling storage storagemigration".split(" ").map((name) => `${name}.k8s.io`));
 const isBuiltinGroup = (group) => !group.includes(".") || GROUPS.has(group);
@@ -1717,29 +1718,43 @@ async function collectLogs(bundle, pods, lines) {
 }
 async function programLogs(bundle, lines) {
 	const { body } = await bundle.read("the logs of the nodes' programs", () => NODE_API.logs);
-	return (Array.isArray(body) ? body.slice(0, MAX_LOGS) : []).map((log) => ({
-		namespace: "Node",
-		pod: String(log?.node),
-		container: String(log?.program),
-		text: redactText(String(log?.text).slice(-65536)).split("\n").slice(-lines - 1).join("\n")
-	})).filter((log) => bundle.reserve("logs", sizeOf(log)));
+	return (Array.isArray(body) ? body.slice(0, MAX_LOGS) : []).map((log) => {
+		const whole = redactText(String(log?.text).slice(-65536));
+		const tail = lastLines(whole, lines);
+		const text = tail === whole ? whole : `[${LOG_CUT}]\n${tail}`;
+		return {
+			namespace: "Node",
+			pod: String(log?.node),
+			container: String(log?.program),
+			text
+		};
+	}).filter((log) => bundle.reserve("logs", sizeOf(log)));
 }
 async function readLog(bundle, source, lines) {
 	const { namespace, pod, container } = source;
 	const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
 	const what = `log of ${namespace}/${pod}/${container}`;
 	const pathFor = (count) => `${path}?container=${encodeURIComponent(container)}&tailLines=${count}`;
-	const { body, count } = await bundle.read(what, pathFor, lines);
+	const { body, count } = await bundle.read(what, pathFor, lines + 1);
 	if (body === void 0) return void 0;
-	const whole = typeof body === "string" ? body : JSON.stringify(body);
-	const redacted = Buffer.from(redactText(whole.slice(-2 * LOG_BYTES)));
-	if (redacted.length > LOG_BYTES || whole.length > 2 * LOG_BYTES) bundle.omit(what, "only the last 64 KiB");
+	const received = typeof body === "string" ? body : JSON.stringify(body);
+	const tail = lastLines(received, lines);
+	const redacted = Buffer.from(redactText(tail.slice(-2 * LOG_BYTES)));
+	const isTooLarge = redacted.length > LOG_BYTES || tail.length > 2 * LOG_BYTES;
+	if (isTooLarge) bundle.omit(what, "only the last 64 KiB");
 	else if (count < lines) bundle.omit(what, `only the last ${plural(count, "line")}`);
+	const text = redacted.subarray(-65536).toString();
+	if (!(isTooLarge || count <= lines || tail !== received)) return {
+		...source,
+		text
+	};
+	const command = `kubectl logs --namespace ${namespace} ${pod} --container ${container}`;
 	return {
 		...source,
-		text: redacted.subarray(-65536).toString()
+		text: `[${LOG_CUT}; to get them, run \`${command}\` before the lease ends]\n${text}`
 	};
 }
+const lastLines = (text, count) => text.split("\n").slice(text.endsWith("\n") ? -count - 1 : -count).join("\n");
 function containersOf({ metadata, ...rest }) {
 	const { spec, status } = rest;
 	const { namespace = "", name: pod } = metadata;

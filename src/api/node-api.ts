@@ -71,3 +71,6 @@ export interface DrillRecord {
   /** `pod` is `namespace/name`. Without it, the node's power was cut. */
   readonly events: { readonly atMs: number; readonly node: string; readonly pod?: string }[]
 }
+
+/** The first line of a log whose beginning is missing says this, in brackets. */
+export const LOG_CUT = 'earlier lines are left out'

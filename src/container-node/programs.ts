@@ -3,7 +3,7 @@
 import { createReadStream, globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { text as streamText } from 'node:stream/consumers'
-import { MACHINE_LABEL, type ProgramLog } from '../api/node-api.ts'
+import { LOG_CUT, MACHINE_LABEL, type ProgramLog } from '../api/node-api.ts'
 import { CLUSTER_DOMAIN, type Cluster, type Machine, type NodeControlPlane } from './cluster.ts'
 import { DELAY_PORT } from './workers/endpoint-delay.ts'
 
@@ -102,7 +102,7 @@ export async function logsOf({ name: node, root }: Machine): Promise<ProgramLog[
     return {
       node,
       program: basename(path, '.log'),
-      text: start > 0 ? tail.replace(/.*/, '[earlier lines are left out]') : tail,
+      text: start > 0 ? tail.replace(/.*/, `[${LOG_CUT}]`) : tail,
     }
   }
   return await Promise.all(globSync(join(root, 'var/log/{containerd,etcd,kobe,kube*}.log')).map(read))

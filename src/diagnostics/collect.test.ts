@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { NODE_API, NODE_API_GROUP } from '../api/node-api.ts'
 import { KubeError } from '../kube/errors.ts'
 import { type CollectOptions, collect } from './collect.ts'
 import { redact } from './redact.ts'
@@ -38,6 +39,8 @@ function guest(answers: Record<string, unknown>) {
   return Object.assign(read, { asked })
 }
 
+const CUT_MARK =
+  '[earlier lines are left out; to get them, run `kubectl logs --namespace shop web --container app` before the lease ends]\n'
 const TOO_LARGE = new KubeError('TooLarge', 'too large')
 
 /** Serves a list in pages, as an API server does. A page of more than `mostItems` exceeds the client's limit. */
@@ -72,7 +75,7 @@ describe('collect', () => {
       { namespace: 'shop', pod: 'web', container: 'prepare', text: 'last words\n' },
       { namespace: 'shop', pod: 'web', container: 'app', text: 'last words\n' },
     ])
-    expect(cluster.asked.some((path) => path.includes('tailLines=10'))).toBe(true)
+    expect(cluster.asked.some((path) => path.includes('tailLines=11'))).toBe(true)
     expect(cluster.asked.filter((path) => /secrets|configmaps/.test(path))).toEqual([])
     expect(JSON.stringify(resources)).not.toContain('hunter2')
     expect(omitted).toEqual([])
@@ -133,11 +136,34 @@ describe('collect', () => {
       const lines = [...Array(999).fill('x'.repeat(bytes)), 'fatal: no route to postgres://u:hunter2@db']
       const cluster = guest({ '/api/v1/pods': { items: [pod] }, '/api/v1/namespaces/shop/pods/web/log': logOf(lines) })
       const { logs, omitted } = await collect(cluster, { ...OPTIONS, logLines: 1000 })
-      expect(logs[1]?.text).toHaveLength(64 * 1024)
+      expect(logs[1]?.text.slice(0, -64 * 1024)).toBe(CUT_MARK)
       expect(logs[1]?.text).toMatch(/fatal: no route to postgres:\/\/\(left out\)@db$/)
       expect(omitted).toContain('log of shop/web/app: only the last 64 KiB')
     },
   )
+
+  it.each([
+    [10, ''],
+    [11, CUT_MARK],
+    [500, CUT_MARK],
+  ])('marks a log of %i lines only if it exceeds the limit of 10', async (length, mark) => {
+    const lines = Array.from({ length }, (_, at) => `line ${at}\n`)
+    const log = (query: URLSearchParams) => lines.slice(-Number(query.get('tailLines'))).join('')
+    const cluster = guest({ '/api/v1/pods': { items: [pod] }, '/api/v1/namespaces/shop/pods/web/log': log })
+    const { logs, omitted } = await collect(cluster, OPTIONS)
+    expect(logs[1]?.text).toBe(mark + lines.slice(-10).join(''))
+    expect(omitted).toEqual([])
+  })
+
+  it("marks the log of a node's program that exceeds the line limit", async () => {
+    const cluster = guest({
+      '/apis': { groups: [{ name: NODE_API_GROUP }] },
+      [NODE_API.logs]: [10, 11].map((count) => ({ node: 'one', program: 'etcd', text: 'line\n'.repeat(count) })),
+    })
+    const { logs } = await collect(cluster, OPTIONS)
+    const kept = 'line\n'.repeat(10)
+    expect(logs.map(({ text }) => text)).toEqual([kept, `[earlier lines are left out]\n${kept}`])
+  })
 
   it('reads large objects in smaller pages, and no more of them than fit', async () => {
     const large = Array(80).fill({ metadata: {}, spec: 'x'.repeat(200_000) })

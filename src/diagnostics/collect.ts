@@ -2,7 +2,7 @@
  * Collects diagnostics from a cluster within time and size limits. Unreadable items are listed in `omitted`; collection
  * stops early only when the cluster is unreachable.
  */
-import { NODE_API, NODE_API_GROUP, type ProgramLog } from '../api/node-api.ts'
+import { LOG_CUT, NODE_API, NODE_API_GROUP, type ProgramLog } from '../api/node-api.ts'
 import type { KubeObject } from '../api/resource.ts'
 import { isBuiltinGroup } from '../base/builtin-group.ts'
 import { plural } from '../base/plural.ts'
@@ -141,15 +141,12 @@ async function programLogs(bundle: Bundle, lines: number): Promise<PodLog[]> {
   const { body } = await bundle.read("the logs of the nodes' programs", () => NODE_API.logs)
   const logs: readonly (Partial<ProgramLog> | null)[] = Array.isArray(body) ? body.slice(0, MAX_LOGS) : []
   return logs
-    .map((log) => ({
-      namespace: 'Node',
-      pod: String(log?.node),
-      container: String(log?.program),
-      text: redactText(String(log?.text).slice(-LOG_BYTES))
-        .split('\n')
-        .slice(-lines - 1)
-        .join('\n'),
-    }))
+    .map((log) => {
+      const whole = redactText(String(log?.text).slice(-LOG_BYTES))
+      const tail = lastLines(whole, lines)
+      const text = tail === whole ? whole : `[${LOG_CUT}]\n${tail}`
+      return { namespace: 'Node', pod: String(log?.node), container: String(log?.program), text }
+    })
     .filter((log) => bundle.reserve('logs', sizeOf(log)))
 }
 
@@ -159,16 +156,29 @@ async function readLog(bundle: Bundle, source: Omit<PodLog, 'text'>, lines: numb
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`
   const what = `log of ${namespace}/${pod}/${container}`
   const pathFor = (count: number) => `${path}?container=${encodeURIComponent(container)}&tailLines=${count}`
-  const { body, count } = await bundle.read(what, pathFor, lines)
+  // The extra line shows whether the log is longer than the limit.
+  const { body, count } = await bundle.read(what, pathFor, lines + 1)
   if (body === undefined) return undefined
   // The client parses a log that is valid JSON.
-  const whole = typeof body === 'string' ? body : JSON.stringify(body)
+  const received = typeof body === 'string' ? body : JSON.stringify(body)
+  const tail = lastLines(received, lines)
   // The margin keeps the cut from separating a credential from its name.
-  const redacted = Buffer.from(redactText(whole.slice(-2 * LOG_BYTES)))
-  if (redacted.length > LOG_BYTES || whole.length > 2 * LOG_BYTES) bundle.omit(what, 'only the last 64 KiB')
+  const redacted = Buffer.from(redactText(tail.slice(-2 * LOG_BYTES)))
+  const isTooLarge = redacted.length > LOG_BYTES || tail.length > 2 * LOG_BYTES
+  if (isTooLarge) bundle.omit(what, 'only the last 64 KiB')
   else if (count < lines) bundle.omit(what, `only the last ${plural(count, 'line')}`)
-  return { ...source, text: redacted.subarray(-LOG_BYTES).toString() }
+  const text = redacted.subarray(-LOG_BYTES).toString()
+  const isCut = isTooLarge || count <= lines || tail !== received
+  if (!isCut) return { ...source, text }
+  const command = `kubectl logs --namespace ${namespace} ${pod} --container ${container}`
+  return { ...source, text: `[${LOG_CUT}; to get them, run \`${command}\` before the lease ends]\n${text}` }
 }
+
+const lastLines = (text: string, count: number): string =>
+  text
+    .split('\n')
+    .slice(text.endsWith('\n') ? -count - 1 : -count)
+    .join('\n')
 
 type Named = readonly { name: string; state?: { waiting?: object }; lastState?: { terminated?: object } }[]
 interface PodFields {
