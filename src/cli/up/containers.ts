@@ -4,7 +4,6 @@ import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { untestedNotice } from '../../api/kubernetes-versions.ts'
 import { isBuildCurrent } from '../../backends/embedded/processes/clone-build.ts'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import { describeRemote } from '../../container-engine/examine-engine.ts'
@@ -30,8 +29,6 @@ export async function prepareContainers(
   // A node gets the bundled code, also from a clone that runs its sources.
   if (import.meta.url.endsWith('.ts') && !isBuildCurrent(ROOT))
     await promisify(execFile)(process.execPath, [join(ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
-  const notice = kubernetes && untestedNotice(kubernetes)
-  if (notice) output.note(`kobe: ${notice}`)
   const work = { signal, progress: output.progress }
   const image = await provideNodeImage(suitable, work).finally(output.progressDone)
   // The backend would provide it too, but under the timeouts of a lease, and after the pool has been changed.

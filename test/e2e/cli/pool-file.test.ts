@@ -67,6 +67,18 @@ describe.runIf(needs('kubectl'))('a pool file', () => {
     })
   })
 
+  test.each(['kobe with-lease --local --pool-file pool.yaml -- true', `${UP} && kobe down`])(
+    'has its ignored settings printed once by `%s`',
+    async (command) => {
+      save(POOL.replace('v1.36.3 }', 'v1.36.3, serverArgs: [--disable=traefik] }\n  resources: {}'))
+      const { code, stderr } = await shell(kobe, command)
+      expect(code, stderr).toBe(0)
+      expect(stderr.match(/.*ignores.*/g)).toEqual([
+        expect.stringContaining('warning: pool shop: backend embedded ignores spec.cluster.serverArgs, spec.resources'),
+      ])
+    },
+  )
+
   test('stores what kubectl would store, and a start reports an addon that cannot be applied', async () => {
     const chart = '    - { name: app, chart: { path: app, values: { enabled: no, mode: 0644, at: 12:30, y: on } } }\n'
     await shellOk(kobe, 'helm create app')
