@@ -13,6 +13,13 @@ export const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane'
 /** The default is under `/usr`, which is read-only on a worker. */
 export const VOLUME_PLUGINS = '/var/lib/kubelet/volume-plugins'
 const LOG_BYTES = 32 * 1024
+/**
+ * kube-proxy sends an internal call to the pods of any node, also under `externalTrafficPolicy: Local`. Callers outside the container
+ * reach only the control node, which would otherwise drop their calls to a worker's pod. The pod sees the caller's address, and its
+ * reply returns through the control node. In iptables, `+` matches every interface. The range 0.0.0.0/0 would say the same, but
+ * iptables fails on the rule that negates it.
+ */
+const ALL_CALLERS_ARE_INTERNAL: Flags = { 'detect-local-mode': 'BridgeInterface', 'pod-bridge-interface': '+' }
 
 /** Returns the path that the node's programs see. The file appears at once, because they may be watching it. */
 export function writeSetting({ settings }: Machine, name: string, text: string): string {
@@ -46,6 +53,7 @@ export async function startNodePrograms(cluster: Cluster, machine: Machine, plan
     kubeconfig: await accessOf('kube-proxy'),
     ...(cluster.workers.length > 0 && { master: `https://${cluster.control.address}:${DELAY_PORT}` }),
     'cluster-cidr': machine.podRange,
+    ...(cluster.workers.length > 0 && machine.index === 0 && ALL_CALLERS_ARE_INTERNAL),
     // The size of the connection table belongs to the whole kernel.
     'conntrack-max-per-core': 0,
     'conntrack-min': 0,
