@@ -828,7 +828,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     serverArgs:
-                      description: Extra arguments of the server.
+                      description: "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -2519,7 +2519,7 @@ spec:
                           maximum: 2147483647
                           type: integer
                         serverArgs:
-                          description: Extra arguments of the server.
+                          description: "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:

@@ -40,7 +40,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     REAL_PODS,
     'src/{client/load-images,net/tar}.ts',
     'src/{core,cli/operator}/drill/**',
-    'src/api/{kubernetes-versions,node-api}.ts',
+    'src/api/{api-server-flags,kubernetes-versions,node-api}.ts',
     'scripts/{engine,node-image}/**',
     'deploy/node-image/**',
     '{Dockerfile,.dockerignore}',

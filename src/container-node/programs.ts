@@ -29,27 +29,28 @@ export function writeSetting({ settings }: Machine, name: string, text: string):
   return `/run/kobe/${name}`
 }
 
-export function startProgram(machine: Machine, program: string, flags: Flags): void {
-  writeSetting(
-    machine,
-    `${program}.args`,
-    Object.entries(flags)
-      .map(([name, value]) => `--${name}=${value}\n`)
-      .join(''),
-  )
+/** The pool's own arguments come first, because the first of several `--service-account-issuer` flags is the one that signs. */
+export function startProgram(machine: Machine, program: string, flags: Flags, ofPool: readonly string[] = []): void {
+  const args = [...ofPool, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)]
+  writeSetting(machine, `${program}.args`, args.map((arg) => `${arg}\n`).join(''))
 }
+
+/** Most features need their gate in several programs, so all of Kubernetes' programs get these arguments. */
+export const featureGatesOf = ({ record }: Cluster): string[] =>
+  record.node?.serverArgs?.filter((arg) => arg.startsWith('--feature-gates=')) ?? []
 
 export async function startNodePrograms(cluster: Cluster, machine: Machine, plane: NodeControlPlane): Promise<void> {
   const accessOf = async (program: string): Promise<string> =>
     writeSetting(machine, `${program}.kubeconfig`, await plane.kubeconfigOf(program, machine))
-  startProgram(machine, 'kubelet', {
+  const start = (program: string, flags: Flags): void => startProgram(machine, program, flags, featureGatesOf(cluster))
+  start('kubelet', {
     kubeconfig: await accessOf('kubelet'),
     config: writeSetting(machine, 'kubelet.json', JSON.stringify(kubeletSettings(cluster, machine))),
     'node-ip': machine.address,
     'node-labels': `${MACHINE_LABEL}=${machine.index === 0 ? 'control' : 'worker'}`,
   })
   if (cluster.isUpstream) writeSetting(machine, 'kube-proxy.rules', rejectUnknownServices(cluster))
-  startProgram(machine, 'kube-proxy', {
+  start('kube-proxy', {
     kubeconfig: await accessOf('kube-proxy'),
     ...(cluster.workers.length > 0 && { master: `https://${cluster.control.address}:${DELAY_PORT}` }),
     'cluster-cidr': machine.podRange,

@@ -4,12 +4,13 @@ import { generateKeyPair } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import type { ReservedFlag } from '../api/api-server-flags.ts'
 import { NODE_CONTAINER } from '../backends/embedded/records/member-record.ts'
 import { createKubeClient } from '../kube/client/kube-client.ts'
 import { issueClientCertificate, renderKubeconfig } from '../pki/index.ts'
 import { CLUSTER_DOMAIN, type Cluster, type Machine, type NodeControlPlane, untilStarted } from './cluster.ts'
 import type { Flags } from './programs.ts'
-import { startProgram, VOLUME_PLUGINS, writeSetting } from './programs.ts'
+import { featureGatesOf, startProgram, VOLUME_PLUGINS, writeSetting } from './programs.ts'
 import { createVolumeControllers } from './volumes.ts'
 
 /** A pod in the node's network could reach a port. etcd wants the name of a socket to look like an address. */
@@ -37,14 +38,15 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
   const client = createKubeClient({ kubeconfig: await kubeconfigOf('manager', control), readAttempts: 1 })
   await untilStarted('kube-apiserver', () => client.raw('GET', '/readyz'))
   client.close()
-  const start = async (program: string, flags: Flags): Promise<void> =>
-    startProgram(control, program, {
+  async function start(program: string, flags: Flags): Promise<void> {
+    const common = {
       kubeconfig: writeSetting(control, `${program}.kubeconfig`, await kubeconfigOf(program, control)),
       // There is only one of each, and it would exit after a sleep of the machine.
       'leader-elect': false,
       'secure-port': 0,
-      ...flags,
-    })
+    }
+    startProgram(control, program, { ...common, ...flags }, featureGatesOf(cluster))
+  }
   await start('kube-controller-manager', {
     'use-service-account-credentials': true,
     'root-ca-file': ca,
@@ -80,19 +82,17 @@ function startApiServer(
   { ca, accountKey }: Record<'ca' | 'accountKey', string>,
 ): void {
   const file = (name: string, text: string): string => writeSetting(control, name, text)
-  startProgram(control, 'kube-apiserver', {
+  const reserved = {
     'etcd-servers': `unix://${control.settings}/${ETCD_SOCKET}`,
     'advertise-address': control.address,
+    'bind-address': '0.0.0.0',
     'secure-port': NODE_CONTAINER.apiPort,
     'tls-cert-file': file('apiserver.crt', pki.servingCert),
     'tls-private-key-file': file('apiserver.key', pki.servingKey),
     'service-cluster-ip-range': services.cidr,
     'allow-privileged': true,
     'authorization-mode': 'Node,RBAC',
-    'enable-admission-plugins': `NodeRestriction${record.strictOwners ? ',OwnerReferencesPermissionEnforcement' : ''}`,
     'client-ca-file': ca,
-    'service-account-issuer': `https://kubernetes.default.svc.${CLUSTER_DOMAIN}`,
-    'service-account-key-file': accountKey,
     'service-account-signing-key-file': accountKey,
     'kubelet-certificate-authority': ca,
     'kubelet-client-certificate': file('kubelet-client.crt', pki.adminCert),
@@ -101,9 +101,16 @@ function startApiServer(
     'proxy-client-cert-file': file('front.crt', frontProxy.cert),
     'proxy-client-key-file': file('front.key', frontProxy.key),
     'requestheader-client-ca-file': file('front-ca.crt', frontProxy.ca),
+  } satisfies Record<ReservedFlag, Flags[string]>
+  // The API server joins the values of these flags with those of the pool.
+  const lists = {
+    'enable-admission-plugins': `NodeRestriction${record.strictOwners ? ',OwnerReferencesPermissionEnforcement' : ''}`,
+    'service-account-issuer': `https://kubernetes.default.svc.${CLUSTER_DOMAIN}`,
+    'service-account-key-file': accountKey,
     'requestheader-allowed-names': frontProxy.user,
     'requestheader-username-headers': 'X-Remote-User',
     'requestheader-group-headers': 'X-Remote-Group',
     'requestheader-extra-headers-prefix': 'X-Remote-Extra-',
-  })
+  }
+  startProgram(control, 'kube-apiserver', { ...reserved, ...lists }, record.node?.serverArgs)
 }

@@ -105,7 +105,13 @@ export const ClusterTemplateSchema = object('The template for each member.', {
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),
   agents: optional(count('Number of worker nodes; none when left out. Backend k3s only.')),
-  serverArgs: defaulted(list('Extra arguments of the server.', text('One argument.')), []),
+  serverArgs: defaulted(
+    list(
+      "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs.",
+      text('One argument.'),
+    ),
+    [],
+  ),
   persistence: optional(PersistenceSchema),
   expose: optional(ExposeSchema),
   taints: optional(

@@ -38,7 +38,15 @@ import {
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
-import { settings, simulationOf, strictOwners, strictWebhooks, upstreamOf, versionOf } from './member-settings.ts'
+import {
+  serverArgsOf,
+  settings,
+  simulationOf,
+  strictOwners,
+  strictWebhooks,
+  upstreamOf,
+  versionOf,
+} from './member-settings.ts'
 import type { NodeRuntime } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {
@@ -227,6 +235,7 @@ function launchSpecOf(target: MemberTarget, version: string, options: EmbeddedBa
             ...(upstream && { upstream, image: imageWithVersion(options.containers.image, version) }),
             stateDir: realpathSync(options.stateDir),
             registryMirrors: target.cluster.registryMirrors ?? {},
+            serverArgs: serverArgsOf(target.backend, target.cluster)?.passed,
           },
         }
       : { host: options.host }),

@@ -6,7 +6,7 @@ import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers
 import { checkLabelValue, checkQualifiedName } from '../../control-plane/index.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION, versionNotice } from './git-version.ts'
-import { versionOf } from './member-settings.ts'
+import { serverArgsOf, versionOf } from './member-settings.ts'
 
 export function unsupportedSettings({
   cluster,
@@ -82,6 +82,7 @@ export function ignoredSettings({
     servers: servers > 1,
     ...rest,
     ...(runsContainers(backend) && { registryMirrors: undefined }),
+    ...(runsUpstream(backend) && { serverArgs: undefined }),
   })
     .filter(([, value]) => (Array.isArray(value) ? value.length > 0 : Boolean(value)))
     .map(([key]) => `spec.cluster.${key}`)
@@ -89,5 +90,5 @@ export function ignoredSettings({
   const ignored =
     paths.length === 0 ? [] : [`backend embedded ignores ${paths.join(', ')}; remove or choose another backend`]
   const notice = runsUpstream(backend) ? untestedNotice(version) : versionNotice(version)
-  return notice === undefined ? ignored : [...ignored, notice]
+  return ignored.concat(serverArgsOf(backend, cluster)?.ignored ?? [], notice ?? [])
 }

@@ -4,6 +4,7 @@ import { exactKubernetes } from '../../api/kubernetes-versions.ts'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { type SortedArgs, sortServerArgs } from './containers/server-args.ts'
 import { gitVersion } from './git-version.ts'
 import type { Isolation, NodeSettings, SimulationSettings, Storage } from './records/member-record.ts'
 
@@ -44,3 +45,9 @@ export const versionOf = (spec: BackendSpec | undefined, { version }: ClusterTem
 
 export const upstreamOf = (spec: BackendSpec): NodeSettings['upstream'] =>
   runsUpstream(spec) ? { workers: (spec.embedded?.nodes ?? 1) - 1 } : undefined
+
+/** Returns undefined unless the control plane is upstream's, of a valid version. */
+export function serverArgsOf(spec: BackendSpec, cluster: ClusterTemplate): SortedArgs | undefined {
+  const version = runsUpstream(spec) ? versionOf(spec, cluster) : undefined
+  return version === undefined ? undefined : sortServerArgs(cluster.serverArgs, version)
+}

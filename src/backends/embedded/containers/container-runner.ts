@@ -177,9 +177,15 @@ async function recordReady(
   return ready
 }
 
-async function describeEnd(folder: MemberFolder, { launch, lastCrash }: LaunchedRecord): Promise<MemberObservation> {
+async function describeEnd(folder: MemberFolder, record: LaunchedRecord): Promise<MemberObservation> {
   const log = (await readTextIfThere(join(folder.path, memberFile.log))) ?? ''
-  const cause = causeIn(log) ?? lastCrash?.message
-  const message = cause === undefined ? 'its container was stopped' : `its container ended: ${cause}`
-  return { liveness: 'Absent', failure: { launch: launch.id, code: 'ContainerEnded', message } }
+  const cause = causeIn(log) ?? record.lastCrash?.message
+  const message = cause === undefined ? 'its container was stopped' : `its container ended: ${cause}${flagHint(record)}`
+  return { liveness: 'Absent', failure: { launch: record.launch.id, code: 'ContainerEnded', message } }
+}
+
+/** Kubernetes' programs often do not say which flag has kept them from starting. */
+function flagHint({ everReady, node }: LaunchedRecord): string {
+  const names = new Set(node?.serverArgs?.map((arg) => arg.replace(/=.*/, '')))
+  return everReady || names.size === 0 ? '' : `; check ${[...names].join(', ')} in spec.cluster.serverArgs`
 }

@@ -63,6 +63,8 @@ export interface NodeSettings extends NodeRuntime {
   readonly registryMirrors?: PullSettings['mirrors']
   /** Set if the control plane is Kubernetes' own. */
   readonly upstream?: { readonly workers: number } | undefined
+  /** The pool's flags for that control plane's API server, each as `--NAME=VALUE`. */
+  readonly serverArgs?: readonly string[] | undefined
 }
 
 /** What the launcher and the program in such a container agree on. */
