@@ -22,6 +22,10 @@ export async function handleBinding(request: ApiRequest): Promise<Answer> {
   const spec = isObject(pod['spec']) ? pod['spec'] : {}
   requireUnbound(definition, pod, spec['nodeName'])
   pod['spec'] = { ...spec, nodeName: node }
+  // Schedulers for devices pass their choice to the node's plug-in this way.
+  const annotations = annotationsOf(binding)
+  if (annotations.length > 0)
+    pod.metadata.annotations = { ...pod.metadata.annotations, ...Object.fromEntries(annotations) }
   pod['status'] = withScheduled(pod['status'], formatTime(core.now()))
   if (!isDryRun(query, 'CreateOptions')) core.store.put(storageName(definition), current.key, pod, current)
   return jsonAnswer(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
@@ -38,6 +42,15 @@ function targetNode(body: unknown, podName: string): string {
     throw new ApiError(500, '', `target.kind: ${notSupportedError('', kind, ['Node', '<empty>']).message}`)
   if (typeof node !== 'string' || node === '') throw new ApiError(500, '', 'target.name: Required value')
   return node
+}
+
+/** @throws ApiError 400 */
+function annotationsOf(binding: unknown): [string, string][] {
+  const annotations = at(binding, 'metadata.annotations')
+  return Object.entries(isObject(annotations) ? annotations : {}).map(([key, value]) => {
+    if (typeof value !== 'string') throw badRequest(`the annotation ${key} of the Binding is not a string`)
+    return [key, value]
+  })
 }
 
 /** A scheduler names the pod that it placed, which may have been replaced or changed since. @throws ApiError 409 */

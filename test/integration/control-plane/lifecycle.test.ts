@@ -260,6 +260,15 @@ describe('evictions', () => {
     expect((await bind('n2')).status).toBe(409)
   })
 
+  it('copy the annotations of a binding to its pod', async () => {
+    await server.post(PODS, pod('annotated'))
+    await server.post(`${PODS}/annotated/binding`, {
+      metadata: { name: 'annotated', annotations: { 'example.com/device': 'gpu-1' } },
+      target: { kind: 'Node', name: 'n1' },
+    })
+    expect((await server.get(`${PODS}/annotated`)).json.metadata.annotations).toEqual({ 'example.com/device': 'gpu-1' })
+  })
+
   it('report nothing unforeseen', () => {
     expect(server.errors).toEqual([])
   })
