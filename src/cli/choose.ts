@@ -1,8 +1,8 @@
 /** A numbered prompt. Without a terminal nothing is selected: scripts must be explicit. */
 
 import type { CommandContext } from './define-command.ts'
-import { renderTable } from './output.ts'
 import { printable } from './printable.ts'
+import { renderTable } from './table.ts'
 import { usageError } from './user-error.ts'
 
 /** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */

@@ -2,8 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { handleError } from './handle-error.ts'
 import { piece } from './live/line.ts'
-import { createOutput, renderTable, type Sink } from './output.ts'
+import { createOutput, type Sink } from './output.ts'
 import { createLogProgress } from './progress.ts'
+import { renderTable } from './table.ts'
 import { UserError } from './user-error.ts'
 
 function sink(isTTY: boolean): Sink & { text: string } {
@@ -97,5 +98,21 @@ describe('text from a server', () => {
     await createOutput(stdout, sink(false), { color: false }).data(value, format)
     expect(stdout.text).not.toMatch(/(?!\n)\p{Cc}/u)
     expect(parse(stdout.text)).toEqual(value)
+  })
+})
+
+describe('a table that is too wide for its terminal', () => {
+  const header = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
+  const render = (...row: string[]) => renderTable(header, [row], undefined, 80)
+
+  test('loses only as many columns of zeros as it must', () => {
+    expect(render('ci-small', 'Healthy', '0', '0', '0', '0', '0', '0', '3')).toBe(
+      'POOL       PHASE     READY   LEASED   CREATING   RECYCLING   UNHEALTHY   QUEUE\n' +
+        'ci-small   Healthy   0       0        0          0           0           3\n',
+    )
+  })
+
+  test('lists its cells if none can go', () => {
+    expect(render('a-long-name', 'Healthy', ...'1234567')).toMatch(/^POOL +a-long-name\nPHASE +Healthy\n.*QUEUE +7\n$/s)
   })
 })

@@ -12,17 +12,15 @@ import {
   type Progress,
   type Sink,
 } from './progress.ts'
+import { MIN_COLUMNS, paintCell, renderTable } from './table.ts'
 
 export const OUTPUT_FORMATS = ['text', 'wide', 'json', 'yaml'] as const
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number]
 
 export type { Sink }
 
-/** Text gets at least this much room beside a label or the other columns of a table. */
-const MIN_COLUMNS = 30
-
 export interface Output {
-  /** A line of text (stdout). */
+  /** A line of text (stdout). On a terminal, a string wraps at spaces unless it is indented, as a command to copy is. */
   line(text?: string | Line): void
   /** Text after a label, wrapped at 80 columns unless the format is `wide` (stdout). */
   wrap(label: string, text: string, tone?: Tone): void
@@ -91,7 +89,9 @@ export function createOutput(out: Sink, err: Sink, style: OutputStyle): Output {
     stdout.write(printableData(text))
   }
   const line: Output['line'] = (text = '') => {
-    stdout.write(`${typeof text === 'string' ? printable(text) : (inColor ? painted : plainText)(text)}\n`)
+    stdout.write(
+      typeof text === 'string' ? renderNote([text], out, format) : `${(inColor ? painted : plainText)(text)}\n`,
+    )
   }
   return {
     line,
@@ -130,61 +130,4 @@ function createProgress(stderr: Sink, { format, quiet, plain }: OutputStyle): Pr
   if (quiet) return NO_PROGRESS
   if (format === 'json') return createJsonProgress(stderr)
   return stderr.isTTY && !plain ? createTerminalProgress(stderr) : createLogProgress(stderr)
-}
-
-/** Columns padded to their widest cell; the last one is not padded. */
-export function renderTable(
-  header: readonly string[],
-  rows: readonly (readonly string[])[],
-  paint: (cell: string, row: number) => string = (cell) => cell,
-  columns = Number.POSITIVE_INFINITY,
-): string {
-  const lines = [header, ...rows].map((line) => line.map(printable))
-  const widths = header.map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)))
-  const render = (line: readonly string[], row: number, painter: typeof paint) => {
-    const last = line.findLastIndex((cell) => cell !== '')
-    return line
-      .slice(0, last + 1)
-      .map(
-        (cell, column) =>
-          painter(cell, row) + ' '.repeat(column === last ? 0 : (widths[column] ?? 0) + 3 - cell.length),
-      )
-      .join('')
-  }
-  const lastStart = widths.slice(0, -1).reduce((sum, width) => sum + width + 3, 0)
-  const fit = (line: readonly string[], row: number): string[] => {
-    const plain = render(line, row, (cell) => cell)
-    return plain.length <= columns
-      ? [render(line, row, paint)]
-      : folded(plain, columns, lastStart <= columns - MIN_COLUMNS ? lastStart : 4)
-  }
-  return `${lines.flatMap(fit).join('\n')}\n`
-}
-
-const GREEN = 32
-const YELLOW = 33
-const RED = 31
-const WORD_COLORS: Readonly<Record<string, number>> = {
-  Bound: GREEN,
-  Healthy: GREEN,
-  Ready: GREEN,
-  current: GREEN,
-  'Bound (not ready)': YELLOW,
-  Pending: YELLOW,
-  Recycling: YELLOW,
-  Creating: YELLOW,
-  Backoff: YELLOW,
-  drifted: YELLOW,
-  Failing: RED,
-  Failed: RED,
-  Exhausted: RED,
-  Quarantined: RED,
-  Unhealthy: RED,
-  Expired: RED,
-}
-
-/** Colours states and dims the header. Padding is added afterwards, so columns stay aligned. */
-function paintCell(cell: string, row: number): string {
-  const code = row === 0 ? 2 : (WORD_COLORS[cell] ?? WORD_COLORS[cell.split(' ')[0] ?? ''])
-  return code === undefined ? cell : `\u001b[${code}m${cell}\u001b[0m`
 }

@@ -33,7 +33,7 @@ function printLease({ output, format }: CommandContext, lease: ShownLease, kubec
   ])
   if (kubeconfigPath === undefined) return
   output.line()
-  output.line(useKubeconfig(kubeconfigPath, processEnv(), process.platform))
+  output.line([piece(useKubeconfig(kubeconfigPath, processEnv(), process.platform))])
 }
 
 /**

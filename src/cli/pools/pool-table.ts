@@ -26,7 +26,8 @@ function printNotice(output: Output, view: PoolView, printed: readonly Attention
   const { name, notice, outdated, untried } = view
   const stalled = stalledCause(view)
   const isNew = !printed.some(({ pool, reason }) => pool === name && reason === (stalled ?? notice)?.reason)
-  if (isNew && stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
+  const state = view.failedUpgrade === undefined ? `is stalled (${stalled?.reason})` : 'has a failed upgrade'
+  if (isNew && stalled !== undefined) output.note(`pool ${name} ${state}: ${stalled.message}`)
   else if (isNew && notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
   if (untried) output.note(`pool ${name}: revision ${view.revision} is untried`)
   if (outdated)
