@@ -15,6 +15,10 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   if (args.some(({ rest }) => rest === true)) wrapProgram(command, args)
   for (const option of [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS])
     command.addOption(toOption(option))
+  addSynonyms(command, options)
+  command.exitOverride((error) => {
+    throw Object.assign(error, { command })
+  })
   command.helpInformation = () => commandHelp(pathOf(command), command.description(), definition)
   for (const entry of subcommands) {
     command.helpCommand(false)
@@ -25,6 +29,28 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   if (definition.run !== undefined) {
     command.action(async (...received: unknown[]) => {
       await invoke(command, definition, inputOf(command, definition, received.slice(0, args.length)))
+    })
+  }
+}
+
+/** Each pair is a spelling that works in every command that can wait, and the option that it stands for in some of them. */
+const SYNONYMS = [
+  ['--wait', '--follow'],
+  ['--follow', '--wait'],
+  ['--timeout <duration>', '--wait-timeout'],
+  ['--wait-timeout <duration>', '--timeout'],
+] as const
+
+/** A command that waits by default accepts `--wait` too, so that a script need not know which ones do. */
+function addSynonyms(command: Command, options: readonly OptionDefinition[]): void {
+  const find = (flag: string): Option | undefined => command.options.find(({ long }) => long === flag)
+  if (options.some(({ flags }) => /^--(wait-)?timeout /.test(flags)) && !find('--wait') && !find('--follow'))
+    command.addOption(new Option('--wait'))
+  for (const [flags, meant] of SYNONYMS) {
+    const [synonym, option] = [new Option(flags), find(meant)]
+    if (option === undefined || find(synonym.long ?? '')) continue
+    command.addOption(synonym).on(`option:${synonym.name()}`, (value: string | undefined) => {
+      command.setOptionValue(option.attributeName(), value ?? true)
     })
   }
 }
@@ -73,4 +99,7 @@ export function toOption({ flags, description, choices, repeatable, ...more }: O
   return option
 }
 
-const pathOf = (command: Command): string[] => [...(command.parent ? pathOf(command.parent) : []), command.name()]
+export const pathOf = (command: Command): string[] => [
+  ...(command.parent ? pathOf(command.parent) : []),
+  command.name(),
+]

@@ -14,6 +14,8 @@ export interface CommandEntry {
   readonly summary: string
   /** Not shown in help; for shells and other programs. */
   readonly hidden?: boolean
+  /** The heading under which the help of its parent lists a subcommand. Default: `Commands`. */
+  readonly section?: string
   load(): Promise<CommandDefinition>
 }
 

@@ -107,7 +107,22 @@ test.each([
   [['rollout', 'prod'], '`kobe node rollout`'],
   [['leases'], '`kobe list`'],
   [['lease', 'release', 'dev'], '`kobe release`'],
-  [['lese'], 'Did you mean lease?'],
+  [['lese'], 'did you mean `kobe lease`?'],
+  [['node', 'list'], '`kobe cluster show <cluster>` or `kobe node status`'],
+  [['node', 'pause', 'demo'], '`kobe node freeze`'],
+  [['node', 'restart', 'demo'], '`kobe node rollout <cluster> --restart`'],
+  [['node', 'upgrade', 'demo'], '`kobe cluster upgrade`'],
+  [['node', 'constructor'], '`kobe node --help`'],
+  [['pool', 'rollback', 'ci'], '`kobe pool undo`'],
+  [['pool', 'scale', 'ci'], 'spec.size'],
+  [['cluster', 'status', 'demo'], '`kobe cluster show`'],
+  [['cluster', 'strat', 'demo'], '`kobe cluster start`'],
+  [['list', 'pools'], '`kobe pools`'],
+  [['node', 'rollout', 'demo', '--image', 'v2'], '--image is an option of `kobe node rotate`'],
+  [['node', 'rollout', 'demo', '--frobnicate'], '`kobe node rollout --help`'],
+  [['pool', 'diff', 'pool.yaml'], '`kobe pool diff -f FILE`'],
+  [['cluster', 'upgrade', 'demo', '--version', '1.37.0'], 'did you mean --to?'],
+  [['lease', 'ci', '--timeout', 'soon'], 'not a duration'],
   [['lease', '--tt', '1'], 'Did you mean --ttl?'],
   [['lease', 'a', 'b'], 'too many arguments'],
   [['pools', '-o', 'xml'], 'Allowed choices are text, wide, json, yaml'],
@@ -137,4 +152,43 @@ test('`kobe lease list` suggests `kobe list` only after it has asked for a pool 
     stderr: expect.stringContaining('did you mean `kobe list`?'),
   })
   expect(bench.sent('POST /v1/leases')).toHaveLength(1)
+})
+
+test.each(['status', 'stat', 'stats', 'staus', 'describe', 'list', 'get', 'show', 'history', 'logs', 'info'])(
+  'a guess at `%s` never leads to a command that changes something',
+  async (word) => {
+    for (const parent of [[], ['pool'], ['node'], ['cluster'], ['config'], ['quarantine']]) {
+      if (listed.some(({ path }) => path.join(' ') === [...parent, word].join(' '))) continue
+      const { stderr } = await helpOf(...parent, word)
+      for (const [, command] of stderr.matchAll(/`kobe ([^`]*)`/g))
+        expect(command).toMatch(/--help|\b(status|list|pools|show|explain|history|report|view|diagnostics)\b/)
+    }
+  },
+)
+
+test('every command that a guess offers exists', () => {
+  const source = readFromRoot('src/cli/help/guesses.ts').split('/** The words of people')[0]!
+  const offered = [...source.matchAll(/: \[('.*?')\]/g)].flatMap(([, list]) => list!.slice(1, -1).split("', '"))
+  expect(offered.length).toBeGreaterThan(50)
+  for (const line of offered) {
+    const command = listed.findLast(({ path }) => `${line} `.startsWith(`${path.join(' ')} `))
+    expect(command?.definition.run, line).toBeDefined()
+    for (const flag of line.match(/--[\w-]+/g) ?? [])
+      expect(command?.definition.options?.map(({ flags }) => flags).join(), line).toContain(flag)
+  }
+})
+
+const waiting = listed.filter(({ definition }) =>
+  definition.options?.some(({ flags }) => /--(wait|no-wait|follow|timeout|wait-timeout)( |$)/.test(flags)),
+)
+
+test.each(waiting.map(({ path }) => [path.join(' ')]))('`kobe %s` takes --wait and --timeout', async (path) => {
+  const { stderr } = await helpOf(...path.split(' '), '--wait', '--timeout', '5s', '--last')
+  expect(stderr).toMatch(/unknown option '--last'|missing required argument/)
+})
+
+test('`kobe node --help` lists first what needs only a kubeconfig', async () => {
+  const [, first = ''] = /need only a kubeconfig:\n(.*?)\n\n/s.exec((await helpOf('node', '--help')).stdout) ?? []
+  const offline = listed.filter(({ path, definition }) => path[0] === 'node' && definition.offline)
+  expect(first.match(/(?<=^ {2})\w+/gm)).toEqual(offline.map(({ entry }) => entry.name))
 })

@@ -188,7 +188,7 @@ describe('what is refused', () => {
   test.each([
     [['node', 'rollout', 'demo', '--offering', 'large'], 'which group'],
     [['cluster', 'set', 'demo', '--group', 'workers'], 'no setting is given'],
-    [['node', 'rollout', 'demo', '--max-unavailable', '0'], 'neither a number nor a percentage'],
+    [['node', 'rollout', 'demo', '--max-unavailable', '0'], 'pass a number from 1 on'],
     [['node', 'rollout', 'demo', '--label', 'x'], 'not a key and a value'],
     [['node', 'rollout', 'demo', '--no-wait', '--timeout', '1m'], 'cannot be combined with'],
     [['node', 'status', '--follow'], '--follow needs'],

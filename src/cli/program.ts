@@ -12,7 +12,8 @@ import { COMMANDS } from './command-table.ts'
 import { type CommandContext, type CommandEntry, parseTypedDuration } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { asUserError, handleError } from './handle-error.ts'
-import { suggestionFor } from './help/habits.ts'
+import { commandGuess } from './help/guesses.ts'
+import { parseError } from './help/parse-error.ts'
 import { programHelp } from './help/render-help.ts'
 import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './output.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -26,7 +27,8 @@ export async function runCli(io: CliIo): Promise<number> {
     const program = createProgram(io, async (command, definition, input) => {
       const running = definition.run?.(createContext(command, io), input)
       // Only a command that does nothing but print ends with its reader. Others may hold a lease or a node.
-      const unread = input.options['follow'] === true && io.stdoutClosed !== undefined ? [io.stdoutClosed] : []
+      const follows = definition.options?.some(({ flags }) => flags.endsWith('--follow')) && input.options['follow']
+      const unread = follows && io.stdoutClosed !== undefined ? [io.stdoutClosed] : []
       exitCode = (await Promise.race([running, ...unread])) ?? EXIT.ok
     })
     await program.parseAsync(helpLast(io.argv), { from: 'user' })
@@ -34,15 +36,16 @@ export async function runCli(io: CliIo): Promise<number> {
   } catch (error) {
     // Help and version end the parse with an error too.
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help')) return EXIT.ok
-    const known = error instanceof CommanderError ? parseError(error, io) : error
-    return handleError(withSuggestion(known, io), { format, stderr: io.stderr, signal: io.signal })
+    const known = error instanceof CommanderError ? parseError(error, io.argv) : withSuggestion(error, io)
+    return handleError(known, { format, stderr: io.stderr, signal: io.signal })
   }
 }
 
+/** `kobe lease WORD` takes the word for a pool, so it counts as a guess at a command only if there is no such pool. */
 function withSuggestion(error: unknown, { argv, program = 'kobe' }: CliIo): unknown {
   const known = asUserError(error)
   const isUnknownPool = error instanceof KobeError && ['pool_not_found', 'pool_forbidden'].includes(error.reason ?? '')
-  const fix = (isUnknownPool || known?.exitCode === EXIT.usage) && suggestionFor(argv, program)
+  const fix = isUnknownPool && argv[0] === 'lease' && commandGuess([program, 'lease'], argv[1] ?? '', [])
   return known && fix ? new UserError(known.message, { fix, exitCode: known.exitCode }) : error
 }
 
@@ -59,7 +62,9 @@ function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry
     .version(KOBE_VERSION)
     .helpCommand(false)
     .enablePositionalOptions()
-    .exitOverride()
+    .exitOverride((error) => {
+      throw Object.assign(error, { command: program })
+    })
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stdout.write(text),
@@ -162,14 +167,4 @@ function formatIn(argv: readonly string[]): OutputFormat {
   const word = own[at] ?? ''
   const value = word === '-o' || word === '--output' ? own[at + 1] : word.replace(/^(--output=|-o=?)/, '')
   return OUTPUT_FORMATS.find((format) => format === value) ?? 'text'
-}
-
-function parseError(error: CommanderError, { argv, program = 'kobe' }: CliIo): UserError {
-  const named = COMMANDS.find(({ name }) => name === argv.find((word) => !word.startsWith('-')))
-  const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
-  return new UserError(message, {
-    why: hint?.replace(/^\((.*)\)$/, '$1'),
-    fix: `\`${named === undefined ? program : `${program} ${named.name}`} --help\` shows the usage`,
-    exitCode: EXIT.usage,
-  })
 }

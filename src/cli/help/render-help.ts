@@ -89,7 +89,9 @@ export function commandHelp(path: readonly string[], summary: string, definition
     fill('Usage: ', usage.join(' ')),
     examplesOf(examples, program),
     ...leadingParagraphs(definition.details),
-    section('Commands', commandRows(subcommands ?? [])),
+    ...[...Map.groupBy(subcommands ?? [], (entry) => entry.section ?? 'Commands')].map(([title, entries]) =>
+      section(title, commandRows(entries)),
+    ),
     section(
       'Arguments',
       args.map((one) => [one.name, withChoices(one)]),

@@ -72,7 +72,10 @@ export function scopeOf(
 ): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | 'groups' | 'overrides'> {
   const most = stringOption(input, 'maxUnavailable')
   if (most !== undefined && !AMOUNT.test(most))
-    throw usageError(`--max-unavailable ${most} is neither a number nor a percentage`, 'write it like 2 or 10%')
+    throw usageError(
+      `--max-unavailable does not accept ${most}`,
+      'pass a number from 1 on, such as 2, or a percentage from 1% to 100%',
+    )
   const selector = selectorOf(input)
   return omitUndefined({
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),

@@ -6,19 +6,17 @@ import { adviceForStall } from '../../client/wait-for-lease.ts'
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { durationOption } from '../define-command.ts'
 import type { Output } from '../output.ts'
-import { EXIT, UserError, usageError } from '../user-error.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 export const UPGRADE_WAIT_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--wait', description: 'follow the upgrade until it has a result' },
-  { flags: '--timeout <duration>', description: 'with --wait: give up after this long (default: never)' },
+  { flags: '--timeout <duration>', description: 'give up waiting after this long; implies --wait' },
 ]
 
-/** Returns undefined without `--wait`. */
+/** Returns undefined without `--wait` or `--timeout`. */
 export function followOptions(input: CommandInput): FollowUpgradeOptions | undefined {
   const timeoutMs = durationOption(input, 'timeout')
-  if (input.options['wait'] === true) return { timeoutMs }
-  if (timeoutMs !== undefined) throw usageError('--timeout needs --wait', 'add --wait')
-  return undefined
+  return input.options['wait'] === true || timeoutMs !== undefined ? { timeoutMs } : undefined
 }
 
 export function printUpgrade(output: Output, status: PoolUpgrade): void {

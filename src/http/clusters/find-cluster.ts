@@ -14,7 +14,7 @@ export async function visibleCluster({ clusters }: Stores, { rule }: Principal, 
   const cluster = mayView ? await clusters.find(name) : undefined
   if (cluster !== undefined) return cluster
   throw new ApiError('cluster_not_found', {
-    detail: 'No such cluster is visible to you; see GET /v1/clusters',
+    detail: 'No such cluster is visible to you',
     field: 'name',
     hidden: !mayView,
   })
@@ -45,7 +45,7 @@ export function visibleOperationNow({ operations }: Stores, principal: Principal
 export function requireVisible(operation: NodeOperation | undefined, { rule }: Principal): NodeOperation {
   if (operation !== undefined && mayOnCluster(rule, 'view', operation.spec.clusterRef.name)) return operation
   throw new ApiError('operation_not_found', {
-    detail: 'No such operation is visible to you; see GET /v1/operations',
+    detail: 'No such operation is visible to you',
     field: 'name',
     hidden: operation !== undefined,
   })

@@ -16,14 +16,14 @@ export const cancelCommand = defineCommand({
   args: [OPERATION_ARGUMENT],
   options: [
     { flags: '--wait', description: 'follow the operation until it ends' },
-    { flags: '--timeout <duration>', description: 'stop watching after this long (default: never)' },
+    { flags: '--timeout <duration>', description: 'stop following after this long; implies --wait' },
   ],
   async run(context, input) {
     const { output } = context
     const timeoutMs = durationOption(input, 'timeout')
     const { name } = await findOperation(context, input.args[0] ?? '', { orLast: false })
     const operation = await cancel(context, name)
-    if (input.options['wait'] === true)
+    if (input.options['wait'] === true || timeoutMs !== undefined)
       return await watchOperation(context, { operation, timeoutMs, isCancelWanted: true })
     return await output.result(operation, () => output.line(cancelText(operation)))
   },

@@ -27,13 +27,13 @@ export const nodeStatusCommand = defineCommand({
   options: [
     { flags: '--fleet <name>', description: 'show the clusters labelled kobe.kunobi.ninja/fleet=<name>, wave by wave' },
     { flags: '-f, --follow', description: 'follow the operation until it ends' },
-    { flags: '--timeout <duration>', description: 'stop watching after this long; the operation continues' },
+    { flags: '--timeout <duration>', description: 'stop following after this long; implies --follow' },
     EXIT_ON_FREEZE,
   ],
   async run(context, input) {
     const [name] = input.args
     const timeoutMs = durationOption(input, 'timeout')
-    const isFollowed = input.options['follow'] === true
+    const isFollowed = input.options['follow'] === true || timeoutMs !== undefined
     const fleet = stringOption(input, 'fleet')
     if (fleet !== undefined) {
       if (name === undefined && !isFollowed) return await showFleet(context, fleet)
