@@ -36,7 +36,7 @@ export async function runCli(io: CliIo): Promise<number> {
   } catch (error) {
     // Help and version end the parse with an error too.
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help')) return EXIT.ok
-    const known = error instanceof CommanderError ? parseError(error, io.argv) : withSuggestion(error, io)
+    const known = error instanceof CommanderError ? parseError(error) : withSuggestion(error, io)
     return handleError(known, { format, stderr: io.stderr, signal: io.signal })
   }
 }

@@ -2,15 +2,16 @@
 
 import type { Command, CommanderError } from 'commander'
 import { pathOf } from '../build-command.ts'
+import { parseTypedDuration } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { commandGuess, optionGuess } from './guesses.ts'
 
 /** `command` is the one whose parser has failed. */
-export function parseError(error: CommanderError & { command?: Command }, argv: readonly string[]): UserError {
+export function parseError(error: CommanderError & { command?: Command }): UserError {
   const { command, code } = error
   const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
   const path = command === undefined ? ['kobe'] : pathOf(command)
-  const guess = command && guessFor(command, code, /'([^'=]*)/.exec(message)?.[1] ?? '', argv)
+  const guess = command && guessFor(command, code, /'([^'=]*)/.exec(message)?.[1] ?? '')
   // The parser's own hint goes by spelling alone, and would offer `start` for `status`.
   const why = guess === undefined && code !== 'commander.unknownCommand' ? hint?.replace(/^\((.*)\)$/, '$1') : undefined
   return new UserError(message, {
@@ -23,20 +24,50 @@ export function parseError(error: CommanderError & { command?: Command }, argv: 
 const hasOption = ({ options }: Command, flag: string): boolean => options.some(({ long }) => long === flag)
 
 /** `word` is the command or option that the parser did not know. */
-function guessFor(command: Command, code: string, word: string, argv: readonly string[]): string | undefined {
-  const path = pathOf(command)
-  if (code === 'commander.unknownCommand')
-    return commandGuess(
-      path,
-      word,
-      command.commands.map((one) => one.name()),
-    )
-  if (code === 'commander.unknownOption') {
-    const siblings = path.length > 2 ? (command.parent?.commands ?? []) : []
-    const owners = siblings.filter((one) => hasOption(one, word)).map((one) => pathOf(one).join(' '))
-    return optionGuess(path, word, { owners, has: (flag) => hasOption(command, flag) })
+function guessFor(command: Command, code: string, word: string): string | undefined {
+  switch (code) {
+    case 'commander.unknownCommand':
+      return commandGuess(
+        pathOf(command),
+        word,
+        command.commands.map((one) => one.name()),
+      )
+    case 'commander.unknownOption':
+      return forUnknownOption(command, word)
+    case 'commander.excessArguments':
+      return forExtraArgument(command)
+    case 'commander.missingArgument':
+      return forMissingKind(command)
+    default:
+      return undefined
   }
-  if (code !== 'commander.excessArguments') return undefined
-  if (hasOption(command, '--file')) return `name the file with -f, as in \`${path.join(' ')} -f FILE\``
-  return commandGuess(path, argv[argv.indexOf(command.name()) + 1] ?? '', [])
+}
+
+const typed = (command: Command, ...words: string[]): string => `\`${[...pathOf(command), ...words].join(' ')}\``
+
+function forUnknownOption(command: Command, flag: string): string | undefined {
+  const path = pathOf(command)
+  const name = flag.replace(/^-+/, '')
+  if (command.registeredArguments.some((argument) => argument.name().split('-').includes(name)))
+    return `name the ${name} without an option, as in ${typed(command, `<${name}>`)}`
+  const siblings = path.length > 2 ? (command.parent?.commands ?? []) : []
+  const owners = siblings.filter((one) => hasOption(one, flag)).map((one) => pathOf(one).join(' '))
+  return optionGuess(path, flag, { owners, has: (one) => hasOption(command, one) })
+}
+
+function forExtraArgument(command: Command): string | undefined {
+  const { args } = command
+  const last = args.at(-1) ?? ''
+  if (hasOption(command, '--file')) return `name the file with -f, as in ${typed(command, '-f FILE')}`
+  if (hasOption(command, '--ttl') && parseTypedDuration(last) !== undefined)
+    return `did you mean ${typed(command, ...args.slice(0, -1), '--ttl', last)}?`
+  return commandGuess(pathOf(command), args[0] ?? '', [])
+}
+
+/** `kobe explain` and its like take the kind of an object before its name. */
+function forMissingKind(command: Command): string | undefined {
+  const kinds = command.registeredArguments[0]?.argChoices
+  const [name] = command.args
+  if (kinds === undefined || name === undefined || kinds.includes(name)) return undefined
+  return `did you mean ${kinds.map((kind) => typed(command, kind, name)).join(' or ')}?`
 }
