@@ -158,7 +158,7 @@ const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map(
     '--force --confirm --assume-yes': ['--yes'],
     '--selector -l': ['--label'],
     '--json --format': ['--output'],
-    '--detach -d --async': ['--no-wait'],
+    '--detach -d --async --background': ['--detach', '--no-wait'],
   }).flatMap(([flags, meant]) => flags.split(' ').map((flag) => [flag, meant] as const)),
 )
 
