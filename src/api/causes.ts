@@ -1,6 +1,6 @@
 /**
- * Says in plain words why a node operation waits or has failed, and what to do. The operator stores these sentences in the status, and the
- * CLI, the page and the report add the remedy of a failure. Two causes are the same if their reasons and objects are, whatever their words.
+ * Says in plain words why a node operation waits or has failed, and what to do. The operator stores these sentences in the status, and
+ * `remedy.ts` adds the command that continues. Two causes are the same if their reasons and objects are, whatever their words.
  */
 import { someOf } from '../base/some-of.ts'
 
@@ -11,6 +11,10 @@ export interface Cause {
 }
 
 export const causeKey = ({ reason, objects = [] }: Cause): string => [reason, ...objects].join(' ')
+
+/** Stored messages name the reason code before a failure, because scripts match it. People are shown the sentences alone. */
+export const withoutCode = (message: string, reason: string | undefined): string =>
+  reason === undefined ? message : message.replace(new RegExp(`(?<=^|\\. )${reason.replace(/\W/g, '')}: `), '')
 
 /** `kobe node maintain` and `kobe node retire` have options in place of a ManagedCluster's fields. */
 export type Driver = 'operator' | 'maintain' | 'retire'
@@ -84,6 +88,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
     operator: 'raise drain.timeout, or set drain.gracePeriodSeconds',
     maintain: 'raise --drain-timeout',
   },
+  Frozen: 'wait until the freeze is no longer needed',
   DrainFailed: 'remove what keeps the pods on the node',
   NoRoom: 'add a node, relax the constraints of the pods, or accept the outage with --allow-no-room',
   PodsPending: REPAIR_PODS,
@@ -119,7 +124,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   },
 }
 
-/** Undefined if the cause's own message says what to do. */
+/** Returns the remedy for a cause, or undefined if its message already has one. */
 export function remedyFor(reason: string | undefined, driver: Driver = 'operator'): string | undefined {
   if (driver === 'retire')
     return Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')

@@ -3,11 +3,10 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { hasEnded } from '../../core/nodes/state/operation.ts'
+import { hasEnded, reasonOf } from '../../core/nodes/state/operation.ts'
 import { ApiError, type ApiErrorReason } from '../errors.ts'
 import { waitForObject } from '../server/wait.ts'
 import type { Stores } from './create-operation.ts'
-import { reasonOf } from './operation-view.ts'
 
 /** Resolves with the operation once it holds its cluster, ends or is deleted, or after `ms`. */
 export async function untilDecided(services: Stores, operation: NodeOperation, ms: number): Promise<NodeOperation> {

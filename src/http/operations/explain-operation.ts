@@ -6,9 +6,9 @@ import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { freezeReason } from '../../core/nodes/state/freeze.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { hasEnded } from '../../core/nodes/state/operation.ts'
+import { hasEnded, reasonOf } from '../../core/nodes/state/operation.ts'
 import type { NoteView } from '../server/note-schema.ts'
-import { nodesOf, reasonOf } from './operation-view.ts'
+import { nodesOf } from './operation-view.ts'
 
 /** `cluster` is absent if it was deleted. */
 export function explainOperation(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {

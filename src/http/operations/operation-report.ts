@@ -3,6 +3,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_STEPS, type NodeOperation, type NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { HoldSchema } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -76,8 +77,9 @@ export function operationReport(
   operation: NodeOperation,
   recorded: Timeline | undefined,
   now: number,
+  cluster?: ManagedCluster,
 ): OperationReport {
-  const view = operationView(operation, now)
+  const view = operationView(operation, now, cluster)
   const { changes, current, ended, holds, verdicts } = recorded ?? fromStatus(operation, now)
   const turns = [...ended, ...(view.ended ? current.map(cutOff) : current)].sort((a, b) => a.from - b.from)
   const from = Math.min(parseTimestamp(view.startedAt ?? view.createdAt) ?? now, turns[0]?.from ?? now)

@@ -1,17 +1,18 @@
 /** A NodeOperation on the wire. */
+import { remedyText } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { withoutForecast } from '../../core/nodes/gaps/report-gaps.ts'
 import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
-import { hasEnded } from '../../core/nodes/state/operation.ts'
+import { hasEnded, isRefused, reasonOf, remedySubjectOf } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
 
-/** `now` is epoch milliseconds. */
-export function operationView(operation: NodeOperation, now: number): OperationView {
+/** `now` is epoch milliseconds. Without `cluster`, the operation is taken to be the latest of its cluster. */
+export function operationView(operation: NodeOperation, now: number, cluster?: ManagedCluster): OperationView {
   const { metadata, spec, status = {} } = operation
   const ended = hasEnded(operation)
   return omitUndefined({
@@ -22,9 +23,11 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     strategy: spec.strategy,
     phase: status.phase ?? OperationPhase.Pending,
     ended,
+    refused: isRefused(operation) || undefined,
     state: status.state,
     reason: reasonOf(operation),
     message: status.message,
+    remedy: remedyView(operation, cluster),
     hold: status.hold,
     gaps: status.gaps && withoutForecast(status.gaps),
     result: status.result,
@@ -57,9 +60,20 @@ export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
   return hasEnded(operation) ? nodes.filter(isUnfinished) : nodes
 }
 
-/** The reason of the Ready condition. */
-export function reasonOf({ status }: NodeOperation): string | undefined {
-  return status?.conditions?.find(({ type }) => type === ConditionType.Ready)?.reason
+/** `--resume` continues the cluster's last operation, so it must not be advised for an earlier one. */
+function remedyView(operation: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
+  const remedy = remedyText(remedySubjectOf(operation))
+  const later = remedy === undefined || isRefused(operation) ? undefined : laterOperation(operation, cluster)
+  if (later === undefined) return remedy
+  return `see \`kobe node status ${operation.spec.clusterRef.name}\`, because ${later} has started since`
+}
+
+/** The times are compared too, because the cache of clusters may lag behind that of operations. */
+function laterOperation({ metadata, status }: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
+  const { operation: lock, lastOperation: last } = cluster?.status ?? {}
+  const { name, uid } = lock ?? last ?? {}
+  const at = lock?.startedAt ?? last?.finishedAt ?? ''
+  return uid !== metadata.uid && status?.finishedAt !== undefined && at >= status.finishedAt ? name : undefined
 }
 
 function etaView(eta: string | undefined, now: number): Pick<OperationView, 'eta' | 'etaMs'> {

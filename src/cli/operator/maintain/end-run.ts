@@ -113,7 +113,8 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   } catch (error) {
     throw isKubeError(error) ? lostError(run, error.message) : error
   } finally {
-    await writeReport(run, requestedBy, result)
+    const remedy = result && ended?.phase === 'Failed' ? remedyOfRun(run, result, ended.reason) : undefined
+    await writeReport(run, requestedBy, result, remedy)
   }
   printRunResult(run, result, ended)
   if (ended?.phase === 'Succeeded' && result.unreleased.length > 0) throw unreleasedError(run, result.unreleased)
@@ -124,11 +125,13 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   })
 }
 
-function judge(
-  { context, request, store, ending, checks }: Run,
-  result: RunResult,
-  ended: OperationView | undefined,
-): ExitCode {
+function remedyOfRun({ request, store }: Run, result: RunResult, reason: string | undefined): string {
+  const next = result.resumable ? howToGoOn(store.record, result) : 'start a new run, because no node was drained'
+  return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
+}
+
+function judge(run: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
+  const { context, ending, checks } = run
   const { phase = 'Cancelled', reason } = ended ?? {}
   const cause = causeText(context, ended)
   const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
@@ -136,8 +139,7 @@ function judge(
     if (result.notDone.length > 0) throw leftOutError(result.notDone, why)
     return EXIT.ok
   }
-  const next = result.resumable ? howToGoOn(store.record, result) : 'start a new run, because no node was drained'
-  const fix = [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
+  const fix = remedyOfRun(run, result, reason)
   if (phase !== 'Cancelled') throw new UserError('the run has failed', { why, fix, exitCode: EXIT.operationFailed })
   throw new UserError('the run was interrupted', {
     why,

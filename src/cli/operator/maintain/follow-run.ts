@@ -137,7 +137,9 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     const { operation } = engine
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
-    view = { ...withEarlierGaps(operationView(operation, clock.now()), store.record), cluster: cluster.context }
+    // That remedy names commands of a server. How to continue a run is known only once it has cleaned up.
+    const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
+    view = { ...withEarlierGaps(own, store.record), cluster: cluster.context }
     presenter.operation(view)
   }
   while (!engine.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {

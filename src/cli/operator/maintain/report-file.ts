@@ -3,6 +3,7 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { basename, dirname, resolve } from 'node:path'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { KobeError } from '../../../client/errors.ts'
 import { saveFile, writing } from '../../../client/save-file.ts'
 import { operationReport } from '../../../http/operations/operation-report.ts'
@@ -55,11 +56,12 @@ function trySave(path: string, text: string): string | undefined {
   }
 }
 
-/** `result` is absent if the run could not clean up. */
+/** `result` is absent if the run could not clean up. `remedy` replaces that of the operation, which names commands of a server. */
 export async function writeReport(
   { context, request, cluster, engine, store }: Run,
   requestedBy: string,
   result: RunResult | undefined,
+  remedy: string | undefined,
 ): Promise<void> {
   const { verb, reportFile, command } = request
   if (engine.operation === undefined) return
@@ -67,12 +69,13 @@ export async function writeReport(
   const { id, startedAt } = store.record
   const report: RunReport = {
     ...whole,
-    operation: {
+    operation: omitUndefined({
       ...withEarlierGaps(whole.operation, store.record),
       cluster: cluster.context,
       startedAt,
       requestedBy,
-    },
+      remedy,
+    }),
     // Its arguments may be secret.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${command[0] ? `, and run ${basename(command[0])} for it` : ''}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],

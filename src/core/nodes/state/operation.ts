@@ -1,7 +1,10 @@
 /** What a NodeOperation says about itself. */
+import type { RemedySubject } from '../../../api/remedy.ts'
+import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 
 export const ENDS: ReadonlySet<OperationPhase> = new Set([
   OperationPhase.Succeeded,
@@ -13,3 +16,29 @@ export const ENDS: ReadonlySet<OperationPhase> = new Set([
 export const hasEnded = ({ status }: NodeOperation): boolean => status?.phase !== undefined && ENDS.has(status.phase)
 
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
+
+/** Returns the reason of the Ready condition. */
+export const reasonOf = ({ status }: NodeOperation): string | undefined =>
+  findCondition(status?.conditions, ConditionType.Ready)?.reason
+
+/** Returns true if an operation that ends for this reason has held its cluster only to store settings, and has touched no node. */
+export const endsBeforeWork = (reason: string | undefined): boolean =>
+  reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
+
+/** Returns true if the request was turned down before it changed anything. Its phase is Failed, or Cancelled over its settings. */
+export function isRefused(operation: NodeOperation): boolean {
+  const { phase, startedAt } = operation.status ?? {}
+  const reason = reasonOf(operation)
+  if (hasEnded(operation) && endsBeforeWork(reason)) return true
+  // With the reason Released, the operation did run, and only its status was lost.
+  return phase === OperationPhase.Failed && startedAt === undefined && reason !== NodeReason.Released
+}
+
+export const remedySubjectOf = (operation: NodeOperation): RemedySubject => ({
+  ...operation.spec,
+  cluster: operation.spec.clusterRef.name,
+  phase: operation.status?.phase ?? OperationPhase.Pending,
+  reason: reasonOf(operation),
+  refused: isRefused(operation),
+  cancelRequested: operation.spec.cancel,
+})

@@ -7,7 +7,6 @@ import { hasEnded } from '../../../core/nodes/state/operation.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { requireVisible, visibleOperation } from '../../clusters/find-cluster.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
-import type { RouteDeps } from '../../server/route-deps.ts'
 import { EVENT_STREAM } from '../../server/schema.ts'
 import type { NoteFeed, OperationNotes } from '../operation-notes.ts'
 import { operationView } from '../operation-view.ts'
@@ -65,12 +64,13 @@ async function* events(
 }
 
 function* news(
-  { deps }: RouteDeps,
+  { deps, clusters }: ClusterServices,
   operation: NodeOperation,
   { feed, last }: { readonly feed: NoteFeed; readonly last: string | string[] | undefined },
 ): Generator<string> {
   for (const note of feed.take()) yield eventText('note', note)
   const { resourceVersion } = operation.metadata
-  if (resourceVersion !== last)
-    yield eventText('operation', operationView(operation, deps.clock.now()), resourceVersion)
+  if (resourceVersion === last) return
+  const view = operationView(operation, deps.clock.now(), clusters.peek(operation.spec.clusterRef.name))
+  yield eventText('operation', view, resourceVersion)
 }

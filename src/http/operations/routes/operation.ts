@@ -72,11 +72,12 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
     { schema: EXPLAIN_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
       const found = await visible(request)
-      const now = explainOperation(found, clusters.peek(found.spec.clusterRef.name))
+      const cluster = clusters.peek(found.spec.clusterRef.name)
+      const now = explainOperation(found, cluster)
       const before = await notes.of(found)
       const told = new Set(now.map(({ message }) => message))
       return {
-        operation: operationView(found, deps.clock.now()),
+        operation: operationView(found, deps.clock.now(), cluster),
         notes: [...now, ...before.filter(({ message }) => !told.has(message))],
       }
     },
@@ -88,7 +89,7 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
     async (request) => {
       const found = await visible(request)
       return await shared(`${found.metadata.uid}/${found.status?.phase}`, async () =>
-        operationReport(found, await deps.readTimeline(found), deps.clock.now()),
+        operationReport(found, await deps.readTimeline(found), deps.clock.now(), clusters.peek(found.spec.clusterRef.name)),
       )
     },
   )
@@ -104,7 +105,7 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
 }
 
 async function getOperation(services: ClusterServices, request: OperationRequest, reply: FastifyReply) {
-  const { sessions, operations, deps, limits } = services
+  const { sessions, clusters, operations, deps, limits } = services
   const { name } = request.params
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
   let current = await visibleOperation(services, sessions.principalOf(request), name)
@@ -112,5 +113,5 @@ async function getOperation(services: ClusterServices, request: OperationRequest
     await longPoll(services, reply, { store: operations, name, ms, done: hasEnded })
     current = visibleOperationNow(services, sessions.principalOf(request), name)
   }
-  return operationView(current, deps.clock.now())
+  return operationView(current, deps.clock.now(), clusters.peek(current.spec.clusterRef.name))
 }

@@ -63,7 +63,7 @@ const CREATE_SCHEMA = collectionRoute('createOperation', {
 })
 
 export function operationsRoutes(app: FastifyInstance, services: ClusterServices): void {
-  const { sessions, deps } = services
+  const { sessions, clusters, deps } = services
   app.get<{ Querystring: Static<typeof ListQuery> }>(
     '/v1/operations',
     { schema: LIST_SCHEMA, onRequest: sessions.require },
@@ -74,7 +74,7 @@ export function operationsRoutes(app: FastifyInstance, services: ClusterServices
         operations: visibleOperations(services, sessions.principalOf(request))
           .filter(({ spec }) => cluster === undefined || spec.clusterRef.name === cluster)
           .slice(0, limit === undefined ? DEFAULT_LIMIT : Number(limit))
-          .map((operation) => operationView(operation, now)),
+          .map((operation) => operationView(operation, now, clusters.peek(operation.spec.clusterRef.name))),
       }
     },
   )

@@ -1,0 +1,74 @@
+/**
+ * What a person should do about a node operation that has failed or is frozen. The commands, the report, the list of what needs
+ * attention, the notifications and the web page all take it from here, so that they cannot disagree.
+ */
+import { remedyFor } from './causes.ts'
+import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
+
+/** The fields have the names that they have in the HTTP API, so a client can stand in for a server that sends no remedy. */
+export interface RemedySubject
+  extends Pick<NodeOperationSpec, 'type' | 'strategy' | 'selector' | 'groups' | 'version' | 'group' | 'size'> {
+  readonly cluster: string
+  readonly phase: string
+  readonly reason?: string | undefined
+  readonly refused?: boolean | undefined
+  readonly cancelRequested?: boolean | undefined
+}
+
+export interface Remedy {
+  /** What to do before the command. */
+  readonly advice: string
+  /** Absent for a refused request, because only its author knows what was meant. */
+  readonly command?: string
+}
+
+/** Returns undefined unless the operation needs a person. */
+export function remedyOf(operation: RemedySubject): Remedy | undefined {
+  const { cluster, phase, reason, refused, cancelRequested } = operation
+  if (refused) return { advice: 'correct what the message names, and repeat the request' }
+  if (phase === 'Frozen') return cancelRequested ? undefined : remedyOfFreeze(cluster, reason)
+  return phase === 'Failed' ? { advice: adviceFor(reason), command: resumeCommand(operation) } : undefined
+}
+
+export const remedyOfFreeze = (cluster: string, reason: string | undefined): Required<Remedy> => ({
+  advice: adviceFor(reason),
+  command: `kobe node unfreeze ${cluster}`,
+})
+
+const adviceFor = (reason: string | undefined): string => remedyFor(reason) ?? 'fix the cause'
+
+export const describeRemedy = ({ advice, command }: Remedy): string =>
+  command === undefined ? advice : `${advice}, then run \`${command}\``
+
+export function remedyText(operation: RemedySubject): string | undefined {
+  const remedy = remedyOf(operation)
+  return remedy && describeRemedy(remedy)
+}
+
+/** Returns the command that does the rest of an operation's work, and skips the nodes that are done. */
+export function resumeCommand(operation: RemedySubject): string {
+  const { type, cluster, strategy, version, group, size } = operation
+  if (type === 'Rollout')
+    return strategy === 'Replace'
+      ? `kobe node rotate ${cluster}${selectionOf(operation)}`
+      : `kobe node rollout ${cluster} --resume`
+  if (type === 'Upgrade') return `kobe cluster upgrade ${cluster} --to ${version}`
+  if (type !== 'Scale') return `kobe cluster ${type.toLowerCase()} ${cluster}`
+  // Some of the nodes that were to be removed may be gone, and naming those again would be refused.
+  if (size === undefined) return `kobe cluster show ${cluster}`
+  return `kobe cluster scale ${cluster}${group === undefined ? '' : ` --group ${group}`} --size ${size}`
+}
+
+const MAX_SELECTION_LENGTH = 200
+
+/** A command without the selection would replace other nodes, so a selection that is too long to print leaves a placeholder. */
+function selectionOf({ groups = [], selector = {} }: RemedySubject): string {
+  const { names = [], zones = [], matchLabels = {} } = selector
+  const options = [
+    ...groups.map((group) => ` --group ${group}`),
+    ...names.map((name) => ` --node ${name}`),
+    ...zones.map((zone) => ` --zone ${zone}`),
+    ...Object.entries(matchLabels).map(([key, value]) => ` --label ${key}=${value}`),
+  ].join('')
+  return options.length > MAX_SELECTION_LENGTH ? ' <the same selection of nodes>' : options
+}
