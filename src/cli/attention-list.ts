@@ -10,7 +10,7 @@ export function printAttention(output: Output, entries: readonly Attention[] = [
   for (const entry of mostUrgentFirst(entries)) {
     const { severity, title, reason, cause, advice, command } = entry
     output.wrap('', `${severity}: ${title}`, TONES[severity])
-    output.wrap('  Cause    ', `${reason}: ${cause}`)
+    output.wrap('  Cause    ', entry.cluster === undefined ? `${reason}: ${cause}` : cause)
     output.wrap('  Next     ', `${advice === undefined ? '' : `${advice}, then `}run \`${command}\``, 'strong')
     output.wrap('  Affects  ', describeObjects(entry))
     if (entry.since) output.wrap('  Since    ', `${clockTime(entry.since, now)} (${since(entry.since, now)} ago)`)

@@ -1,5 +1,7 @@
 /** What the live view needs to know of an operation. */
 
+import { withoutCode } from '../../api/causes.ts'
+import { type RemedySubject, remedyText } from '../../api/remedy.ts'
 import { elapsed } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
@@ -16,6 +18,8 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
       | 'state'
       | 'reason'
       | 'message'
+      | 'remedy'
+      | 'refused'
       | 'startedAt'
       | 'endedAt'
       | 'progress'
@@ -54,8 +58,21 @@ export function leftText(operation: OperationView, now: number): string | undefi
   return left >= 1_000 && !operation.ended && !isBlocked(operation) ? `about ${elapsed(left)} left` : undefined
 }
 
+/** A refused request has the phase Failed or Cancelled, which would suggest that it did something. */
+export const shownPhase = ({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string =>
+  refused ? 'Refused' : phase
+
+/** Returns what to do about a failure or a freeze. Servers up to 0.6 do not send that, so it is worked out here for them. */
+export const nextStep = (operation: RemedySubject & Pick<OperationView, 'remedy'>): string | undefined =>
+  operation.remedy ?? remedyText(operation)
+
+/** Returns the message for a person to read. `-o wide` keeps its reason code. */
+export const plainMessage = ({ reason, message = '' }: Partial<OperationView>, isWide = false): string =>
+  isWide ? message : withoutCode(message, reason)
+
 /** Such as `is running` or `has succeeded`. */
-export function phaseText({ phase }: Pick<OperationView, 'phase'>): string {
+export function phaseText({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string {
+  if (refused) return 'was refused'
   const verbs: Partial<Record<typeof phase, string>> = {
     Succeeded: 'has',
     Failed: 'has',

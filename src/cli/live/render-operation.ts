@@ -1,6 +1,5 @@
 /** Renders the present state of an operation: its nodes, its progress, and last what stops it. */
 
-import { remedyFor } from '../../api/causes.ts'
 import { printable } from '../printable.ts'
 import { since } from './elapsed.ts'
 import { folded, type Line, piece, type Tone, wrapped } from './line.ts'
@@ -9,9 +8,11 @@ import {
   holdKind,
   isInFlight,
   leftText,
+  nextStep,
   type OperationView,
   outageText,
   phaseText,
+  plainMessage,
   progressText,
 } from './operation-view.ts'
 import type { ScreenSize } from './screen.ts'
@@ -21,6 +22,8 @@ interface ScreenView {
   readonly turns: readonly NodeTurn[]
   /** The last line, such as what Ctrl-C does. */
   readonly footer?: string | undefined
+  /** Keeps the reason code in the cause. */
+  readonly isWide?: boolean
 }
 
 /** Returns at most `rows` lines. `now` is in milliseconds. */
@@ -52,14 +55,6 @@ function headline(operation: OperationView, now: number, columns: number): Line[
   ]
 }
 
-function nextStep({ cluster, name, phase, reason, cancelRequested }: OperationView): string | undefined {
-  const remedy = remedyFor(reason) ?? 'fix the cause'
-  if (phase === 'Failed')
-    return `${remedy}, then run the operation again; \`kobe node report ${name}\` shows what it did`
-  if (phase !== 'Frozen' || cancelRequested) return undefined
-  return `${remedy}, then run \`kobe node unfreeze ${cluster}\``
-}
-
 /** Whoever sees a wait or a failure first asks whether anything is down. */
 function outageLines({ operation, turns }: ScreenView, columns: number): Line[] {
   const isDown = operation.gaps?.items?.some(({ ongoing }) => ongoing)
@@ -69,8 +64,9 @@ function outageLines({ operation, turns }: ScreenView, columns: number): Line[] 
   return wrapped('', outage ? `${outage}.` : '', columns, isDown ? 'bad' : 'plain')
 }
 
-function causeLines({ operation, turns }: ScreenView, { rows, columns }: ScreenSize): Line[] {
-  const { message = '', hold } = operation
+function causeLines({ operation, turns, isWide }: ScreenView, { rows, columns }: ScreenSize): Line[] {
+  const { hold } = operation
+  const message = plainMessage(operation, isWide)
   const next = nextStep(operation)
   // A long cause must not push the next command off the screen.
   const most = Math.max(1, rows - 10)

@@ -1,6 +1,7 @@
 /** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
 
-import { remedyFor } from '../../api/causes.ts'
+import { withoutCode } from '../../api/causes.ts'
+import { resumeCommand } from '../../api/remedy.ts'
 import { describeBasis } from '../../client/describe-report.ts'
 import { KobeError } from '../../client/errors.ts'
 import { followOperation, type OperationNote, type OperationView } from '../../client/follow-operation.ts'
@@ -8,7 +9,7 @@ import type { CommandContext } from '../define-command.ts'
 import { interruptCode } from '../interrupt.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
 import { printGaps } from './gap-table.ts'
-import { hasRemarks, outageText, phaseText } from './operation-view.ts'
+import { hasRemarks, nextStep, outageText, phaseText } from './operation-view.ts'
 import { createPresenter } from './presenter.ts'
 
 export interface Watched {
@@ -55,17 +56,19 @@ export async function watchOperation(
   return interruptCode(signal)
 }
 
-const frozenError = ({ type, name, cluster, reason, message, hold }: OperationView): UserError =>
-  new UserError(`${type} ${name} of ${cluster} is frozen`, {
-    why: hold === undefined ? message : `${reason}: ${hold.cause}`,
-    fix: `${remedyFor(reason) ?? 'fix the cause'}; then \`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
+function frozenError(operation: OperationView): UserError {
+  const { type, name, cluster, message, hold } = operation
+  return new UserError(`${type} ${name} of ${cluster} is frozen`, {
+    why: hold?.cause ?? message,
+    fix: [nextStep(operation), `\`kobe node cancel ${cluster}\` ends it`].filter(Boolean).join('; '),
     exitCode: EXIT.stalled,
   })
+}
 
 const leftOutError = (operation: OperationView): UserError =>
   new UserError(`${operation.type} ${operation.name} of ${operation.cluster} has left nodes out`, {
     why: operation.message,
-    fix: `remove the cause; then ${howToResume(operation)}`,
+    fix: `remove the cause, then run \`${resumeCommand(operation)}\``,
     exitCode: EXIT.operationFailed,
   })
 
@@ -81,9 +84,10 @@ function resultLine(ended: OperationView): string | undefined {
 /** The message of an ended operation, without the headline and the gaps that `printResult` has printed. */
 export function causeText(
   { format }: CommandContext,
-  { message, result }: Partial<OperationView> = {},
+  { reason, message, result }: Partial<OperationView> = {},
 ): string | undefined {
-  return (format === 'text' && result?.cause) || message
+  if (format !== 'text' || message === undefined) return message
+  return withoutCode(result?.cause || message, reason)
 }
 
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
@@ -104,20 +108,6 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function howToResume(operation: OperationView): string {
-  const { type, cluster, restart, version, strategy, selector, groups = [] } = operation
-  // A command without the selection would roll other nodes.
-  if (selector !== undefined && restart === undefined)
-    return 'the same command, with its selection of nodes, continues it'
-  const target = [cluster, ...groups].join(' --group ')
-  if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
-  if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`
-  if (strategy === 'Replace') return `\`kobe node rotate ${target}\` continues to the stored image`
-  if (restart !== undefined) return `\`kobe node rollout ${cluster} --resume\` continues it`
-  const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
-  return `\`kobe ${command} ${target}\` resumes it`
-}
-
 function judged(
   context: CommandContext,
   operation: OperationView,
@@ -130,19 +120,19 @@ function judged(
 }
 
 function failureOf(context: CommandContext, operation: OperationView): UserError {
-  const { phase, type, name, cluster, reason, lastError } = operation
+  const { phase, type, name, cluster, refused, lastError } = operation
   const message = causeText(context, operation)
-  const again = howToResume(operation)
   if (phase === 'Failed') {
-    return new UserError(`${type} ${name} of ${cluster} failed`, {
+    return new UserError(`${type} ${name} of ${cluster} ${refused ? phaseText(operation) : 'failed'}`, {
       why: operation.result ? message : (lastError ?? message),
-      fix: `${remedyFor(reason) ?? 'fix the cause'}; then ${again}. \`kobe node explain ${name}\` says more`,
+      fix: nextStep(operation),
       exitCode: EXIT.operationFailed,
     })
   }
+  const isResumable = type === 'Rollout' || type === 'Upgrade'
   return new UserError(`${type} ${name} of ${cluster} ${phaseText(operation)}`, {
     why: message,
-    fix: type === 'Rollout' || type === 'Upgrade' ? again : undefined,
+    fix: nextStep(operation) ?? (isResumable ? `\`${resumeCommand(operation)}\` resumes it` : undefined),
     exitCode: EXIT.operationCancelled,
   })
 }

@@ -1,10 +1,9 @@
 /** The report of an operation as Markdown, for a change ticket. */
 
-import { remedyFor } from '../../api/causes.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { describeBasis, gapsOf, requesterOf, type Span, spanLength, waitsOf } from '../../client/describe-report.ts'
 import { describeStages } from '../../client/node-steps.ts'
-import { progressText } from '../live/operation-view.ts'
+import { plainMessage, progressText, shownPhase } from '../live/operation-view.ts'
 import { printable } from '../printable.ts'
 import type { RunReport } from './run-report.ts'
 import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'
@@ -24,7 +23,7 @@ function section(title: string, header: readonly string[], rows: readonly (reado
 }
 
 function facts(report: RunReport): string[] {
-  const { name, phase, reason, message, startedAt, endedAt, cancelReason } = report.operation
+  const { name, message, remedy, startedAt, endedAt, cancelReason } = report.operation
   const basis = describeBasis(report.operation)
   const fields = [
     ['Operation', code(name)],
@@ -33,11 +32,11 @@ function facts(report: RunReport): string[] {
     ...report.changes.map((change) => ['Change', code(change)]),
     ['Started', startedAt],
     ['Ended', endedAt && `${endedAt}, after ${spanLength(report)}`],
-    ['Result', [phase, progressText(report.operation)].filter(Boolean).join(', ')],
+    ['Result', [shownPhase(report.operation), progressText(report.operation)].filter(Boolean).join(', ')],
     ['Nodes', report.counts && code(report.counts)],
-    ['Message', message && code(message)],
+    ['Message', message && code(plainMessage(report.operation))],
     ['Proof', basis && code(basis)],
-    ['Next', (phase === 'Failed' || phase === 'Frozen') && remedyFor(reason)],
+    ['Next', remedy && printable(remedy)],
     ['Cancelled', cancelReason && code(cancelReason)],
   ]
   return fields.flatMap(([label, value]) => (value ? `- ${label}: ${value}` : []))

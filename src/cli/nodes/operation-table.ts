@@ -13,8 +13,9 @@ import type { OperationAnswer } from './find-operation.ts'
 /** Prints the current state of one operation, node by node. */
 export function printOperation({ output, terminal, format }: CommandContext, operation: OperationAnswer): void {
   const size = { rows: Number.POSITIVE_INFINITY, columns: textColumns(format) }
-  const turns = shownNodes(operation).map((node) => new NodeTurn(node, '', { isWide: format === 'wide' }, Date.now()))
-  for (const line of renderOperation({ operation, turns }, Date.now(), size)) {
+  const isWide = format === 'wide'
+  const turns = shownNodes(operation).map((node) => new NodeTurn(node, '', { isWide }, Date.now()))
+  for (const line of renderOperation({ operation, turns, isWide }, Date.now(), size)) {
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)

@@ -1,4 +1,6 @@
 /** What a managed cluster and its operation need a person for. All rules are collected. */
+import { withoutCode } from '../../api/causes.ts'
+import { remedyOf, remedyOfFreeze } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -10,6 +12,7 @@ import { plural } from '../../base/plural.ts'
 import { someOf } from '../../base/some-of.ts'
 import { freezeName } from '../nodes/state/freeze.ts'
 import { lockOf } from '../nodes/state/held-cluster.ts'
+import { isRefused, reasonOf, remedySubjectOf } from '../nodes/state/operation.ts'
 import { type Attention, MOST_OBJECTS } from './entry.ts'
 
 interface Subject {
@@ -54,9 +57,6 @@ const objectsOf = (kind: string, named: readonly { readonly name: string }[] = [
 
 const ageOf = (since: string | undefined, now: number): number => now - (parseTimestamp(since) ?? now)
 
-const reasonOf = ({ status }: NodeOperation): string =>
-  findCondition(status?.conditions, ConditionType.Ready)?.reason ?? 'Unknown'
-
 const withNodes = ({ metadata, status }: NodeOperation): Attention['objects'] => [
   ...objectsOf('NodeOperation', [metadata]),
   ...objectsOf('Node', status?.nodes),
@@ -93,10 +93,8 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
       return {
         ...shared,
         cause: `${reason}${requestedBy ? ` (set by ${requestedBy})` : ''}`,
-        advice: 'wait until the freeze is no longer needed',
-        command: requestedBy
-          ? `kobe node unfreeze ${name}`
-          : `kubectl -n ${cluster.metadata.namespace} delete configmap ${object}`,
+        ...remedyOfFreeze(name, NodeReason.Frozen),
+        ...(!requestedBy && { command: `kubectl -n ${cluster.metadata.namespace} delete configmap ${object}` }),
       }
     const failure = lock?.freeze ?? { reason: NodeReason.Frozen, message: reason }
     return {
@@ -104,8 +102,7 @@ function freezes({ cluster, name, operation }: Subject): Found[] {
       severity: 'warning',
       reason: failure.reason,
       cause: failure.message,
-      advice: 'fix the cause',
-      command: `kobe node unfreeze ${name}`,
+      ...remedyOfFreeze(name, failure.reason),
     }
   })
   const inSpec = cluster.spec.policy.freeze
@@ -140,7 +137,7 @@ function longHold({ cluster, name, operation, now }: Subject): Found[] {
       name: 'hold',
       severity: 'warning',
       title,
-      reason: reasonOf(operation),
+      reason: reasonOf(operation) ?? 'Unknown',
       cause: hold.cause,
       objects: withNodes(operation),
       since,
@@ -152,17 +149,18 @@ function longHold({ cluster, name, operation, now }: Subject): Found[] {
 /** Nobody may want to repeat the operation, so this ends after a day. What it has left broken has entries of its own. */
 function outcome({ name, operation, now }: Subject): Found[] {
   const { phase, result, message = '', finishedAt: since } = operation?.status ?? {}
-  if (operation === undefined || since === undefined || ageOf(since, now) > DAY_MS) return []
+  if (operation === undefined || since === undefined || ageOf(since, now) > DAY_MS || isRefused(operation)) return []
   const subject = `The last ${operation.spec.type.toLowerCase()} of cluster ${name}`
   const found = { name: 'outcome', since, command: `kobe node explain ${operation.metadata.name}` }
   if (phase === 'Failed')
     return [
       {
         ...found,
+        ...remedyOf(remedySubjectOf(operation)),
         severity: 'warning',
         title: `${subject} failed`,
-        reason: reasonOf(operation),
-        cause: result?.summary ?? message,
+        reason: reasonOf(operation) ?? 'Unknown',
+        cause: result?.summary ?? withoutCode(message, reasonOf(operation)),
         objects: withNodes(operation),
       },
     ]

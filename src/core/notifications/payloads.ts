@@ -1,4 +1,5 @@
 /** What each type of receiver is sent. */
+import { withoutCode } from '../../api/causes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { NOTIFICATION_EVENTS, type NotificationEvent, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { assertNever } from '../../base/assert-never.ts'
@@ -77,12 +78,14 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
   }
 }
 
-function summaryOf(cluster: ClusterRef, { event, operation, message }: Notification): string {
+/** The message is cut to fit `maxLength`, so that the remedy after it is never lost. */
+function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = Number.POSITIVE_INFINITY): string {
+  const { event, operation, reason, message, remedy } = notification
   const subject = operation === undefined ? 'Cluster' : `${operation.type} ${operation.name} on cluster`
   const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
-  const hint = NEEDS_A_PERSON.includes(event) ? ` (see: kobe node status ${cluster.name})` : ''
-  return `${headline}: ${message}${hint}`
+  const next = remedy !== undefined && NEEDS_A_PERSON.includes(event) ? `. Next: ${remedy}` : ''
+  return `${headline}: ${withoutCode(message, reason)}`.slice(0, maxLength - next.length) + next
 }
 
 /** Otherwise a freeze reason could mention a whole channel or hide a link. */
@@ -97,7 +100,7 @@ const isInformational = (event: NotificationEvent): boolean =>
  * blocked work. Informational events share a fourth, because a trigger for an alert that is already open notifies nobody.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
-  const { event, time, operation, reason, message } = notification
+  const { event, time, operation, reason, message, remedy } = notification
   const subject = ABOUT_DUE_WORK.includes(event) ? '/blocked' : '/state'
   const key = `kobe/${cluster.uid}${operation === undefined ? subject : ''}`
   if (RESOLVES.includes(event) || event in ENDS) {
@@ -110,12 +113,12 @@ function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notific
     dedup_key: urgent ? key : `${key}/info`,
     client: 'Kobe',
     payload: {
-      summary: summaryOf(cluster, notification).slice(0, PAGERDUTY_SUMMARY_LENGTH),
+      summary: summaryOf(cluster, notification, PAGERDUTY_SUMMARY_LENGTH),
       source: `${cluster.namespace}/${cluster.name}`,
       severity: urgent ? 'error' : 'info',
       timestamp: time,
       class: reason,
-      custom_details: { event, operation, message },
+      custom_details: { event, operation, message, remedy },
     },
   }
   return [trigger]

@@ -1,4 +1,5 @@
 /** Which notifications follow from the difference between the operations last seen and those present now. */
+import { remedyText } from '../../api/remedy.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -10,7 +11,7 @@ import type { GapRecord } from '../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { describeGaps, finalGaps } from '../nodes/gaps/report-gaps.ts'
 import { blockedWork } from '../nodes/rotation/waiting.ts'
-import { hasEnded } from '../nodes/state/operation.ts'
+import { hasEnded, remedySubjectOf } from '../nodes/state/operation.ts'
 
 export interface OperationRef {
   readonly name: string
@@ -27,6 +28,8 @@ export interface Notification {
   readonly operation?: OperationRef
   readonly reason: string
   readonly message: string
+  /** What to do about a failure or a freeze, with commands in backticks. */
+  readonly remedy?: string
   /** The longest gaps of an operation that has ended, if it had any or could not watch. */
   readonly gaps?: GapRecord
 }
@@ -80,6 +83,7 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
   if (lastEvent === undefined) return { seen: before === undefined ? [] : [before], notifications: [] }
   const ref = { name: metadata.name, uid: metadata.uid, type: spec.type }
   const count = before?.eventCount ?? 0
+  const remedy = remedyText(remedySubjectOf(operation))
   const notifications = events.map((event, index) => ({
     id: `${ref.uid}-${count + index}`,
     event,
@@ -87,7 +91,7 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
     operation: ref,
     ...(event === 'Started'
       ? { reason: NodeReason.Entered, message: 'the operation has started' }
-      : { reason: ready?.reason ?? event, ...reportOf(status?.message ?? event, now, status) }),
+      : { reason: ready?.reason ?? event, ...reportOf(status?.message ?? event, now, status), ...(remedy && { remedy }) }),
   }))
   return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
 }

@@ -21,7 +21,7 @@ export const explainOperationCommand = defineCommand({
   details: "Shows the operation's current state and the operator's reasons for its next step, wait or refusal.",
   examples: [
     ['kobe node explain prod-1', 'why the running operation makes no progress'],
-    ['kobe node explain prod-1 -o wide', 'every note, each on one line'],
+    ['kobe node explain prod-1 -o wide', 'every note, with its reason code'],
   ],
   args: [OPERATION_ARGUMENT],
   async run(context, { args: [asked = ''] }) {
@@ -34,11 +34,8 @@ export const explainOperationCommand = defineCommand({
       const others = shownNotes(notes, format === 'wide').filter(
         ({ about }) => !operation.nodes.some(({ name }) => name === about),
       )
-      printCauses(
-        output,
-        format === 'wide' ? others : essential(others),
-        format === 'wide' ? [] : reasonsShown(operation),
-      )
+      if (format === 'wide') printCauses(output, others, [])
+      else printCauses(output, essential(others), reasonsShown(operation), { hasCodes: false })
     })
   },
 })

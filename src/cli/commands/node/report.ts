@@ -1,4 +1,6 @@
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { defineCommand } from '../../define-command.ts'
+import { nextStep } from '../../live/operation-view.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation } from '../../nodes/find-operation.ts'
 import { markdownReport } from '../../nodes/markdown-report.ts'
@@ -20,7 +22,8 @@ export const reportCommand = defineCommand({
     const { output, call } = context
     const fromServer = async (): Promise<RunReport> => {
       const { name } = await findOperation(context, asked, { orLast: true })
-      return await call('getOperationReport', { params: { name } })
+      const report = await call('getOperationReport', { params: { name } })
+      return { ...report, operation: omitUndefined({ ...report.operation, remedy: nextStep(report.operation) }) }
     }
     await output.result(readKeptReport(context, asked) ?? (await fromServer()), (report) =>
       output.file(markdownReport(report)),

@@ -4,6 +4,7 @@
  *   failure stored -> freeze object created -> `created` stored -> (somebody deletes the object) -> failure cleared
  */
 
+import { describeRemedy, remedyOfFreeze } from '../../../api/remedy.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
@@ -13,7 +14,7 @@ import { freezeName } from '../state/freeze.ts'
 import { setLock } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { momentOf, type RunFacts } from '../state/run-facts.ts'
-import { holding, report, type Step } from '../state/step.ts'
+import { holding, note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 
 /** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
@@ -44,8 +45,10 @@ export function planAutoFreeze(
   const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
   const step = holding('Frozen', { reason, message: freeze.message })
-  const message = `${step.message}. To continue, fix the cause and run \`kobe node unfreeze ${cluster.metadata.name}\``
-  return { ...cleanup, ...step, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
+  // Clients add the remedy to the message themselves, but an Event is read on its own.
+  const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason))
+  const notes = [note(reason, `${step.message}. To continue, ${remedy}`, 'Warning')]
+  return { ...cleanup, ...step, notes, phase: OperationPhase.Frozen }
 }
 
 function resume({ lock, observed, now }: RunFacts): Step {

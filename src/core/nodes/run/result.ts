@@ -25,10 +25,8 @@ import { activeChecks } from '../state/checks.ts'
 import { runsCommands } from '../state/command.ts'
 import { describeLedger, isUnclear, settledLedger } from '../state/ledger.ts'
 import { isHeld } from '../state/node-progress.ts'
-import { isAutomatic } from '../state/operation.ts'
 import { fitStatus } from '../state/outcome.ts'
 import { named } from '../state/problem.ts'
-import { restartIdOf } from '../state/restart.ts'
 import { isRetirement, retirementOf } from '../state/retirement.ts'
 import { isServing, isStopped, type RunFacts } from '../state/run-facts.ts'
 import { truncate } from '../state/step-view.ts'
@@ -97,21 +95,10 @@ export function remainingFailure(facts: RunFacts): string[] {
     : [`not repaired since an earlier operation failed: ${named(nodes)} (still down, outdated or due for a restart)`]
 }
 
-function resumeHint(facts: RunFacts, outcome: Outcome): string | undefined {
-  const restartId = runsCommands(facts) ? undefined : restartIdOf(facts)
-  const isResumable =
-    restartId !== undefined &&
-    !isAutomatic(facts.observed.operation) &&
-    outcome.phase !== 'Succeeded' &&
-    facts.lock.done !== undefined
-  return isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined
-}
-
 export const finalMessage = (facts: RunFacts, outcome: Outcome): string =>
   [
     alarms(facts).length > 0 && headline(facts, outcome),
     details(facts, outcome, describeInterruptions(facts)),
-    resumeHint(facts, outcome),
   ]
     .filter(Boolean)
     .join('. ')
@@ -173,7 +160,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
     // `kobe node maintain` lists its cordoned nodes itself, with the outcome of their commands.
-    ...list('needs attention', [
+    ...list('Needs attention', [
       ...(runsCommands(facts) ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
       ...(outcome.phase === 'Cancelled' ? describeUnsoundNodes(facts) : []),
@@ -244,9 +231,10 @@ function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
   const entry = facts.entries.get(name)
   const held = node !== undefined && isHeld(node)
   if (!held && !(entry !== undefined && isStopped(member))) return []
-  const state = member.machine?.state ?? 'unknown'
-  const cordon = held ? ', cordoned by this run' : ''
-  return [`${name}: machine ${state}${node?.ready === true ? ', Ready' : ''}${cordon}`]
+  const machine = member.machine?.state.toLowerCase() ?? 'not listed by its provider'
+  // The Node of a stopped machine stays Ready for a while, which would only confuse.
+  const readiness = machine === 'running' && node?.ready !== true ? ', but its Node is not Ready' : ''
+  return [`the machine of ${name} is ${machine}${readiness}${held ? ', and the node stays cordoned' : ''}`]
 }
 
 /** What the users of the cluster may have noticed. */
