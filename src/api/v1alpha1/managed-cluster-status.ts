@@ -190,6 +190,14 @@ const GroupStatusSchema = object('Observed state of one group.', {
   unavailable: count('Nodes that are unavailable for any reason.'),
 })
 
+const endedOperation = (description: string) =>
+  object(description, {
+    name: name('Name of the NodeOperation.'),
+    uid: name('UID of the NodeOperation.'),
+    phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
+    finishedAt: timestamp('When it released the cluster.'),
+  })
+
 export const ManagedClusterStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster. Changed only by compare-and-set.')),
@@ -240,13 +248,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ...UNPROVEN_FIELDS,
   owedHooks: optional(OwedHooksSchema),
   jobWaits: optional(JobWaitsSchema),
-  lastOperation: optional(
-    object('The previous operation.', {
-      name: name('Name of the NodeOperation.'),
-      uid: name('UID of the NodeOperation.'),
-      phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
-      finishedAt: timestamp('When it released the cluster.'),
-    }),
+  lastOperation: optional(endedOperation('The previous operation, not counting refused requests.')),
+  lastRefused: optional(
+    endedOperation('A later request that held the cluster, but ended over its settings before it touched a node.'),
   ),
   rotation: optional(
     choice(ROTATIONS, '`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise.'),

@@ -12,7 +12,7 @@ const ifUnknown = ignoreError(({ status, reason }) => status === 404 && reason !
 
 /**
  * A cluster of this name takes precedence: names of operations begin with the name of their cluster and are longer. With
- * `orLast`, a cluster that no operation holds yields its last one.
+ * `orLast`, a cluster that no operation holds yields its last one, which is a refused request only if there is no other.
  */
 export async function findOperation(
   { call, output }: CommandContext,
@@ -22,8 +22,8 @@ export async function findOperation(
   const holder = await call('getCluster', { params: { name } }).catch(ifUnknown)
   if (holder === undefined) return (await call('getOperation', { params: { name } }).catch(ifUnknown)) ?? unknown(name)
   if (holder.operation !== undefined) return await call('getOperation', { params: { name: holder.operation.name } })
-  const { operations } = await call('listOperations', { query: { cluster: name, limit: '1' } })
-  const [last] = operations
+  const { operations } = await call('listOperations', { query: { cluster: name } })
+  const last = operations.find(({ refused }) => !refused) ?? operations[0]
   if (orLast) noteIfEarlier(output, holder, last)
   if (last !== undefined && (orLast || !last.ended)) return last
   throw new UserError(

@@ -6,7 +6,7 @@ import { since } from '../live/elapsed.ts'
 import { printGaps } from '../live/gap-table.ts'
 import { plainText, textColumns } from '../live/line.ts'
 import { NodeTurn } from '../live/node-turn.ts'
-import { leftText, shownNodes } from '../live/operation-view.ts'
+import { leftText, shownNodes, shownPhase } from '../live/operation-view.ts'
 import { renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
@@ -35,10 +35,10 @@ export function printOperations({ output, format }: CommandContext, operations: 
 }
 
 function operationRow(operation: OperationAnswer, now: number): string[] {
-  const { name, cluster, type, phase, progress, startedAt } = operation
+  const { name, cluster, type, progress, startedAt } = operation
   const begun = since(startedAt, now)
   const done = progress === undefined ? '-' : `${progress.done}/${progress.total}`
-  return [name, cluster, type, phase, done, begun === undefined ? '-' : `${begun} ago`, tookText(operation, now)]
+  return [name, cluster, type, shownPhase(operation), done, begun === undefined ? '-' : `${begun} ago`, tookText(operation, now)]
 }
 
 function tookText(operation: OperationAnswer, now: number): string {

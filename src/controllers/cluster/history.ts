@@ -4,7 +4,7 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
-import { hasEnded } from '../../core/nodes/state/operation.ts'
+import { hasEnded, isRefused } from '../../core/nodes/state/operation.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
@@ -51,15 +51,14 @@ async function isClusterGone({ client }: Pick<ControllerDeps, 'client'>, operati
   return (await getIfPresent(client, MANAGED_CLUSTERS, ref)) === undefined
 }
 
-/** How many ended operations are kept for each cluster. */
+/** How many ended operations are kept for each cluster. Refused requests are counted apart, so that typos displace no history. */
 export const HISTORY_LIMIT = 10
 
 /** Returns the operations to delete: those that have ended, have no finalizer, and are beyond the limit. */
 export function outdated(operations: readonly NodeOperation[]): readonly NodeOperation[] {
   const endOf = ({ metadata, status }: NodeOperation): string => status?.finishedAt ?? metadata.creationTimestamp ?? ''
-  return endedOf(operations)
-    .toSorted((a, b) => (endOf(a) < endOf(b) ? 1 : -1))
-    .slice(HISTORY_LIMIT)
+  const newestFirst = endedOf(operations).toSorted((a, b) => (endOf(a) < endOf(b) ? 1 : -1))
+  return [...Map.groupBy(newestFirst, isRefused).values()].flatMap((kind) => kind.slice(HISTORY_LIMIT))
 }
 
 export async function trimHistory(

@@ -48,10 +48,12 @@ const OWN_RULES: Partial<Record<OperationType, (observed: NodesObserved) => Prob
 
 export function planClaim(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
-  const ended = cluster.status?.lastOperation
+  const { lastOperation, lastRefused } = cluster.status ?? {}
   // The final status of the operation was lost, but the cluster has recorded its outcome.
-  if (ended !== undefined && ended.uid === operation.metadata.uid)
-    return over(ended.phase, NodeReason.Released, 'it has ended')
+  if (lastOperation?.uid === operation.metadata.uid)
+    return over(lastOperation.phase, NodeReason.Released, 'it has ended')
+  if (lastRefused?.uid === operation.metadata.uid)
+    return over(lastRefused.phase, NodeReason.StoringSettings, 'it has ended before it touched a node')
   const stopped = cancellation(observed, 'before it took the cluster')
   if (isCancelled(observed)) return over(stopped.phase, stopped.reason, stopped.message)
   const passing = passingState(observed)

@@ -29,6 +29,7 @@ import { setCluster, stateOf } from '../state/held-cluster.ts'
 import { owedHooks } from '../state/hooks.ts'
 import { type Ledger, settledLedger } from '../state/ledger.ts'
 import { hasRestarted, isHeld, neverWentDown } from '../state/node-progress.ts'
+import { endsBeforeWork } from '../state/operation.ts'
 import { missingData } from '../state/problem.ts'
 import { isRetirement } from '../state/retirement.ts'
 import { isProviderLost, isServing, type RunFacts } from '../state/run-facts.ts'
@@ -147,7 +148,10 @@ export function lastAction(facts: RunFacts, outcome: Outcome): NodeAction {
 function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster, members } = facts.observed
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
-  const giveBack = isGivenBack(outcome)
+  const { name, uid } = facts.lock
+  const ended = { name, uid, phase: outcome.phase, finishedAt: formatTimestamp(facts.now) }
+  // The cluster keeps its state, its last error and its last operation if this one has done no work.
+  const giveBack = endsBeforeWork(outcome.reason)
   const error = giveBack ? before : errorAfter(facts, outcome, before)
   const ledger = ledgerAfter(facts, outcome)
   const next: ManagedClusterStatus = omitUndefined({
@@ -164,12 +168,8 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     state: endOf(facts, facts.lock, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
-    lastOperation: {
-      name: facts.lock.name,
-      uid: facts.lock.uid,
-      phase: outcome.phase,
-      finishedAt: formatTimestamp(facts.now),
-    },
+    lastOperation: giveBack ? status.lastOperation : ended,
+    lastRefused: giveBack ? ended : undefined,
     lastError: error,
     upgrade: upgradeAfter(facts, outcome),
   })
@@ -197,10 +197,6 @@ function endOf(facts: RunFacts, lock: OperationLock, outcome: Outcome): ReturnTy
     present: stateOf(cluster),
     from: lock.from,
     healthy: outcome.reason !== NodeReason.Restored && problem === undefined,
-    giveBack: isGivenBack(outcome),
+    giveBack: endsBeforeWork(outcome.reason),
   })
 }
-
-/** Whether the operation ended before any work, over its settings. The cluster then keeps its state and last error. */
-const isGivenBack = ({ reason }: Outcome): boolean =>
-  reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused

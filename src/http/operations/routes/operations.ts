@@ -24,7 +24,7 @@ const collectionRoute = routeSchemas({ tags: ['operations'] })
 
 const LIST_SCHEMA = collectionRoute('listOperations', {
   summary: 'List operations on the clusters you may see',
-  description: 'The last ten ended operations of each cluster are kept.',
+  description: 'The last ten ended operations of each cluster are kept, and its last ten refused requests.',
   querystring: ListQuery,
   response: { 200: OperationList },
   errors: ['invalid_request'],
