@@ -231,9 +231,10 @@ function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
   const entry = facts.entries.get(name)
   const held = node !== undefined && isHeld(node)
   if (!held && !(entry !== undefined && isStopped(member))) return []
-  const machine = member.machine?.state.toLowerCase() ?? 'not listed by its provider'
+  const state = member.machine?.state
+  const machine = state === 'Error' ? 'broken' : (state?.toLowerCase() ?? 'not listed by its provider')
   // The Node of a stopped machine stays Ready for a while, which would only confuse.
-  const readiness = machine === 'running' && node?.ready !== true ? ', but its Node is not Ready' : ''
+  const readiness = state === 'Running' && node?.ready !== true ? ', but its Node is not Ready' : ''
   return [`the machine of ${name} is ${machine}${readiness}${held ? ', and the node stays cordoned' : ''}`]
 }
 
