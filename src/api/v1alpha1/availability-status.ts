@@ -70,6 +70,20 @@ const OpenBudgetsSchema = list(
 )
 
 /** Fields of `status.operation`. */
+const ForcedPodSchema = object('One pod.', {
+  uid,
+  name: name('Its namespace and name.', { maxLength: 317 }),
+  budget: name('Namespace and name of the PodDisruptionBudget that did not allow its eviction.', { maxLength: 317 }),
+})
+export type ForcedPod = Static<typeof ForcedPodSchema>
+
+export const ForcedPodsSchema = keyedList(
+  'The first 500 pods that a forced drain deleted despite a disruption budget.',
+  ForcedPodSchema,
+  ['uid'],
+  LIMIT,
+)
+
 export const AVAILABILITY_FIELDS = {
   evicted: optional(
     keyedList(
@@ -119,6 +133,14 @@ export const AVAILABILITY_FIELDS = {
     keyedList(
       'Running pods of Jobs, and pods without a controller, on the drained nodes.',
       object('One pod, under the name of its Job if it has one.', { uid, name: title }),
+      ['uid'],
+      LIMIT,
+    ),
+  ),
+  forcedPods: optional(
+    keyedList(
+      'The first 500 pods that a forced drain deletes despite a disruption budget. Each is stored before its deletion.',
+      ForcedPodSchema,
       ['uid'],
       LIMIT,
     ),

@@ -18,6 +18,7 @@ import {
   withRules,
 } from '../field.ts'
 import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
+import { ForcedPodsSchema } from './availability-status.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
@@ -278,6 +279,7 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
   message: optional(text('Human-readable status.', { maxLength: 4096 })),
   hold: optional(HoldSchema),
   gaps: optional(GapsSchema),
+  forcedPods: optional(ForcedPodsSchema),
   result: optional(ResultSchema),
   conditions: optional(ConditionsSchema),
 })

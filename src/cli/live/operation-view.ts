@@ -28,6 +28,7 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
       | 'hold'
       | 'result'
       | 'gaps'
+      | 'forcedPods'
     >
   >
 

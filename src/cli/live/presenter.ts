@@ -79,6 +79,7 @@ function textPresenter(
   const warnings = createWarnings(forecast)
   let operation: OperationView | undefined
   let isTroubled = false
+  const deleted = new Set<string>()
   function print({ label, text, tone }: Entry): void {
     if (terminal === undefined) output.say(`${clockTime(Date.now(), Date.now())}  ${label}`, text)
     else if (tone !== undefined) output.say(label, text, tone)
@@ -89,6 +90,10 @@ function textPresenter(
     for (const { message } of warnings.due(current, now, isLast))
       print({ label: 'warning: ', text: message, tone: 'busy' })
     if (current === undefined) return
+    for (const { uid, name, budget } of current.forcedPods ?? []) {
+      if (!deleted.has(uid)) print({ label: 'warning: ', text: `deleted ${name} despite budget ${budget}`, tone: 'bad' })
+      deleted.add(uid)
+    }
     checklist.push(current, now).forEach(print)
     const turns = checklist.turns.filter(({ node }) => isInFlight(node))
     if (terminal)

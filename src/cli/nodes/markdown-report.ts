@@ -52,6 +52,11 @@ function checksSection({ checks, from }: RunReport): string[] {
   return rows === undefined ? [] : section('Checks', ['Since', 'Check', 'Node', 'Verdict'], rows)
 }
 
+function forcedSection({ operation: { forcedPods } }: RunReport): string[] {
+  const rows = forcedPods?.map(({ name, budget }) => [code(name), code(budget)])
+  return rows === undefined ? [] : section('Deleted despite a disruption budget', ['Pod', 'Budget'], rows)
+}
+
 export function markdownReport(report: RunReport): string {
   const { operation, nodes, omissions } = report
   const times = (span: Span): string[] => [formatTimestamp(Date.parse(report.from) + span.startMs), spanLength(span)]
@@ -90,6 +95,7 @@ export function markdownReport(report: RunReport): string {
       ]),
     ),
     ...checksSection(report),
+    ...forcedSection(report),
     ...section(
       'Gaps',
       ['Began', 'Took', 'Workload or Service', 'Details'],

@@ -19,6 +19,9 @@ export function printOperation({ output, terminal, format }: CommandContext, ope
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)
+  // The message of an ended operation names them itself.
+  const deleted = operation.ended ? [] : (operation.forcedPods ?? []).map(({ name }) => name)
+  if (deleted.length > 0) output.wrap('', `Deleted despite a disruption budget: ${deleted.join(', ')}`, 'bad')
 }
 
 const HEADER = ['OPERATION', 'CLUSTER', 'TYPE', 'PHASE', 'DONE', 'STARTED', 'TOOK']

@@ -8,12 +8,13 @@ import type { DrainObserved, DrainPlan, EvictionAnswer, PodRef } from '../../cor
 import { planDrain } from '../../core/drain/plan-drain.ts'
 import { unservedClaims } from '../../core/drain/successors.ts'
 import { podsReliedOn } from '../../core/nodes/availability/index.ts'
+import { recordedAsForced } from '../../core/nodes/availability/records/forced-pods.ts'
 import { drainPolicyOf } from '../../core/nodes/limits/drain-policy.ts'
 import type { ClusterNode, NodesObserved } from '../../core/nodes/model.ts'
 import { successorWait } from '../../core/nodes/run/drain-overrides.ts'
 import type { NodeAction } from '../../core/nodes/state/action.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
-import { batchDeadline, momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
+import { batchDeadline, isForced, momentOf, runFacts } from '../../core/nodes/state/run-facts.ts'
 import { BY_NODE, podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -140,9 +141,12 @@ export class Drains {
     const restartedAt = momentOf(lock?.batch?.drainStartedAt, 0)
     const shared = {
       successorWait: facts && successorWait(facts),
+      recordedAsForced: lock && recordedAsForced(lock),
       budgets: session.budgets.snapshot(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
+    const podsBeside = (name: string) =>
+      [...this.#drains.keys()].flatMap((other) => (other === name ? [] : session.pods.byIndex(BY_NODE, other)))
     return members.flatMap(({ name, node, machine }) => {
       const drain = this.#drains.get(name)
       if (drain === undefined || node === undefined) return []
@@ -158,6 +162,7 @@ export class Drains {
             : [],
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
         pods: session.pods.byIndex(BY_NODE, name),
+        otherPods: facts && isForced(facts) ? podsBeside(name) : [],
         attachedClaims: this.#volumes.claimsOn(name),
       }
     })

@@ -1,7 +1,9 @@
 /** PodDisruptionBudgets, as far as a drain has to know them. */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { isDeleting } from '../../api/resource.ts'
 import { selectorMatches } from '../../base/label-selector.ts'
 import { memoize } from '../../base/memoize.ts'
 
@@ -41,4 +43,31 @@ export function budgetState({ metadata, status }: DisruptionBudget): 'open' | 'c
   if (disruptionsAllowed === undefined || observedGeneration < (metadata.generation ?? 0)) return 'unknown'
   if (disruptionsAllowed > 0) return 'open'
   return expectedPods <= desiredHealthy ? 'never' : 'closed'
+}
+
+/** Returns true if the budget lets this pod go whatever it allows otherwise, because the pod is not Ready. */
+export function exemptsUnready({ spec, status }: DisruptionBudget, pod: TrimmedPod): boolean {
+  if (hasReadyCondition(pod)) return false
+  const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
+  return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
+}
+
+/**
+ * Returns the budgets that deleting `pod` would override, if all of `leaving` are deleted at once. A budget that allows one eviction
+ * is overridden by two deletions, and both pods count, because nobody can say which of them it would have let go.
+ */
+export function overriddenBudgets(
+  pod: TrimmedPod,
+  leaving: readonly TrimmedPod[],
+  budgets: readonly DisruptionBudget[],
+): readonly DisruptionBudget[] {
+  const protecting = (one: TrimmedPod): readonly DisruptionBudget[] =>
+    isFinished(one) || isDeleting(one) || one.status?.phase === 'Pending'
+      ? []
+      : budgetsOf(one, budgets).filter((budget) => !exemptsUnready(budget, one))
+  return protecting(pod).filter((budget) => {
+    if (budgetState(budget) !== 'open') return true
+    const lost = leaving.filter((one) => protecting(one).includes(budget))
+    return lost.length > (budget.status?.disruptionsAllowed ?? 0)
+  })
 }

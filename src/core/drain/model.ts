@@ -12,6 +12,7 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { Cause, Driver } from '../../api/causes.ts'
+import type { ForcedPod } from '../../api/v1alpha1/availability-status.ts'
 
 const ON_TIMEOUT = {
   /** The drain fails; the caller uncordons the node. */
@@ -101,6 +102,10 @@ export interface DrainObserved {
   readonly memory: DrainMemory
   /** Absent before the first pass. */
   readonly history?: EvictionHistory
+  /** The pods on the other nodes of the batch. A forced drain deletes them at the same moment, so they count against the same budgets. */
+  readonly otherPods?: readonly TrimmedPod[]
+  /** UIDs of the pods that are stored as deleted despite a budget. Any other such deletion waits. If absent, none waits. */
+  readonly recordedAsForced?: ReadonlySet<string> | undefined
 }
 
 /** What it takes to recognize pods that come back: see `returning-pods.ts`. */
@@ -213,6 +218,8 @@ export type DrainOutcome = 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
 export interface DrainPlan {
   readonly outcome: DrainOutcome
   readonly actions: readonly DrainAction[]
+  /** The pods that are due to be deleted despite a budget. */
+  readonly forced?: readonly ForcedPod[]
   /** What blocks the drain now, or blocked it when it ended. */
   readonly blockers: readonly Blocker[]
   /** `namespace/name` of pods that came back after eviction and stay. */

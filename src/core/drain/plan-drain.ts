@@ -9,16 +9,19 @@
  *   5. only pods left that will never go      -> Failed or Skipped without waiting for the deadline
  *   6. InProgress
  *
- * With Force, what blocks in 2 and 5 waits for the deadline like everything else.
+ * With Force, what blocks in 2 and 5 waits for the deadline like everything else, and a deletion that overrides a budget waits until
+ * it is recorded.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
+import type { ForcedPod } from '../../api/v1alpha1/availability-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { requeueAt } from '../requeue.ts'
 import { blockersOf, type ClassifiedPod, explainBlockers } from './blockers.ts'
+import { budgetName, overriddenBudgets } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan } from './model.ts'
@@ -104,10 +107,22 @@ function expired(situation: DrainState): DrainPlan {
   const { observed, now, left } = situation
   if (observed.policy.onTimeout === 'Skip') return ending(situation, 'Skipped')
   if (observed.policy.onTimeout === 'Fail' || now >= observed.operationDeadline) return ending(situation, 'Failed')
+  const forced = forcedPods(situation)
+  const unrecorded = new Set(forced.map(({ uid }) => uid).filter((uid) => observed.recordedAsForced?.has(uid) === false))
   const deletions = left
-    .filter((pod) => !isDeleting(pod) && mayAskAgain(situation, pod))
+    .filter((pod) => !isDeleting(pod) && !unrecorded.has(pod.metadata.uid) && mayAskAgain(situation, pod))
     .map((pod): DrainAction => ({ kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: shortGrace(observed, pod) }))
-  return inProgress(situation, deletions, observed.operationDeadline)
+  return { ...inProgress(situation, deletions, observed.operationDeadline), forced }
+}
+
+/** A pod on a machine that is off is down already, so its budget has nothing left to protect. */
+function forcedPods({ observed, left }: DrainState): ForcedPod[] {
+  if (observed.node.machineOff) return []
+  const leaving = [...left, ...(observed.otherPods ?? [])]
+  return left.flatMap((pod) => {
+    const [budget] = overriddenBudgets(pod, leaving, observed.budgets)
+    return budget === undefined ? [] : { uid: pod.metadata.uid, name: podName(pod), budget: budgetName(budget) }
+  })
 }
 
 /** Deletions back off like evictions. */

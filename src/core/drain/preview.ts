@@ -12,7 +12,7 @@ import { someOf } from '../../base/some-of.ts'
 import { atOnce, mapInSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
 import { UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
-import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
+import { budgetFailure, budgetName, budgetState, budgetsOf, exemptsUnready } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DrainPolicy } from './model.ts'
@@ -173,15 +173,10 @@ const DEFAULT_GRACE_SECONDS = 30
 function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
   if (budget === undefined || pod.status?.phase === 'Pending') return undefined
   if (more.length > 0) return 'SeveralBudgets'
-  if (!hasReadyCondition(pod) && allowsUnready(budget)) return undefined
+  if (exemptsUnready(budget, pod)) return undefined
   const state = budgetState(budget)
   if (state === 'never' || budgetFailure(budget)) return 'ZeroBudget'
   return state === 'closed' ? 'ClosedBudget' : undefined
-}
-
-function allowsUnready({ spec, status }: DisruptionBudget): boolean {
-  const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
-  return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
 }
 
 const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' || kind === 'ClosedBudget'

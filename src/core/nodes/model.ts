@@ -99,6 +99,7 @@ export interface DrainFacts {
   readonly requeueAfterMs?: number
   /** What its next pass would send. */
   readonly actions?: readonly unknown[]
+  readonly forced?: DrainPlan['forced']
   readonly blockers?: readonly { readonly cause: BlockCause; readonly pods?: readonly string[] }[]
   /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
   readonly returned?: readonly string[]

@@ -2,6 +2,7 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
+import { ForcedPodsSchema } from '../../api/v1alpha1/availability-status.ts'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
 import { GapsSchema, HoldSchema, NodeCauseSchema, ResultSchema } from '../../api/v1alpha1/operation-result.ts'
@@ -79,6 +80,7 @@ export const OperationView = object("An operation on a cluster's nodes.", {
   remedy: optional(text('What to do about a failure or a freeze, as a sentence with commands in backticks.')),
   hold: optional(HoldSchema),
   gaps: optional(Type.Omit(GapsSchema, ['forecast'])),
+  forcedPods: optional(ForcedPodsSchema),
   result: optional(ResultSchema),
   createdAt: optional(text('When it was requested (RFC 3339).')),
   startedAt: optional(text('When it acquired the cluster (RFC 3339).')),

@@ -30,6 +30,7 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
     remedy: remedyView(operation, cluster),
     hold: status.hold,
     gaps: status.gaps && withoutForecast(status.gaps),
+    forcedPods: status.forcedPods,
     result: status.result,
     createdAt: metadata.creationTimestamp,
     startedAt: status.startedAt,

@@ -13,6 +13,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
+import { withForcedPods } from '../availability/records/forced-pods.ts'
 import { withRecords } from '../availability/records/records.ts'
 import { withDeadNodesDrained } from '../limits/dead-node-drains.ts'
 import { protectData } from '../limits/local-data.ts'
@@ -52,7 +53,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const facts = mine ? withDeadNodesDrained(runFacts(observed, lock, now)) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
-    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
+    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, withForcedPods(facts, planGuarded(facts))))
   return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],

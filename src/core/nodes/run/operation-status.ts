@@ -14,6 +14,7 @@ import type { OperationHold } from '../../../api/v1alpha1/operation-result.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
 import { sameStatus } from '../../status-equality.ts'
+import { deletedPods } from '../availability/records/forced-pods.ts'
 import { workOf } from '../batches/pick-batch.ts'
 import { finalGaps } from '../gaps/report-gaps.ts'
 import { runsCommands } from '../state/command.ts'
@@ -23,6 +24,7 @@ import { fitStatus } from '../state/outcome.ts'
 import { isRetirement } from '../state/retirement.ts'
 import { hasMachine, momentOf, type RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
+import { bounded } from '../state/stored-lists.ts'
 import { blamedNodes } from '../state/suspect.ts'
 import { scaleCounts } from '../targets/scale-progress.ts'
 
@@ -61,6 +63,7 @@ function progressOf({ operation, step, now, facts }: StatusInput): NodeOperation
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
     hold: holdOf(step, before.hold, now),
+    forcedPods: facts === undefined ? before.forcedPods : bounded(deletedPods(facts)),
     result: step.result,
     conditions: conditionsOf(operation, step, { phase, now }),
   })

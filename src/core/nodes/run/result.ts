@@ -9,6 +9,7 @@ import { changedNodeNoun } from '../availability/proof/moved-pods.ts'
 import { lacksProof } from '../availability/proof/proof.ts'
 import { describeUnsoundNodes } from '../availability/proof/watched-nodes.ts'
 import { damageAfter } from '../availability/records/damage.ts'
+import { describeDeletedPods } from '../availability/records/forced-pods.ts'
 import { endedJobs, notAwaited, titled } from '../availability/records/interruptions.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
 import { findWorkload, nameWithKind } from '../availability/workloads.ts'
@@ -245,6 +246,7 @@ export const describeInterruptions = (facts: RunFacts): string[] => [
 ]
 
 const otherInterruptions = (facts: RunFacts): string[] => [
+  ...describeDeletedPods(facts),
   ...titled('Ended while running', endedJobs(facts)),
   ...titled('Preempted', preemptedWorkloads(facts)),
   ...titled('Uncordoned too early by somebody else', facts.lock.lostCordons?.map(nameWithPods) ?? []),

@@ -1,0 +1,45 @@
+/**
+ * The pods that a forced drain deletes despite a disruption budget. Once such a pod is gone, nothing shows what happened to it, so each
+ * is stored first, and the drain deletes it only after that.
+ */
+
+import { isDeleting } from '../../../../api/resource.ts'
+import { type ForcedPod, MAX_RECORDED } from '../../../../api/v1alpha1/availability-status.ts'
+import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
+import { setLock } from '../../state/held-cluster.ts'
+import type { RunFacts } from '../../state/run-facts.ts'
+import type { Step } from '../../state/step.ts'
+import { merged } from '../../state/stored-lists.ts'
+import { titled } from './interruptions.ts'
+
+const isFull = ({ forcedPods = [] }: OperationLock): boolean => forcedPods.length >= MAX_RECORDED
+
+/** Returns undefined once the list is full, because the drain must not wait for a record that cannot be stored. */
+export const recordedAsForced = (lock: OperationLock): ReadonlySet<string> | undefined =>
+  isFull(lock) ? undefined : new Set(lock.forcedPods?.map(({ uid }) => uid))
+
+/** Returns the write that records the pods which the step's drains are about to delete, if there are new ones, and otherwise the step. */
+export function withForcedPods({ lock, observed, byName }: RunFacts, step: Step): Step {
+  const due = (step.actions ?? []).flatMap((action) =>
+    action.kind === 'DrainNode' ? (byName.get(action.node)?.drain?.forced ?? []) : [],
+  )
+  if (due.length === 0) return step
+  const stored = lock.forcedPods ?? []
+  const forcedPods = merged(stored, due).slice(0, MAX_RECORDED)
+  if (forcedPods.length === stored.length) return step
+  return { ...step, actions: [setLock(observed.cluster, { ...lock, forcedPods })] }
+}
+
+/** Leaves out the pods that still run, because a cancellation may come between the record and the deletion. */
+export function deletedPods({ lock, observed }: RunFacts): ForcedPod[] {
+  if (lock.forcedPods === undefined) return []
+  const deleted = new Map(lock.forcedPods.map((pod) => [pod.uid, pod]))
+  for (const pod of observed.scheduling?.pods ?? []) if (!isDeleting(pod)) deleted.delete(pod.metadata.uid)
+  return [...deleted.values()]
+}
+
+export const describeDeletedPods = (facts: RunFacts): string[] =>
+  titled(
+    `Deleted despite a disruption budget${isFull(facts.lock) ? `, counting only the first ${MAX_RECORDED}` : ''}`,
+    deletedPods(facts).map(({ name }) => name),
+  )
