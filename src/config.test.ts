@@ -8,6 +8,7 @@ test('an empty environment gives the documented defaults', () => {
     configHome: `${homedir()}/.config`,
     noColor: false,
     plainTerminal: false,
+    isCi: false,
     namespace: 'kobe-system',
     logLevel: 'info',
     stateDir: '.kobe',

@@ -29,6 +29,8 @@ export interface Environment {
   readonly noColor: boolean
   /** `NO_COLOR` or `CI` is set, or `TERM` is `dumb`: print lines instead of redrawing. */
   readonly plainTerminal: boolean
+  /** `CI` is set: nobody can answer a question, even if the job has a terminal. */
+  readonly isCi: boolean
   /** `OPERATOR_NAMESPACE`, default `kobe-system`. */
   readonly namespace: string
   /** `KOBE_LOG_LEVEL`: debug, info, warn or error; default info. */
@@ -78,6 +80,7 @@ export function readEnvironment(env: Variables): Environment {
     ...optional('sshAgent', env['SSH_AUTH_SOCK'] || (process.platform === 'win32' ? WINDOWS_AGENT : undefined)),
     noColor: isSet(env['NO_COLOR']),
     plainTerminal: isSet(env['NO_COLOR']) || isSet(env['CI']) || env['TERM'] === 'dumb',
+    isCi: isSet(env['CI']),
     namespace: env['OPERATOR_NAMESPACE'] || 'kobe-system',
     logLevel: parseLogLevel(env['KOBE_LOG_LEVEL'] || 'info', 'KOBE_LOG_LEVEL'),
     ...optional('kubeconfig', env['KUBECONFIG']),

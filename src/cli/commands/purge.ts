@@ -1,6 +1,6 @@
 import type { LeaseSummary } from '../../client/api.ts'
 import { releaseLease } from '../../client/end-lease.ts'
-import { confirm } from '../choose.ts'
+import { confirm, YES_OPTION } from '../choose.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
 import { type Cleanup, cleanUp, filesOf, orphansAmong, recordedFiles, warnOfStaleKubeconfig } from '../lease-files.ts'
@@ -17,7 +17,7 @@ export const purgeCommand = defineCommand({
     ['kobe purge --orphans-only', 'remove only the kubeconfigs of ended leases'],
   ],
   options: [
-    { flags: '-y, --yes', description: 'do not ask for confirmation' },
+    YES_OPTION,
     { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' },
   ],
   async run(context, input) {

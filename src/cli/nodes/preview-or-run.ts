@@ -1,4 +1,5 @@
 /** Prints the plan of an operation and, unless this is a dry run, starts and follows it. */
+import { askBeforeHarm, YES_OPTION } from '../choose.ts'
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
@@ -7,6 +8,7 @@ import type { RolloutRequest } from './rollout-options.ts'
 
 export const PREVIEW_OR_RUN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
+  { ...YES_OPTION, description: 'do not ask before a forced drain' },
   ...FOLLOW_OPTIONS,
 ]
 
@@ -21,7 +23,16 @@ export async function previewOrRun(
   const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
   if (input.options['dryRun'] === true) return await printDryRun(context, plan)
   const forecast = announcePlan(context, plan, type)
+  await askBeforeForcing(context, input, plan)
   return await beginAndFollow(context, { ...body, cluster, type }, { ...following, forecast })
+}
+
+/** The plan tells whether a drain is forced, because `drain.onTimeout` of the cluster forces it without any option. */
+export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: RolloutPlan): Promise<void> {
+  const { cluster, forcesDrainAfter } = plan
+  if (forcesDrainAfter === undefined) return
+  const harm = `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets.`
+  await askBeforeHarm(context, input, harm)
 }
 
 /** Returns the printed warnings. A refusal is reported by the operation itself, since the plan may already be out of date. */

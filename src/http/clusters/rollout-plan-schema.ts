@@ -107,6 +107,9 @@ export const RolloutPlanView = object('A read-only preview of a rollout.', {
       message: text('A sentence.'),
     }),
   ),
+  forcesDrainAfter: optional(
+    text('Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.'),
+  ),
   totalNodes: count('Nodes in all batches.'),
   estimateMs: count('Estimated total duration, in milliseconds.'),
   estimateBasis: text('The basis of the estimate.'),

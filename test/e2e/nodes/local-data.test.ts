@@ -32,7 +32,7 @@ describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
 
   test('plan and rotation name the volume and leave its node alone, even with a forced drain', async () => {
     const before = await podOf(demo, 'ledger')
-    const rotate = 'node rotate demo --image v2 --node worker-1 --node worker-2 --max-surge 0 --drain-timeout 30s'
+    const rotate = 'node rotate demo --image v2 --node worker-1 --node worker-2 --max-surge 0 --force-drain-after 30s'
     expect((await demo.cli(`${rotate} --dry-run`)).output).toContain(ONLY_COPY)
     expect(await demo.cli(rotate)).toMatchObject({ code: 9, output: expect.stringContaining('1 node replaced') })
     await demo.idle()

@@ -1,3 +1,4 @@
+import { askBeforeHarm, isAttended, YES_OPTION } from '../../choose.ts'
 import {
   type CommandContext,
   type CommandDefinition,
@@ -21,13 +22,15 @@ function powerCommand({ type, details, options = [] }: Power): CommandDefinition
     details,
     examples: [
       [`kobe cluster ${verb} prod-1`, 'wait until it finishes'],
-      [`kobe cluster ${verb} prod-1 ${type === 'Destroy' ? '--yes ' : ''}--no-wait`, 'return without waiting'],
+      [`kobe cluster ${verb} prod-1 ${type === 'Start' ? '' : '--yes '}--no-wait`, 'return without waiting'],
     ],
     args: [CLUSTER_ARGUMENT],
     options: [...options, ...FOLLOW_OPTIONS],
     async run(context, input) {
       const following = followingOf(input)
       const cluster = input.args[0] ?? ''
+      if (type === 'Stop')
+        await askBeforeHarm(context, input, `This stops every machine of ${cluster}, without draining its nodes.`)
       if (type === 'Destroy' && input.options['yes'] !== true) await askForName(context, cluster)
       return await beginAndFollow(context, { cluster, type }, following)
     },
@@ -42,18 +45,21 @@ export const startCommand = powerCommand({
 
 export const stopCommand = powerCommand({
   type: 'Stop',
-  details: 'Stops the workers, then the control nodes, then external etcd. Nodes are not drained.',
+  details:
+    'Stops the workers, then the control nodes, then external etcd. Nodes are not drained, so on a terminal it asks first.',
+  options: [YES_OPTION],
 })
 
 export const destroyCommand = powerCommand({
   type: 'Destroy',
   details:
     'Destroys all machines and their data. On a terminal, asks you to type the name of the cluster; in a script, pass --yes.',
-  options: [{ flags: '-y, --yes', description: 'do not ask for confirmation' }],
+  options: [YES_OPTION],
 })
 
-async function askForName({ ask }: CommandContext, cluster: string): Promise<void> {
-  if (ask === undefined) throw usageError(`destroy would destroy every machine of ${cluster}`, 'add --yes')
+async function askForName(context: CommandContext, cluster: string): Promise<void> {
+  const { ask } = context
+  if (ask === undefined || !isAttended(context)) throw usageError(`destroy would destroy every machine of ${cluster}`, 'add --yes')
   const answer = await ask(`This destroys every machine of ${cluster}. Type its name to go on: `)
   if (answer.trim() !== cluster) throw new UserError('nothing is destroyed', { why: 'another name was typed' })
 }

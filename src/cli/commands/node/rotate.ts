@@ -4,8 +4,9 @@ import { type CommandInput, defineCommand, durationOption, durationText, stringO
 import { createAndFollow, FAIL_ON_LEFT_OUT, followingOf } from '../../nodes/begin-operation.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
-import { announcePlan, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
+import { announcePlan, askBeforeForcing, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
 import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
+import { usageError } from '../../user-error.ts'
 
 type RotateBody = Input<'rotateCluster'>['body']
 
@@ -41,8 +42,12 @@ export const rotateCommand = defineCommand({
         'new nodes per group that join before old ones are drained; 0 terminates first (default: as --max-unavailable)',
     },
     ...SCOPE_OPTIONS,
-    { flags: '--drain-timeout <duration>', description: 'then delete the remaining pods, ignoring disruption budgets' },
     { flags: '--cordon-all-old', description: 'cordon every outdated node from the start' },
+    {
+      flags: '--force-drain-after <duration>',
+      description: 'delete the pods that a drain has not moved after this long, despite their disruption budgets',
+    },
+    { flags: '--drain-timeout <duration>', description: 'the earlier name of --force-drain-after', hidden: true },
     ...OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
     FAIL_ON_LEFT_OUT,
@@ -51,14 +56,30 @@ export const rotateCommand = defineCommand({
     const following = followingOf(input)
     const params = { name: input.args[0] ?? '' }
     const body = rotateBody(input)
+    if (input.options['drainTimeout'] !== undefined) context.output.note(RENAMED)
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options['dryRun'] === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
+    // Servers up to 0.6 do not say in the plan that the drain is forced.
+    await askBeforeForcing(context, input, { ...omitUndefined({ forcesDrainAfter: body.drainTimeout }), ...plan })
     return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
       context.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
     )
   },
 })
+
+/** In `kobe node maintain`, the old name fails the drain and deletes nothing. */
+const RENAMED = [
+  'warning: here, --drain-timeout deletes pods despite their disruption budgets.',
+  '         Its new name is --force-drain-after.',
+]
+
+function forceDrainAfter(input: CommandInput): string | undefined {
+  const given = durationText(input, 'forceDrainAfter')
+  const underOldName = durationText(input, 'drainTimeout')
+  if (given === undefined || underOldName === undefined) return given ?? underOldName
+  throw usageError('--drain-timeout is the earlier name of --force-drain-after', 'remove --drain-timeout')
+}
 
 function rotateBody(input: CommandInput): RotateBody {
   const ageMs = durationOption(input, 'olderThan')
@@ -66,7 +87,7 @@ function rotateBody(input: CommandInput): RotateBody {
     ...scopeOf(input),
     image: stringOption(input, 'image'),
     maxSurge: stringOption(input, 'maxSurge'),
-    drainTimeout: durationText(input, 'drainTimeout'),
+    drainTimeout: forceDrainAfter(input),
     createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),
     cordonAllOld: input.options['cordonAllOld'] === true || undefined,
   })

@@ -13,7 +13,7 @@ import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { UnreleasedNode } from '../../../operator/maintain/node-marks.ts'
 import type { RunLock } from '../../../operator/maintain/run-lock.ts'
-import { confirm } from '../../choose.ts'
+import { requireYes } from '../../choose.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
 import type { UserCluster } from '../user-cluster.ts'
@@ -49,12 +49,7 @@ export async function requireConsent({ context, request }: Session, question: st
   if (request.isConfirmed) return
   if (context.ask === undefined)
     throw usageError('nothing was changed, because there is no terminal to ask on', 'add --yes, before any `--`')
-  const agrees = await confirm(context, question).catch((error: Error) => {
-    // This is how the prompt reports Ctrl-C and Ctrl-D.
-    if (error.name === 'AbortError') return false
-    throw error
-  })
-  if (!agrees) throw new UserError('nothing was changed', { exitCode: EXIT.operationCancelled })
+  await requireYes(context, question)
 }
 
 const ATTEMPTS = 5

@@ -36,9 +36,10 @@ import { lockOf, stateOf } from '../state/held-cluster.ts'
 import { notInService } from '../state/ledger.ts'
 import { allOf, missingData, type Problem } from '../state/problem.ts'
 import { restartReason } from '../state/restart.ts'
-import { differs, isStopped, type RunFacts, reasonsToUpdate, runFacts } from '../state/run-facts.ts'
+import { differs, isForced, isStopped, type RunFacts, reasonsToUpdate, runFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 import { isSuspect } from '../state/suspect.ts'
+import { drainTimeoutOf } from '../state/timeouts.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../targets/store-settings.ts'
 import { dryRun } from './dry-run.ts'
@@ -90,6 +91,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
       reason,
       message,
     })),
+    forcesDrainAfter: batches.length === 0 ? undefined : forcesDrainAfter(facts),
     totalNodes: batches.reduce((sum, { nodes }) => sum + nodes.length, 0),
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
     estimateBasis: pace.basis,
@@ -275,4 +277,11 @@ export function withFindings(
     })),
     notes: [...plan.notes, ...notes],
   }
+}
+
+function forcesDrainAfter(facts: RunFacts): string | undefined {
+  const { scale } = facts.lock
+  const onlyAdds = scale !== undefined && scale.to >= scale.from
+  if (onlyAdds || !isForced(facts)) return undefined
+  return facts.observed.operation.spec.drainTimeout ?? drainTimeoutOf(facts.spec)
 }

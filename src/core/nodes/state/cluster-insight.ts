@@ -166,6 +166,8 @@ export interface RolloutPlan {
   /** Only a retirement has them. */
   readonly moves?: readonly PlannedMove[]
   readonly leftOut: readonly LeftOutNode[]
+  /** The duration after which a drain deletes pods despite their budgets. Absent if no drain is forced. */
+  readonly forcesDrainAfter?: string
   /** Nodes in all batches. */
   readonly totalNodes: number
   readonly estimateMs: number
