@@ -125,7 +125,7 @@ function failureOf(context: CommandContext, operation: OperationView): UserError
   if (phase === 'Failed') {
     return new UserError(`${type} ${name} of ${cluster} ${refused ? phaseText(operation) : 'failed'}`, {
       why: operation.result ? message : (lastError ?? message),
-      fix: nextStep(operation),
+      fix: refused ? nextStep(operation) : `${nextStep(operation)}. \`kobe node explain ${name}\` says more`,
       exitCode: EXIT.operationFailed,
     })
   }

@@ -23,7 +23,7 @@ function section(title: string, header: readonly string[], rows: readonly (reado
 }
 
 function facts(report: RunReport): string[] {
-  const { name, message, remedy, startedAt, endedAt, cancelReason } = report.operation
+  const { name, reason, message, remedy, startedAt, endedAt, cancelReason } = report.operation
   const basis = describeBasis(report.operation)
   const fields = [
     ['Operation', code(name)],
@@ -35,6 +35,7 @@ function facts(report: RunReport): string[] {
     ['Result', [shownPhase(report.operation), progressText(report.operation)].filter(Boolean).join(', ')],
     ['Nodes', report.counts && code(report.counts)],
     ['Message', message && code(plainMessage(report.operation))],
+    ['Reason code', remedy && reason && code(reason)],
     ['Proof', basis && code(basis)],
     ['Next', remedy && printable(remedy)],
     ['Cancelled', cancelReason && code(cancelReason)],
