@@ -55,7 +55,9 @@ describe('node plan, status, explain, cancel', () => {
   })
 
   test('explain has the notes of the planner', async () => {
-    expect((await bench.kobe('node', 'explain', 'demo')).stdout).toMatch(/^- PreflightFailed: paused: control-2/m)
+    expect((await bench.kobe('node', 'explain', 'demo')).stdout).toMatch(/^- paused: control-2/m)
+    const wide = await bench.kobe('node', 'explain', 'demo', '-o', 'wide')
+    expect(wide.stdout).toMatch(/^- PreflightFailed: paused: control-2/m)
   })
 
   test('cancel takes the name of the cluster or of the operation, and can wait for the end', async () => {

@@ -6,7 +6,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { forgetOrphans, HISTORY_LIMIT, outdated } from './history.ts'
 
-const operation = (n: number, phase: 'Succeeded' | 'Running', finalizers: string[] = []): NodeOperation =>
+const operation = (n: number, phase: 'Succeeded' | 'Running' | 'Failed', finalizers: string[] = []): NodeOperation =>
   withNodeOperationDefaults({
     metadata: { uid: 'uid-1', name: `o${n}`, namespace: 'n', finalizers },
     spec: { type: 'Rollout', clusterRef: { name: 'prod' } },
@@ -18,6 +18,11 @@ test('ten operations that have ended are kept, the newest; those that run or hol
   const others = [operation(50, 'Running'), operation(0, 'Succeeded', ['held'])]
   expect(outdated([...others, ...ended]).map(({ metadata }) => metadata.name)).toEqual(['o1', 'o0'])
   expect(outdated(ended.slice(2))).toEqual([])
+})
+
+test('refused requests displace only each other', () => {
+  const refused = Array.from({ length: HISTORY_LIMIT + 1 }, (_, n) => operation(n + 1, 'Failed'))
+  expect(outdated([operation(0, 'Succeeded'), ...refused]).map(({ metadata }) => metadata.name)).toEqual(['o1'])
 })
 
 test('the operations of a deleted cluster are deleted too, but a failure and a Destroy stay readable for a while', async () => {

@@ -161,6 +161,35 @@ describe('what ends a drain early, and what does not', () => {
   })
 })
 
+describe('a forced drain and budgets', () => {
+  const ready = (name: string): TrimmedPod => ({
+    ...pod(name),
+    status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
+  })
+  const forced = (disruptionsAllowed: number, changes: Partial<DrainObserved> = {}) => {
+    const status = { disruptionsAllowed, expectedPods: 3, currentHealthy: 3, desiredHealthy: 3 - disruptionsAllowed }
+    const budgets = [{ metadata: { name: 'db', namespace: 'default', uid: 'db' }, spec: { selector: {} }, status }]
+    const policy = { ...DEFAULT_DRAIN_POLICY, onTimeout: 'Force' } as const
+    return planDrain(observe({ pods: [ready('a')], budgets, policy, recordedAsForced: new Set(), ...changes }), 300_000)
+  }
+
+  test('a pod is deleted despite its budget only once that is recorded, or once the record is full', () => {
+    expect(forced(0)).toMatchObject({ actions: [], forced: [{ uid: 'a', name: 'default/a', budget: 'default/db' }] })
+    expect(asked(forced(0, { recordedAsForced: new Set(['a']) }))).toEqual(['Delete a'])
+    expect(asked(forced(0, { recordedAsForced: undefined }))).toEqual(['Delete a'])
+  })
+
+  test('a budget that can spare the pod is not overridden, unless another node of the batch loses one too', () => {
+    expect(forced(1)).toMatchObject({ actions: [{ kind: 'Delete' }], forced: [] })
+    expect(forced(1, { otherPods: [ready('b')] }).forced).toMatchObject([{ uid: 'a' }])
+  })
+
+  test('a pod that is down already is not named', () => {
+    expect(forced(0, { pods: [{ ...pod('a'), status: { phase: 'Pending' } }] }).forced).toEqual([])
+    expect(forced(0, { node: { name: 'n1', reachable: false, machineOff: true } }).forced).toEqual([])
+  })
+})
+
 describe('nodes that do not answer', () => {
   test('pods of an unreachable kubelet are evicted, and not awaited beyond their grace period', () => {
     const node = { name: 'n1', reachable: false, machineOff: false }

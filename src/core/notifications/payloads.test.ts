@@ -24,3 +24,17 @@ test('blocked work has a PagerDuty alert of its own', () => {
     ['trigger', 'resolve'].map((action) => ({ event_action: action, dedup_key: 'kobe/u/blocked' })),
   )
 })
+
+test('the remedy of a failure reaches a person, however long the message is', () => {
+  const remedy = 'fix the cause, then run `kobe node rollout prod --resume`'
+  const operation = { name: 'op', uid: 'o', type: 'Rollout' }
+  const message = `NodeTimeout: worker-1 ${'x'.repeat(980)}`
+  const failure = { id: '', event: 'Failed', time: '', operation, reason: 'NodeTimeout', message, remedy } as const
+  const sentTo = (type: Receiver['type']) =>
+    payloadsFor({ name: 'one', type }, { namespace: 'n', name: 'prod', uid: 'u' }, failure)
+  const text = expect.stringMatching(/failed: worker-1 x+\. Next: fix the cause, .* --resume`$/)
+  expect(sentTo('webhook')).toMatchObject([{ message, remedy }])
+  expect(sentTo('slack')).toMatchObject([{ text }])
+  expect(sentTo('pagerDuty')).toMatchObject([{ payload: { summary: text } }])
+  expect(sentTo('pagerDuty')).toMatchObject([{ payload: { summary: expect.stringMatching(/^.{1024}$/) } }])
+})

@@ -1,11 +1,16 @@
 /** Whole screens of a terminal, compared with the reviewed files in `screens/`. To renew those, run vitest with `--update`, and read them. */
 
-import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
-import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { dirname } from 'node:path'
+import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
+import { DEPLOYMENTS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { refOf } from '../../../src/kube/client/request-path.ts'
+import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { runApp } from '../../support/fixtures/demo-workloads.ts'
+import { type FastDemo, startFastDemo } from '../../support/harness/fast-demo.ts'
 import type { MaintainWorld } from '../../support/harness/maintain-world.ts'
 import { startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { poolManifest, shop, startRevisionsWorld } from '../../support/harness/revisions-world.ts'
@@ -27,6 +32,8 @@ const steady = (screen: string): string =>
     // A drain may end between two updates.
     .replaceAll('(command', '(drain Ns, command')
     .replace(/(?<=maintain-)[\da-f]{8}/g, '8e186c2b')
+    .replace(/(?<=\b(op|rotate)-)[\da-f]{12}/g, '8e186c2b4a42')
+    .replace(/\d{4}-\d\d-\d\dT/g, '2026-03-02T')
     .replace(/-[b-df-hj-np-tv-xz\d]{10}-[a-z\d]{5}\b/g, '-5c9d7f6b8d-x2x4q')
     .replace(/(?<=not over) +|(?<=LASTED) +/g, '   ')
 
@@ -46,11 +53,8 @@ async function compare({ expect, task }: TestContext, run: Running, cause: strin
   expect(unwrapped(shown.screen).split(cause), shown.screen).toHaveLength(2)
 }
 
-const kobe = (line: string) =>
-  start('sh', ['-c', `exec ${onTerminal(`'${NODE}' '${pools.bin}' ${line}`)}`], {
-    cwd: pools.kobe.dir,
-    env: pools.kobe.env,
-  })
+const kobe = (line: string, { dir, env } = pools.kobe) =>
+  start('sh', ['-c', `exec ${onTerminal(`'${NODE}' '${pools.bin}' ${line}`)}`], { cwd: dir, env })
 
 test('help', (context) => compare(context, kobe('--help'), 'Global options', 0))
 
@@ -138,7 +142,74 @@ describe('kobe node maintain', { timeout: 300_000 }, () => {
     const metadata = { name: 'debug', namespace: 'default' }
     await world.client.create(PODS, { metadata, spec: { ...pinned, containers: [{ name: 'shell', image: 'shell' }] } })
     await until('the pod runs', async () => hasReadyCondition(await world.client.get(PODS, metadata)))
-    await compare(context, maintain(world, '--node worker-1'), 'DrainFailed', 9)
+    await compare(context, maintain(world, '--node worker-1'), 'no controller would recreate', 9)
+  })
+})
+
+// These tests share one demo, and run in order.
+describe('operations of a managed cluster', { timeout: 300_000 }, () => {
+  const RESUME = '`kobe node rollout demo --resume`'
+  const cleanup = new AsyncDisposableStack()
+  let demo: FastDemo
+  const inDemo = (line: string): Running => kobe(line, demo.kobe)
+
+  beforeAll(async () => {
+    demo = await startFastDemo(cleanup, { root: dirname(dirname(pools.bin)) })
+    // Where the demo's pods run differs from one start to the next, and so would the screens.
+    for (const one of (await demo.client.list(DEPLOYMENTS)).items) await demo.client.delete(DEPLOYMENTS, refOf(one))
+    for (const one of (await demo.client.list(STATEFUL_SETS)).items) await demo.client.delete(STATEFUL_SETS, refOf(one))
+    await until('the pods are gone', async () => (await demo.client.list(PODS, { namespace: 'default' })).items.length === 0)
+  }, 180_000)
+  afterAll(() => cleanup.disposeAsync())
+
+  test('rollout failed', async (context) => {
+    await demo.script({ [CLOUD_ANNOTATIONS.refuseStart]: 'worker-2' })
+    await compare(context, inDemo('node rollout demo --restart --group workers --max-unavailable 1'), RESUME, 9)
+  })
+
+  test('rollout failed in node status', async (context) => {
+    await until('the cluster is released', async () => (await demo.cluster()).status?.operation === undefined)
+    expect((await demo.cli('node rollout demo --restart --node worker-9')).code).toBe(11)
+    expect((await demo.cli('node rollout demo --group workers --disk 1')).code).toBe(11)
+    await compare(context, inDemo('node status demo'), RESUME, 0)
+  })
+
+  test('rollout failed in node explain', (context) => compare(context, inDemo('node explain demo'), RESUME, 0))
+
+  test('rollout failed in status', (context) => compare(context, inDemo('status'), RESUME, 0))
+
+  test('rollout failed in node report', async ({ task }) => {
+    const { output } = await demo.cli('node report demo')
+    const facts = output.slice(0, output.indexOf('\n## '))
+    await expect(steady(facts)).toMatchFileSnapshot(`screens/${task.name.replaceAll(' ', '-')}.txt`)
+    expect(facts).toContain(RESUME)
+  })
+
+  test('rollout resumed', async (context) => {
+    await demo.script({ [CLOUD_ANNOTATIONS.refuseStart]: null })
+    const before = (await demo.node('worker-1')).status?.nodeInfo?.bootID
+    await compare(context, inDemo('node rollout demo --resume'), 'has succeeded', 0)
+    expect((await demo.node('worker-1')).status?.nodeInfo?.bootID).toBe(before)
+    await demo.idle()
+  })
+
+  test('stop question', (context) => compare(context, inDemo('cluster stop demo'), 'Continue? [y/N]'))
+
+  const FORCE = 'node rotate demo --image v2 --node worker-1 --force-drain-after 5s'
+
+  test('forced drain question', async (context) => {
+    const labels = { app: 'ledger' }
+    await demo.patchNode('worker-1', { metadata: { labels } })
+    await runApp(demo, 'ledger', { nodeSelector: labels })
+    const metadata = { name: 'ledger', namespace: 'default' }
+    await demo.client.create(DISRUPTION_BUDGETS, { metadata, spec: { maxUnavailable: 0, selector: { matchLabels: labels } } })
+    await until('the plan knows the budget', async () => (await demo.cli(`${FORCE} --dry-run`)).output.includes('budget default/ledger'))
+    await compare(context, inDemo(FORCE), 'Continue? [y/N]')
+  })
+
+  test('forced drain', async (context) => {
+    await compare(context, inDemo(`${FORCE} --yes`), 'deleted default/ledger-0 despite budget default/ledger', 0)
+    expect((await demo.cli('node report demo')).output).toContain('| `default/ledger-0` | `default/ledger` |')
   })
 })
 

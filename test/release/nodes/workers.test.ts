@@ -169,7 +169,7 @@ describe.runIf(needs('kubectl', 'cluster'))(`real workers`, { timeout: PATIENCE_
       const restart = `node rollout lab --restart --restart-id dead-${provider} --max-unavailable 1`
       expect(await world.cli(restart)).toEqual({
         code: FAILED,
-        output: expect.stringMatching(/node1 +failed.*why: NodeTimeout: node1: /s),
+        output: expect.stringMatching(/node1 +failed.*why: node1: /s),
       })
       expect(world.machines.runs('node1')).toBe(false)
       expect(world.cordoned()).toEqual(['node1'])

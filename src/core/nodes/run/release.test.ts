@@ -113,6 +113,15 @@ describe('the end of a run', () => {
     expect(again.end.operation.status?.phase).toBe('Failed')
   })
 
+  it('a request that ends over its settings does not become the last operation, and never claims the cluster again', () => {
+    const start = heldNodes([...control, aMember('w1')], { lock: failed('SettingsRefused') })
+    const lastOperation = { name: 'real', uid: 'op-0', phase: 'Failed', finishedAt: '2026-01-01T00:00:00Z' } as const
+    const status = { ...start.cluster.status, lastOperation }
+    const { end } = toTheEnd({ ...start, cluster: { ...start.cluster, status } })
+    expect(end.cluster.status).toMatchObject({ lastOperation, lastRefused: { uid: 'op-1' } })
+    expect(toTheEnd({ ...end, operation: { ...end.operation, status: { phase: 'Running' } } }).actions).toEqual([])
+  })
+
   it('lastError is cleared when all went well', () => {
     const lock = { outcome: { phase: 'Succeeded' as const, reason: 'Succeeded', message: '' } }
     const start = heldNodes(control.concat(aMember('w1', upToDate)), { lock })

@@ -41,5 +41,5 @@ export function deletedPods({ lock, observed }: RunFacts): ForcedPod[] {
 export const describeDeletedPods = (facts: RunFacts): string[] =>
   titled(
     `Deleted despite a disruption budget${isFull(facts.lock) ? `, counting only the first ${MAX_RECORDED}` : ''}`,
-    deletedPods(facts).map(({ name }) => name),
+    [...new Set(deletedPods(facts).map(({ name }) => name))],
   )

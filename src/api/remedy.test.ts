@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest'
+import { withoutCode } from './causes.ts'
+import { type RemedySubject, remedyOf, remedyText } from './remedy.ts'
+
+const failed = (more: Partial<RemedySubject>): RemedySubject => ({
+  cluster: 'prod',
+  type: 'Rollout',
+  phase: 'Failed',
+  reason: 'DrainFailed',
+  ...more,
+})
+
+test.for<[Partial<RemedySubject>, string | undefined]>([
+  [{}, 'kobe node rollout prod --resume'],
+  [{ selector: { names: ['a'] } }, 'kobe node rollout prod --resume'],
+  [
+    { strategy: 'Replace', groups: ['gpu'], selector: { zones: ['a'], matchLabels: { disk: 'ssd' } } },
+    'kobe node rotate prod --group gpu --zone a --label disk=ssd',
+  ],
+  [
+    { strategy: 'Replace', selector: { names: Array.from({ length: 50 }, (_, n) => `worker-${n}`) } },
+    'kobe node rotate prod <the same selection of nodes>',
+  ],
+  [{ type: 'Upgrade', strategy: 'Replace', version: 'v1.37.0' }, 'kobe cluster upgrade prod --to v1.37.0'],
+  [{ type: 'Scale', group: 'gpu', size: 3 }, 'kobe cluster scale prod --group gpu --size 3'],
+  [{ type: 'Scale' }, 'kobe cluster show prod'],
+  [{ type: 'Stop' }, 'kobe cluster stop prod'],
+  [{ phase: 'Frozen' }, 'kobe node unfreeze prod'],
+  [{ phase: 'Frozen', cancelRequested: true }, undefined],
+  [{ refused: true }, undefined],
+  [{ phase: 'Succeeded' }, undefined],
+])('after %j, the command is %s', ([operation, command]) => {
+  expect(remedyOf(failed(operation))?.command).toBe(command)
+})
+
+test('a remedy says what to repair, and then what to run', () => {
+  expect(remedyText(failed({}))).toBe('remove what keeps the pods on the node, then run `kobe node rollout prod --resume`')
+})
+
+test('the reason code goes only where it begins a sentence', () => {
+  expect(withoutCode('Suspect: w1. NodeSuspect: pods fail', 'NodeSuspect')).toBe('Suspect: w1. pods fail')
+  expect(withoutCode('the hook said NoRoom: full', 'NoRoom')).toBe('the hook said NoRoom: full')
+})
