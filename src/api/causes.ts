@@ -3,6 +3,7 @@
  * `remedy.ts` adds the command that continues. Two causes are the same if their reasons and objects are, whatever their words.
  */
 import { someOf } from '../base/some-of.ts'
+import { NodeReason } from './v1alpha1/node-reasons.ts'
 
 export interface Cause {
   readonly reason: string
@@ -13,8 +14,8 @@ export interface Cause {
 export const causeKey = ({ reason, objects = [] }: Cause): string => [reason, ...objects].join(' ')
 
 /** Stored messages name the reason code before a failure, because scripts match it. People are shown the sentences alone. */
-export const withoutCode = (message: string, reason: string | undefined): string =>
-  reason === undefined ? message : message.replace(new RegExp(`(?<=^|\\. )${reason.replace(/\W/g, '')}: `), '')
+export const withoutCodes = (message: string): string =>
+  message.replace(/(?<=^|\. |Earlier: )(\w+): /g, (start, word) => (Object.hasOwn(NodeReason, word) ? '' : start))
 
 /** `kobe node maintain` and `kobe node retire` have options in place of a ManagedCluster's fields. */
 export type Driver = 'operator' | 'maintain' | 'retire'

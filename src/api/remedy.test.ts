@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withoutCode } from './causes.ts'
+import { withoutCodes } from './causes.ts'
 import { type RemedySubject, remedyOf, remedyText } from './remedy.ts'
 
 const failed = (more: Partial<RemedySubject>): RemedySubject => ({
@@ -38,6 +38,6 @@ test('a remedy says what to repair, and then what to run', () => {
 })
 
 test('the reason code goes only where it begins a sentence', () => {
-  expect(withoutCode('Suspect: w1. NodeSuspect: pods fail', 'NodeSuspect')).toBe('Suspect: w1. pods fail')
-  expect(withoutCode('the hook said NoRoom: full', 'NoRoom')).toBe('the hook said NoRoom: full')
+  expect(withoutCodes('Suspect: w1. NodeSuspect: pods fail')).toBe('Suspect: w1. pods fail')
+  expect(withoutCodes('the hook said NoRoom: full')).toBe('the hook said NoRoom: full')
 })

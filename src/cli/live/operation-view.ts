@@ -1,6 +1,6 @@
 /** What the live view needs to know of an operation. */
 
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { type RemedySubject, remedyText } from '../../api/remedy.ts'
 import { elapsed } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
@@ -68,8 +68,8 @@ export const nextStep = (operation: RemedySubject & Pick<OperationView, 'remedy'
   operation.remedy ?? remedyText(operation)
 
 /** Returns the message for a person to read. `-o wide` keeps its reason code. */
-export const plainMessage = ({ reason, message = '' }: Partial<OperationView>, isWide = false): string =>
-  isWide ? message : withoutCode(message, reason)
+export const plainMessage = ({ message = '' }: Partial<OperationView>, isWide = false): string =>
+  isWide ? message : withoutCodes(message)
 
 /** Such as `is running` or `has succeeded`. */
 export function phaseText({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string {

@@ -1,6 +1,6 @@
 /** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
 
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { resumeCommand } from '../../api/remedy.ts'
 import { describeBasis } from '../../client/describe-report.ts'
 import { KobeError } from '../../client/errors.ts'
@@ -84,10 +84,10 @@ function resultLine(ended: OperationView): string | undefined {
 /** The message of an ended operation, without the headline and the gaps that `printResult` has printed. */
 export function causeText(
   { format }: CommandContext,
-  { reason, message, result }: Partial<OperationView> = {},
+  { message, result }: Partial<OperationView> = {},
 ): string | undefined {
   if (format !== 'text' || message === undefined) return message
-  return withoutCode(result?.cause || message, reason)
+  return withoutCodes(result?.cause || message)
 }
 
 export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {

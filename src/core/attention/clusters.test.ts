@@ -5,8 +5,8 @@ import { clusterAttention } from './clusters.ts'
 
 const since = '1970-01-01T00:00:00Z'
 const hold = (kind: string) => ({ hold: { kind, since, cause: 'why' } })
-const failed = { phase: 'Failed', finishedAt: since }
-const blocked = { policy: { waiting: { stall: { blocked: true, since } } } }
+const failed = { phase: 'Failed', startedAt: since, finishedAt: since }
+const blocked = { policy: { waiting: { stall: { blocked: true, since, message: 'why' } } } }
 
 test.for<[string, object, object, number, string[]]>([
   ['a short pause', {}, hold('Paused'), 4, []],
@@ -27,7 +27,8 @@ test.for<[string, object, object, number, string[]]>([
     1,
     ['warning earlier-failure'],
   ],
-  ['the same a day later', blocked, failed, 1441, ['warning policy']],
+  ['a refused request', {}, { phase: 'Failed', finishedAt: since }, 1, []],
+  ['a failure a day later', blocked, failed, 1441, ['warning policy']],
   [
     'a node that was left out',
     {},
@@ -37,14 +38,14 @@ test.for<[string, object, object, number, string[]]>([
   ],
   [
     "Kobe's freeze after its operation",
-    { freezes: [{ name: 'kobe-autofreeze-a' }] },
+    { freezes: [{ name: 'kobe-autofreeze-a', reason: 'why' }] },
     {},
     1,
     ['warning freeze/kobe-autofreeze-a'],
   ],
 ])('%s', ([, status, progress, minutes, expected]) => {
   const cluster = { metadata: { name: 'a' }, spec: { policy: {} }, status } as ManagedCluster
-  const operation = { metadata: { name: 'op' }, spec: { type: 'Rollout' }, status: progress } as NodeOperation
+  const operation = { metadata: { name: 'op' }, spec: { type: 'Rollout', clusterRef: { name: 'a' } }, status: progress } as NodeOperation
   const entries = clusterAttention(cluster, operation, minutes * 60_000)
   expect(entries.map(({ severity, name }) => name.replace('cluster/a/', `${severity} `))).toEqual(expected)
 })

@@ -1,5 +1,5 @@
 /** What a managed cluster and its operation need a person for. All rules are collected. */
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { remedyOf, remedyOfFreeze } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -47,6 +47,7 @@ export function clusterAttention(
         ...found,
         name: `cluster/${name}/${found.name}`,
         cluster: name,
+        cause: withoutCodes(found.cause),
         objects: found.objects.slice(0, MOST_OBJECTS),
       }),
   )
@@ -160,7 +161,7 @@ function outcome({ name, operation, now }: Subject): Found[] {
         severity: 'warning',
         title: `${subject} failed`,
         reason: reasonOf(operation) ?? 'Unknown',
-        cause: result?.summary ?? withoutCode(message, reasonOf(operation)),
+        cause: result?.summary ?? message,
         objects: withNodes(operation),
       },
     ]

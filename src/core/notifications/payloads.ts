@@ -1,5 +1,5 @@
 /** What each type of receiver is sent. */
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { NOTIFICATION_EVENTS, type NotificationEvent, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { assertNever } from '../../base/assert-never.ts'
@@ -80,12 +80,12 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
 
 /** The message is cut to fit `maxLength`, so that the remedy after it is never lost. */
 function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = Number.POSITIVE_INFINITY): string {
-  const { event, operation, reason, message, remedy } = notification
+  const { event, operation, message, remedy } = notification
   const subject = operation === undefined ? 'Cluster' : `${operation.type} ${operation.name} on cluster`
   const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
   const next = remedy !== undefined && NEEDS_A_PERSON.includes(event) ? `. Next: ${remedy}` : ''
-  return `${headline}: ${withoutCode(message, reason)}`.slice(0, maxLength - next.length) + next
+  return `${headline}: ${withoutCodes(message)}`.slice(0, maxLength - next.length) + next
 }
 
 /** Otherwise a freeze reason could mention a whole channel or hide a link. */

@@ -170,7 +170,7 @@ describe('operations of a managed cluster', { timeout: 300_000 }, () => {
   test('rollout failed in node status', async (context) => {
     await until('the cluster is released', async () => (await demo.cluster()).status?.operation === undefined)
     expect((await demo.cli('node rollout demo --restart --node worker-9')).code).toBe(11)
-    expect((await demo.cli('node rollout demo --group workers --disk 1')).code).toBe(11)
+    expect((await demo.cli('node rollout demo --group workers --root-disk 1')).code).toBe(11)
     await compare(context, inDemo('node status demo'), RESUME, 0)
   })
 
