@@ -146,6 +146,7 @@ function readEnvironment(env) {
 		...optional("sshAgent", env["SSH_AUTH_SOCK"] || (process.platform === "win32" ? WINDOWS_AGENT : void 0)),
 		noColor: isSet(env["NO_COLOR"]),
 		plainTerminal: isSet(env["NO_COLOR"]) || isSet(env["CI"]) || env["TERM"] === "dumb",
+		isCi: isSet(env["CI"]),
 		namespace: env["OPERATOR_NAMESPACE"] || "kobe-system",
 		logLevel: parseLogLevel(env["KOBE_LOG_LEVEL"] || "info", "KOBE_LOG_LEVEL"),
 		...optional("kubeconfig", env["KUBECONFIG"]),

@@ -2402,6 +2402,36 @@ spec:
                         required:
                           - uid
                           - name
+                    forcedPods:
+                      description: The first 500 pods that a forced drain deletes despite a disruption budget. Each is stored before its deletion.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 500
+                      type: array
+                      items:
+                        description: One pod.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          name:
+                            description: Its namespace and name.
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                          budget:
+                            description: Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                        required:
+                          - uid
+                          - name
+                          - budget
                     preempted:
                       description: The latest Ready pods that successors of evicted pods have preempted.
                       x-kubernetes-list-type: map
@@ -3119,7 +3149,36 @@ spec:
                       - name
                       - since
                 lastOperation:
-                  description: The previous operation.
+                  description: The previous operation, not counting refused requests.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the NodeOperation.
+                      minLength: 1
+                      type: string
+                    uid:
+                      description: UID of the NodeOperation.
+                      minLength: 1
+                      type: string
+                    phase:
+                      type: string
+                      enum:
+                        - Succeeded
+                        - Failed
+                        - Cancelled
+                        - Superseded
+                      description: How it ended.
+                    finishedAt:
+                      description: When it released the cluster.
+                      format: date-time
+                      type: string
+                  required:
+                    - name
+                    - uid
+                    - phase
+                    - finishedAt
+                lastRefused:
+                  description: A later request that held the cluster, but ended over its settings before it touched a node.
                   type: object
                   properties:
                     name:

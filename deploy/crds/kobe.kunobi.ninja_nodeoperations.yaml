@@ -777,6 +777,36 @@ spec:
                         type: string
                   required:
                     - watchedUntil
+                forcedPods:
+                  description: The first 500 pods that a forced drain deleted despite a disruption budget.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - uid
+                  maxItems: 500
+                  type: array
+                  items:
+                    description: One pod.
+                    type: object
+                    properties:
+                      uid:
+                        description: Its UID.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                      name:
+                        description: Its namespace and name.
+                        minLength: 1
+                        maxLength: 317
+                        type: string
+                      budget:
+                        description: Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+                        minLength: 1
+                        maxLength: 317
+                        type: string
+                    required:
+                      - uid
+                      - name
+                      - budget
                 result:
                   description: Set when the operation ends. Each list has at most 50 entries.
                   type: object

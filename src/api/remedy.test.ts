@@ -34,7 +34,9 @@ test.for<[Partial<RemedySubject>, string | undefined]>([
 })
 
 test('a remedy says what to repair, and then what to run', () => {
-  expect(remedyText(failed({}))).toBe('remove what keeps the pods on the node, then run `kobe node rollout prod --resume`')
+  expect(remedyText(failed({}))).toBe(
+    'remove what keeps the pods on the node, then run `kobe node rollout prod --resume`',
+  )
 })
 
 test('the reason code goes only where it begins a sentence', () => {

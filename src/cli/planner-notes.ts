@@ -25,11 +25,11 @@ export function printCauses(
   output: Output,
   notes: readonly PlannerNote[],
   told: readonly (string | undefined)[],
-  { hasCodes = true } = {},
+  describe = ({ reason, message }: PlannerNote): string => `${reason}: ${message}`,
 ): void {
   const byMessage = new Map<string, PlannerNote[]>()
   for (const note of notes.filter(({ reason, about }) => about !== undefined || !told.includes(reason))) {
-    const text = hasCodes ? `${note.reason}: ${note.message}` : note.message
+    const text = describe(note)
     byMessage.set(text, [...(byMessage.get(text) ?? []), note])
   }
   if (byMessage.size > 0) output.line()

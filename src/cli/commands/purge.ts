@@ -16,10 +16,7 @@ export const purgeCommand = defineCommand({
     ['kobe purge --yes', 'skip the confirmation'],
     ['kobe purge --orphans-only', 'remove only the kubeconfigs of ended leases'],
   ],
-  options: [
-    YES_OPTION,
-    { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' },
-  ],
+  options: [YES_OPTION, { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' }],
   async run(context, input) {
     const api = await context.api()
     const recorded = recordedFiles(context, api)

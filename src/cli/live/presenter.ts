@@ -90,10 +90,7 @@ function textPresenter(
     for (const { message } of warnings.due(current, now, isLast))
       print({ label: 'warning: ', text: message, tone: 'busy' })
     if (current === undefined) return
-    for (const { uid, name, budget } of current.forcedPods ?? []) {
-      if (!deleted.has(uid)) print({ label: 'warning: ', text: `deleted ${name} despite budget ${budget}`, tone: 'bad' })
-      deleted.add(uid)
-    }
+    newDeletions(current, deleted).forEach(print)
     checklist.push(current, now).forEach(print)
     const turns = checklist.turns.filter(({ node }) => isInFlight(node))
     if (terminal)
@@ -126,6 +123,13 @@ function textPresenter(
       if (terminal && operation?.phase === 'Running') for (const line of waitLines(operation, checklist)) print(line)
     },
   }
+}
+
+/** Returns a warning for each pod of a forced drain that is not in `told` yet, and adds it there. */
+function newDeletions({ forcedPods = [] }: OperationView, told: Set<string>): Entry[] {
+  const news = forcedPods.filter(({ uid }) => !told.has(uid))
+  for (const { uid } of news) told.add(uid)
+  return news.map(({ name, budget }) => ({ label: 'warning: ', text: `deleted ${name} despite budget ${budget}`, tone: 'bad' }))
 }
 
 function waitLines(operation: OperationView, { turns }: Checklist): Entry[] {

@@ -119,6 +119,9 @@ function judged(
   throw failureOf(context, operation)
 }
 
+const howToResume = (operation: OperationView): string | undefined =>
+  operation.type === 'Rollout' || operation.type === 'Upgrade' ? `\`${resumeCommand(operation)}\` resumes it` : undefined
+
 function failureOf(context: CommandContext, operation: OperationView): UserError {
   const { phase, type, name, cluster, refused, lastError } = operation
   const message = causeText(context, operation)
@@ -129,10 +132,9 @@ function failureOf(context: CommandContext, operation: OperationView): UserError
       exitCode: EXIT.operationFailed,
     })
   }
-  const isResumable = type === 'Rollout' || type === 'Upgrade'
   return new UserError(`${type} ${name} of ${cluster} ${phaseText(operation)}`, {
     why: message,
-    fix: nextStep(operation) ?? (isResumable ? `\`${resumeCommand(operation)}\` resumes it` : undefined),
+    fix: nextStep(operation) ?? howToResume(operation),
     exitCode: EXIT.operationCancelled,
   })
 }

@@ -41,7 +41,15 @@ function operationRow(operation: OperationAnswer, now: number): string[] {
   const { name, cluster, type, progress, startedAt } = operation
   const begun = since(startedAt, now)
   const done = progress === undefined ? '-' : `${progress.done}/${progress.total}`
-  return [name, cluster, type, shownPhase(operation), done, begun === undefined ? '-' : `${begun} ago`, tookText(operation, now)]
+  return [
+    name,
+    cluster,
+    type,
+    shownPhase(operation),
+    done,
+    begun === undefined ? '-' : `${begun} ago`,
+    tookText(operation, now),
+  ]
 }
 
 function tookText(operation: OperationAnswer, now: number): string {

@@ -4699,6 +4699,10 @@ export interface Operations {
         message: string
       }[]
       /**
+       * Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.
+       */
+      forcesDrainAfter?: string
+      /**
        * Nodes in all batches.
        */
       totalNodes: number
@@ -5173,6 +5177,10 @@ export interface Operations {
          */
         message: string
       }[]
+      /**
+       * Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.
+       */
+      forcesDrainAfter?: string
       /**
        * Nodes in all batches.
        */
@@ -6070,6 +6078,10 @@ export interface Operations {
        */
       ended: boolean
       /**
+       * The request was turned down before it changed anything.
+       */
+      refused?: boolean
+      /**
        * The cluster's state during the operation.
        */
       state?:
@@ -6093,6 +6105,10 @@ export interface Operations {
        * Human-readable status.
        */
       message?: string
+      /**
+       * What to do about a failure or a freeze, as a sentence with commands in backticks.
+       */
+      remedy?: string
       /**
        * Set while the operation takes no further node down.
        */
@@ -6193,6 +6209,27 @@ export interface Operations {
          */
         watchedUntil: string
       }
+      /**
+       * The first 500 pods that a forced drain deleted despite a disruption budget.
+       *
+       * @maxItems 500
+       *
+       * Items: One pod.
+       */
+      forcedPods?: {
+        /**
+         * Its UID.
+         */
+        uid: string
+        /**
+         * Its namespace and name.
+         */
+        name: string
+        /**
+         * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+         */
+        budget: string
+      }[]
       /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
@@ -6908,6 +6945,10 @@ export interface Operations {
          */
         message: string
       }[]
+      /**
+       * Set if drains are forced: after this duration, pods are deleted regardless of disruption budgets.
+       */
+      forcesDrainAfter?: string
       /**
        * Nodes in all batches.
        */
@@ -7678,6 +7719,10 @@ export interface Operations {
          */
         ended: boolean
         /**
+         * The request was turned down before it changed anything.
+         */
+        refused?: boolean
+        /**
          * The cluster's state during the operation.
          */
         state?:
@@ -7701,6 +7746,10 @@ export interface Operations {
          * Human-readable status.
          */
         message?: string
+        /**
+         * What to do about a failure or a freeze, as a sentence with commands in backticks.
+         */
+        remedy?: string
         /**
          * Set while the operation takes no further node down.
          */
@@ -7801,6 +7850,27 @@ export interface Operations {
            */
           watchedUntil: string
         }
+        /**
+         * The first 500 pods that a forced drain deleted despite a disruption budget.
+         *
+         * @maxItems 500
+         *
+         * Items: One pod.
+         */
+        forcedPods?: {
+          /**
+           * Its UID.
+           */
+          uid: string
+          /**
+           * Its namespace and name.
+           */
+          name: string
+          /**
+           * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+           */
+          budget: string
+        }[]
         /**
          * Set when the operation ends. Each list has at most 50 entries.
          */
@@ -8401,6 +8471,10 @@ export interface Operations {
        */
       ended: boolean
       /**
+       * The request was turned down before it changed anything.
+       */
+      refused?: boolean
+      /**
        * The cluster's state during the operation.
        */
       state?:
@@ -8424,6 +8498,10 @@ export interface Operations {
        * Human-readable status.
        */
       message?: string
+      /**
+       * What to do about a failure or a freeze, as a sentence with commands in backticks.
+       */
+      remedy?: string
       /**
        * Set while the operation takes no further node down.
        */
@@ -8524,6 +8602,27 @@ export interface Operations {
          */
         watchedUntil: string
       }
+      /**
+       * The first 500 pods that a forced drain deleted despite a disruption budget.
+       *
+       * @maxItems 500
+       *
+       * Items: One pod.
+       */
+      forcedPods?: {
+        /**
+         * Its UID.
+         */
+        uid: string
+        /**
+         * Its namespace and name.
+         */
+        name: string
+        /**
+         * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+         */
+        budget: string
+      }[]
       /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
@@ -8928,6 +9027,10 @@ export interface Operations {
        */
       ended: boolean
       /**
+       * The request was turned down before it changed anything.
+       */
+      refused?: boolean
+      /**
        * The cluster's state during the operation.
        */
       state?:
@@ -8951,6 +9054,10 @@ export interface Operations {
        * Human-readable status.
        */
       message?: string
+      /**
+       * What to do about a failure or a freeze, as a sentence with commands in backticks.
+       */
+      remedy?: string
       /**
        * Set while the operation takes no further node down.
        */
@@ -9051,6 +9158,27 @@ export interface Operations {
          */
         watchedUntil: string
       }
+      /**
+       * The first 500 pods that a forced drain deleted despite a disruption budget.
+       *
+       * @maxItems 500
+       *
+       * Items: One pod.
+       */
+      forcedPods?: {
+        /**
+         * Its UID.
+         */
+        uid: string
+        /**
+         * Its namespace and name.
+         */
+        name: string
+        /**
+         * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+         */
+        budget: string
+      }[]
       /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
@@ -9453,6 +9581,10 @@ export interface Operations {
          */
         ended: boolean
         /**
+         * The request was turned down before it changed anything.
+         */
+        refused?: boolean
+        /**
          * The cluster's state during the operation.
          */
         state?:
@@ -9476,6 +9608,10 @@ export interface Operations {
          * Human-readable status.
          */
         message?: string
+        /**
+         * What to do about a failure or a freeze, as a sentence with commands in backticks.
+         */
+        remedy?: string
         /**
          * Set while the operation takes no further node down.
          */
@@ -9576,6 +9712,27 @@ export interface Operations {
            */
           watchedUntil: string
         }
+        /**
+         * The first 500 pods that a forced drain deleted despite a disruption budget.
+         *
+         * @maxItems 500
+         *
+         * Items: One pod.
+         */
+        forcedPods?: {
+          /**
+           * Its UID.
+           */
+          uid: string
+          /**
+           * Its namespace and name.
+           */
+          name: string
+          /**
+           * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+           */
+          budget: string
+        }[]
         /**
          * Set when the operation ends. Each list has at most 50 entries.
          */
@@ -10006,6 +10163,10 @@ export interface Operations {
          */
         ended: boolean
         /**
+         * The request was turned down before it changed anything.
+         */
+        refused?: boolean
+        /**
          * The cluster's state during the operation.
          */
         state?:
@@ -10029,6 +10190,10 @@ export interface Operations {
          * Human-readable status.
          */
         message?: string
+        /**
+         * What to do about a failure or a freeze, as a sentence with commands in backticks.
+         */
+        remedy?: string
         /**
          * Set while the operation takes no further node down.
          */
@@ -10129,6 +10294,27 @@ export interface Operations {
            */
           watchedUntil: string
         }
+        /**
+         * The first 500 pods that a forced drain deleted despite a disruption budget.
+         *
+         * @maxItems 500
+         *
+         * Items: One pod.
+         */
+        forcedPods?: {
+          /**
+           * Its UID.
+           */
+          uid: string
+          /**
+           * Its namespace and name.
+           */
+          name: string
+          /**
+           * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+           */
+          budget: string
+        }[]
         /**
          * Set when the operation ends. Each list has at most 50 entries.
          */
@@ -10669,6 +10855,10 @@ export interface Operations {
        */
       ended: boolean
       /**
+       * The request was turned down before it changed anything.
+       */
+      refused?: boolean
+      /**
        * The cluster's state during the operation.
        */
       state?:
@@ -10692,6 +10882,10 @@ export interface Operations {
        * Human-readable status.
        */
       message?: string
+      /**
+       * What to do about a failure or a freeze, as a sentence with commands in backticks.
+       */
+      remedy?: string
       /**
        * Set while the operation takes no further node down.
        */
@@ -10792,6 +10986,27 @@ export interface Operations {
          */
         watchedUntil: string
       }
+      /**
+       * The first 500 pods that a forced drain deleted despite a disruption budget.
+       *
+       * @maxItems 500
+       *
+       * Items: One pod.
+       */
+      forcedPods?: {
+        /**
+         * Its UID.
+         */
+        uid: string
+        /**
+         * Its namespace and name.
+         */
+        name: string
+        /**
+         * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+         */
+        budget: string
+      }[]
       /**
        * Set when the operation ends. Each list has at most 50 entries.
        */
@@ -12310,6 +12525,10 @@ export interface Operations {
          */
         ended: boolean
         /**
+         * The request was turned down before it changed anything.
+         */
+        refused?: boolean
+        /**
          * The cluster's state during the operation.
          */
         state?:
@@ -12333,6 +12552,10 @@ export interface Operations {
          * Human-readable status.
          */
         message?: string
+        /**
+         * What to do about a failure or a freeze, as a sentence with commands in backticks.
+         */
+        remedy?: string
         /**
          * Set while the operation takes no further node down.
          */
@@ -12433,6 +12656,27 @@ export interface Operations {
            */
           watchedUntil: string
         }
+        /**
+         * The first 500 pods that a forced drain deleted despite a disruption budget.
+         *
+         * @maxItems 500
+         *
+         * Items: One pod.
+         */
+        forcedPods?: {
+          /**
+           * Its UID.
+           */
+          uid: string
+          /**
+           * Its namespace and name.
+           */
+          name: string
+          /**
+           * Namespace and name of the PodDisruptionBudget that did not allow its eviction.
+           */
+          budget: string
+        }[]
         /**
          * Set when the operation ends. Each list has at most 50 entries.
          */

@@ -145,8 +145,9 @@ export class Drains {
       budgets: session.budgets.snapshot(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
+    const forced = facts && isForced(facts) ? [...this.#drains.keys()] : []
     const podsBeside = (name: string) =>
-      [...this.#drains.keys()].flatMap((other) => (other === name ? [] : session.pods.byIndex(BY_NODE, other)))
+      forced.flatMap((other) => (other === name ? [] : session.pods.byIndex(BY_NODE, other)))
     return members.flatMap(({ name, node, machine }) => {
       const drain = this.#drains.get(name)
       if (drain === undefined || node === undefined) return []
@@ -162,7 +163,7 @@ export class Drains {
             : [],
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
         pods: session.pods.byIndex(BY_NODE, name),
-        otherPods: facts && isForced(facts) ? podsBeside(name) : [],
+        otherPods: podsBeside(name),
         attachedClaims: this.#volumes.claimsOn(name),
       }
     })

@@ -45,7 +45,11 @@ test.for<[string, object, object, number, string[]]>([
   ],
 ])('%s', ([, status, progress, minutes, expected]) => {
   const cluster = { metadata: { name: 'a' }, spec: { policy: {} }, status } as ManagedCluster
-  const operation = { metadata: { name: 'op' }, spec: { type: 'Rollout', clusterRef: { name: 'a' } }, status: progress } as NodeOperation
+  const operation = {
+    metadata: { name: 'op' },
+    spec: { type: 'Rollout', clusterRef: { name: 'a' } },
+    status: progress,
+  } as NodeOperation
   const entries = clusterAttention(cluster, operation, minutes * 60_000)
   expect(entries.map(({ severity, name }) => name.replace('cluster/a/', `${severity} `))).toEqual(expected)
 })

@@ -108,7 +108,9 @@ function expired(situation: DrainState): DrainPlan {
   if (observed.policy.onTimeout === 'Skip') return ending(situation, 'Skipped')
   if (observed.policy.onTimeout === 'Fail' || now >= observed.operationDeadline) return ending(situation, 'Failed')
   const forced = forcedPods(situation)
-  const unrecorded = new Set(forced.map(({ uid }) => uid).filter((uid) => observed.recordedAsForced?.has(uid) === false))
+  const unrecorded = new Set(
+    forced.map(({ uid }) => uid).filter((uid) => observed.recordedAsForced?.has(uid) === false),
+  )
   const deletions = left
     .filter((pod) => !isDeleting(pod) && !unrecorded.has(pod.metadata.uid) && mayAskAgain(situation, pod))
     .map((pod): DrainAction => ({ kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: shortGrace(observed, pod) }))

@@ -91,7 +91,11 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
     operation: ref,
     ...(event === 'Started'
       ? { reason: NodeReason.Entered, message: 'the operation has started' }
-      : { reason: ready?.reason ?? event, ...reportOf(status?.message ?? event, now, status), ...(remedy && { remedy }) }),
+      : {
+          reason: ready?.reason ?? event,
+          ...reportOf(status?.message ?? event, now, status),
+          ...(remedy && { remedy }),
+        }),
   }))
   return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
 }

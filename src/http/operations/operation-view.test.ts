@@ -45,7 +45,9 @@ it('advises --resume only while no later operation has started, which that would
     view(failed, NOW, { status: { lastOperation: { name: 'other', uid, finishedAt } } } as ManagedCluster).remedy
   expect(remedyAfter('u', failed.finishedAt)).toContain('`kobe node rollout prod --resume`')
   expect(remedyAfter('earlier', SINCE)).toContain('--resume')
-  expect(remedyAfter('later', '2026-01-01T00:09:00Z')).toBe('see `kobe node status prod`, because other has started since')
+  expect(remedyAfter('later', '2026-01-01T00:09:00Z')).toBe(
+    'see `kobe node status prod`, because other has started since',
+  )
 })
 
 it('marks a request that failed before it started as refused, and keeps its phase', () => {

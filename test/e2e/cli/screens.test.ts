@@ -158,7 +158,10 @@ describe('operations of a managed cluster', { timeout: 300_000 }, () => {
     // Where the demo's pods run differs from one start to the next, and so would the screens.
     for (const one of (await demo.client.list(DEPLOYMENTS)).items) await demo.client.delete(DEPLOYMENTS, refOf(one))
     for (const one of (await demo.client.list(STATEFUL_SETS)).items) await demo.client.delete(STATEFUL_SETS, refOf(one))
-    await until('the pods are gone', async () => (await demo.client.list(PODS, { namespace: 'default' })).items.length === 0)
+    await until(
+      'the pods are gone',
+      async () => (await demo.client.list(PODS, { namespace: 'default' })).items.length === 0,
+    )
   }, 180_000)
   afterAll(() => cleanup.disposeAsync())
 
@@ -202,8 +205,13 @@ describe('operations of a managed cluster', { timeout: 300_000 }, () => {
     await demo.patchNode('worker-1', { metadata: { labels } })
     await runApp(demo, 'ledger', { nodeSelector: labels })
     const metadata = { name: 'ledger', namespace: 'default' }
-    await demo.client.create(DISRUPTION_BUDGETS, { metadata, spec: { maxUnavailable: 0, selector: { matchLabels: labels } } })
-    await until('the plan knows the budget', async () => (await demo.cli(`${FORCE} --dry-run`)).output.includes('budget default/ledger'))
+    await demo.client.create(DISRUPTION_BUDGETS, {
+      metadata,
+      spec: { maxUnavailable: 0, selector: { matchLabels: labels } },
+    })
+    await until('the plan knows the budget', async () =>
+      (await demo.cli(`${FORCE} --dry-run`)).output.includes('budget default/ledger'),
+    )
     await compare(context, inDemo(FORCE), 'Continue? [y/N]')
   })
 

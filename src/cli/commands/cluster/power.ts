@@ -59,7 +59,8 @@ export const destroyCommand = powerCommand({
 
 async function askForName(context: CommandContext, cluster: string): Promise<void> {
   const { ask } = context
-  if (ask === undefined || !isAttended(context)) throw usageError(`destroy would destroy every machine of ${cluster}`, 'add --yes')
+  if (ask === undefined || !isAttended(context))
+    throw usageError(`destroy would destroy every machine of ${cluster}`, 'add --yes')
   const answer = await ask(`This destroys every machine of ${cluster}. Type its name to go on: `)
   if (answer.trim() !== cluster) throw new UserError('nothing is destroyed', { why: 'another name was typed' })
 }

@@ -35,7 +35,7 @@ export const explainOperationCommand = defineCommand({
         ({ about }) => !operation.nodes.some(({ name }) => name === about),
       )
       if (format === 'wide') printCauses(output, others, [])
-      else printCauses(output, essential(others), reasonsShown(operation), { hasCodes: false })
+      else printCauses(output, essential(others), reasonsShown(operation), ({ message }) => message)
     })
   },
 })

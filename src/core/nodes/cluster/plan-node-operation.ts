@@ -53,7 +53,9 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const facts = mine ? withDeadNodesDrained(runFacts(observed, lock, now)) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
-    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, withForcedPods(facts, planGuarded(facts))))
+    facts === undefined
+      ? planClaim(observed, now)
+      : withSettingsWarning(facts, stayFrozen(facts, withForcedPods(facts, planGuarded(facts))))
   return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],

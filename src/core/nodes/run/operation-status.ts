@@ -63,7 +63,7 @@ function progressOf({ operation, step, now, facts }: StatusInput): NodeOperation
     nodes: nodes.length === 0 ? undefined : nodes,
     message: fitStatus(step.message),
     hold: holdOf(step, before.hold, now),
-    forcedPods: facts === undefined ? before.forcedPods : bounded(deletedPods(facts)),
+    forcedPods: forcedPodsOf(facts, before),
     result: step.result,
     conditions: conditionsOf(operation, step, { phase, now }),
   })
@@ -75,6 +75,9 @@ const holdOf = ({ hold }: Step, before: OperationHold | undefined, now: number):
     cause: fitStatus(hold.cause),
     since: before?.kind === hold.kind ? before.since : formatTimestamp(now),
   }
+
+const forcedPodsOf = (facts: RunFacts | undefined, before: NodeOperationStatus): NodeOperationStatus['forcedPods'] =>
+  facts === undefined ? before.forcedPods : bounded(deletedPods(facts))
 
 const activePhase = (facts: RunFacts | undefined): OperationPhase =>
   facts === undefined ? OperationPhase.Pending : OperationPhase.Running

@@ -93,7 +93,9 @@ describe('the end of a run', () => {
     const { actions, end } = toTheEnd(start)
     expect(actions).toEqual(['ReleaseNode w1', 'SetCluster', 'RemoveFinalizer'])
     expect(end.members.find(({ name }) => name === 'w2')?.node?.cordon).toBe('ours')
-    expect(end.cluster.status?.lastError).toContain('the machine of w2 is running, but its Node is not Ready, and the node stays cordoned')
+    expect(end.cluster.status?.lastError).toContain(
+      'the machine of w2 is running, but its Node is not Ready, and the node stays cordoned',
+    )
     expect(end.cluster.status?.state).toBe('Alert')
   })
 

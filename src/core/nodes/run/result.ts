@@ -97,10 +97,7 @@ export function remainingFailure(facts: RunFacts): string[] {
 }
 
 export const finalMessage = (facts: RunFacts, outcome: Outcome): string =>
-  [
-    alarms(facts).length > 0 && headline(facts, outcome),
-    details(facts, outcome, describeInterruptions(facts)),
-  ]
+  [alarms(facts).length > 0 && headline(facts, outcome), details(facts, outcome, describeInterruptions(facts))]
     .filter(Boolean)
     .join('. ')
 

@@ -89,7 +89,12 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
     async (request) => {
       const found = await visible(request)
       return await shared(`${found.metadata.uid}/${found.status?.phase}`, async () =>
-        operationReport(found, await deps.readTimeline(found), deps.clock.now(), clusters.peek(found.spec.clusterRef.name)),
+        operationReport(
+          found,
+          await deps.readTimeline(found),
+          deps.clock.now(),
+          clusters.peek(found.spec.clusterRef.name),
+        ),
       )
     },
   )
