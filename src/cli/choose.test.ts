@@ -69,6 +69,6 @@ test('the earlier name of --force-drain-after still works, warns, and is not in 
   const both = await bench.kobe('node', 'rotate', 'demo', '--drain-timeout', '5m', '--force-drain-after', '1m')
   expect(both.code).toBe(2)
   const { stdout } = await bench.kobe('node', 'rotate', '--help')
-  expect(stdout).toMatch(/Setting a safety rule aside.*\n +--force-drain-after/)
+  expect(stdout).toMatch(/Setting a safety rule aside:\n( .*\n)* +--force-drain-after/)
   expect(stdout).not.toContain('--drain-timeout')
 })

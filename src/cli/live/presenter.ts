@@ -129,7 +129,11 @@ function textPresenter(
 function newDeletions({ forcedPods = [] }: OperationView, told: Set<string>): Entry[] {
   const news = forcedPods.filter(({ uid }) => !told.has(uid))
   for (const { uid } of news) told.add(uid)
-  return news.map(({ name, budget }) => ({ label: 'warning: ', text: `deleted ${name} despite budget ${budget}`, tone: 'bad' }))
+  return news.map(({ name, budget }) => ({
+    label: 'warning: ',
+    text: `deleted ${name} despite budget ${budget}`,
+    tone: 'bad',
+  }))
 }
 
 function waitLines(operation: OperationView, { turns }: Checklist): Entry[] {

@@ -120,7 +120,9 @@ function judged(
 }
 
 const howToResume = (operation: OperationView): string | undefined =>
-  operation.type === 'Rollout' || operation.type === 'Upgrade' ? `\`${resumeCommand(operation)}\` resumes it` : undefined
+  operation.type === 'Rollout' || operation.type === 'Upgrade'
+    ? `\`${resumeCommand(operation)}\` resumes it`
+    : undefined
 
 function failureOf(context: CommandContext, operation: OperationView): UserError {
   const { phase, type, name, cluster, refused, lastError } = operation

@@ -28,7 +28,11 @@ export async function previewOrRun(
 }
 
 /** The plan tells whether a drain is forced, because `drain.onTimeout` of the cluster forces it without any option. */
-export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: { readonly cluster: string; readonly forcesDrainAfter?: string | undefined }): Promise<void> {
+export async function askBeforeForcing(
+  context: CommandContext,
+  input: CommandInput,
+  plan: { readonly cluster: string; readonly forcesDrainAfter?: string | undefined },
+): Promise<void> {
   const { cluster, forcesDrainAfter } = plan
   if (forcesDrainAfter === undefined) return
   const harm = `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets.`

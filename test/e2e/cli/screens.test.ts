@@ -2,7 +2,7 @@
 
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from 'vitest'
-import { DEPLOYMENTS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
+import { DAEMON_SETS, DEPLOYMENTS, STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
@@ -31,6 +31,10 @@ const steady = (screen: string): string =>
     .replace(/\b(\d+m )?\d+( ?s)\b/g, 'N$2')
     // A drain may end between two updates.
     .replaceAll('(command', '(drain Ns, command')
+    // A stage that takes less than a second is not listed.
+    .replace(/ \((drain|change) Ns(, change Ns)?\)/g, '')
+    // After what needs attention, `kobe status` names the version and a temporary folder.
+    .replace(/\n\nEndpoint .*/s, '')
     .replace(/(?<=maintain-)[\da-f]{8}/g, '8e186c2b')
     .replace(/(?<=\b(op|rotate)-)[\da-f]{12}/g, '8e186c2b4a42')
     .replace(/\d{4}-\d\d-\d\dT/g, '2026-03-02T')
@@ -142,7 +146,7 @@ describe('kobe node maintain', { timeout: 300_000 }, () => {
     const metadata = { name: 'debug', namespace: 'default' }
     await world.client.create(PODS, { metadata, spec: { ...pinned, containers: [{ name: 'shell', image: 'shell' }] } })
     await until('the pod runs', async () => hasReadyCondition(await world.client.get(PODS, metadata)))
-    await compare(context, maintain(world, '--node worker-1'), 'no controller would recreate', 9)
+    await compare(context, maintain(world, '--node worker-1'), '2 pods left', 9)
   })
 })
 
@@ -158,6 +162,7 @@ describe('operations of a managed cluster', { timeout: 300_000 }, () => {
     // Where the demo's pods run differs from one start to the next, and so would the screens.
     for (const one of (await demo.client.list(DEPLOYMENTS)).items) await demo.client.delete(DEPLOYMENTS, refOf(one))
     for (const one of (await demo.client.list(STATEFUL_SETS)).items) await demo.client.delete(STATEFUL_SETS, refOf(one))
+    for (const one of (await demo.client.list(DAEMON_SETS)).items) await demo.client.delete(DAEMON_SETS, refOf(one))
     await until(
       'the pods are gone',
       async () => (await demo.client.list(PODS, { namespace: 'default' })).items.length === 0,

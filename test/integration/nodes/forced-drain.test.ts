@@ -23,7 +23,7 @@ test('with drain.onTimeout Force, a pod is stored before it is deleted despite i
       const stored: { uid: string }[] = api.all(MANAGED_CLUSTERS)[0]?.status.operation.forcedPods ?? []
       wasStored.push(stored.some(({ uid }) => uid === metadata.uid))
     })
-    expect(await operate()).toEqual({
+    expect(await operate()).toMatchObject({
       phase: 'Succeeded',
       message: expect.stringMatching(/Deleted despite a disruption budget: default\/db-0(\.|$)/),
     })

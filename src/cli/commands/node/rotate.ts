@@ -61,7 +61,10 @@ export const rotateCommand = defineCommand({
     if (input.options['dryRun'] === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
     // Servers up to 0.6 do not say in the plan that the drain is forced.
-    await askBeforeForcing(context, input, { cluster: plan.cluster, forcesDrainAfter: body.drainTimeout ?? plan.forcesDrainAfter })
+    await askBeforeForcing(context, input, {
+      cluster: plan.cluster,
+      forcesDrainAfter: body.drainTimeout ?? plan.forcesDrainAfter,
+    })
     return await createAndFollow(context, params.name, { ...following, forecast }, (idempotencyKey, options) =>
       context.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
     )
