@@ -15,7 +15,7 @@ export interface RemedySubject
   readonly cancelRequested?: boolean | undefined
 }
 
-export interface Remedy {
+interface Remedy {
   /** What to do before the command. */
   readonly advice: string
   /** Absent for a refused request, because only its author knows what was meant. */
