@@ -15,10 +15,12 @@ import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { atOnce } from '../../../base/steps.ts'
 import { DEFAULT_DRAIN_POLICY } from '../../drain/model.ts'
 import { planDrain } from '../../drain/plan-drain.ts'
+import { heldFindings } from '../batches/blocked-nodes.ts'
 import { pickBatch, workOf } from '../batches/pick-batch.ts'
 import { planNodeOperation } from '../cluster/plan-node-operation.ts'
 import { recordGaps } from '../gaps/record-gaps.ts'
 import { workloadOf } from '../limits/workload.ts'
+import { dryRun } from '../preview/dry-run.ts'
 import { foresee, workloadNotes } from '../preview/planned-workloads.ts'
 import { successorWait } from '../run/drain-overrides.ts'
 import { runFacts } from '../state/run-facts.ts'
@@ -128,6 +130,24 @@ describe('the last Ready replica', () => {
     expect(kept(pods, objects, { batch: ['w1'] })).toEqual(expected)
     const facts = factsOf(pods, objects, {})
     expect(pickBatch(facts, workOf(facts))?.members[0]?.name).toBe(first)
+  })
+
+  test.each([
+    ['needs no repair while its successor starts', starting, { ready: 3 }, 0],
+    ['blocks the other members if its successor crashes', crashing, { ready: 3 }, 2],
+    ['blocks the other members if the workload was short before', starting, { ready: 2 }, 2],
+    ['blocks the other members if it fails after the recovery', starting, { ready: 3, recovered: true }, 2],
+  ])('in a plan, a member that the running operation has moved %s', (_title, unready, record, blocked) => {
+    const member = { owner: 'web', ownerKind: 'StatefulSet' }
+    const objects = { deployments: [], statefulSets: [web({ replicas: 3 })] }
+    // The first member keeps the others from being recreated, and the last one leaves them a bare majority.
+    for (const moved of [0, 2]) {
+      const pods = NAMES.map((node, index) => pod(`web-${index}`, node, member))
+      const { observed } = factsOf(pods.with(moved, unready(pods[moved]!)), objects, {
+        lock: { workloads: [{ uid: 'web', ...record }] },
+      })
+      expect(heldFindings(dryRun(observed, { type: 'Rollout' }, T0))).toHaveLength(blocked)
+    }
   })
 
   test.each([

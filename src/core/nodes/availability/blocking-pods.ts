@@ -7,25 +7,49 @@ import { needsNewPlace } from '../../drain/filters.ts'
 import { podName } from '../../drain/pod.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import type { ClusterNode } from '../model.ts'
+import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { isForced, isServing, type RunFacts } from '../state/run-facts.ts'
 import { awaitedDaemonSets, doomedDaemons } from './daemons.ts'
 import { hasUnbudgetedMembers, type PodSet, setsOf, workloadSet } from './pod-sets.ts'
+import { podState } from './pod-state.ts'
 import { ownPodsRefusal } from './refusals/refusals.ts'
 import { startsFirst, stuckRestart } from './start-first.ts'
 import { healthOfPod, workloadHealth } from './workload-health.ts'
-import { findWorkload, isReadyPod, nodeNameOf, podsOfController, podsOn, type Workload } from './workloads.ts'
+import {
+  findWorkload,
+  isReadyPod,
+  nodeNameOf,
+  podsOfController,
+  podsOn,
+  type Workload,
+  workloadOfPod,
+  workloadRecords,
+} from './workloads.ts'
 
 export const mustStay = (pod: TrimmedPod, why: string): Problem => ({
   reason: NodeReason.PodMustStay,
   message: `${podName(pod)} ${why}`,
 })
 
+/**
+ * Returns true in a plan if the operation that holds the cluster has evicted pods of a healthy workload, and waits for their successors.
+ * That operation starts no batch until they are Ready, so they block none of its later nodes, and nobody has to repair them.
+ */
+function isBeingMoved(facts: RunFacts, workload: Workload | undefined): boolean {
+  const running = lockOf(facts.observed.cluster)
+  if (workload === undefined || running === undefined || running.uid === facts.lock.uid) return false
+  const { ready = 0, recovered } = workloadRecords(running).get(workload.uid) ?? {}
+  if (recovered || ready < workload.wanted) return false
+  return workloadHealth(facts, workload).unready.every((pod) => podState(facts, pod).kind !== 'Failing')
+}
+
 const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.split('-').at(-1))
 
 /** The Ready members that a StatefulSet would not recreate, because an earlier member on another node is not Ready. */
 export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
   if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
+  if (isBeingMoved(facts, workload)) return []
   const { ready, unreadyOnNodes, mayBlock } = workloadHealth(facts, workload)
   return (mayBlock ? ready : []).filter((pod) =>
     unreadyOnNodes.some((other) => ordinalOf(other) < ordinalOf(pod) && nodeNameOf(other) !== nodeNameOf(pod)),
@@ -39,6 +63,7 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
       ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
       : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floor.count
   const floor = setsOf(facts, pod).find(isReached)?.floor
+  if (floor !== undefined && floor.kind !== 'Refusal' && isBeingMoved(facts, workloadOfPod(facts, pod))) return undefined
   const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
   return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
 }
