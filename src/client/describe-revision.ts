@@ -7,6 +7,12 @@ type Pool = Answer<'getPool'>
 export const describeJobs = ({ jobs }: Revision): string =>
   jobs === undefined ? 'no jobs' : `${jobs.passed} passed, ${jobs.failed} failed`
 
+/** A revision that an earlier release has recorded names only the field of the version. */
+export function changesOf({ changes, version }: Revision): readonly string[] {
+  if (version === undefined) return changes
+  return [`Kubernetes ${version.from} to ${version.to}`, ...changes.filter((path) => path !== 'spec.cluster.version')]
+}
+
 export const remarksOn = ({ current, undone, stored }: Revision): string[] =>
   [current && 'current', undone && 'undone', !stored && !current && 'not stored'].filter(
     (remark) => typeof remark === 'string',

@@ -17,6 +17,12 @@ export const RevisionSchema = object('One change of the spec hash or of the read
   createdAt: timestamp('When Kobe first saw it.'),
   source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
   changes: optional(list('The first changed fields.', text('The path of a field, without its value.'))),
+  version: optional(
+    object('Set if it changed the Kubernetes version. No other value of a template is recorded.', {
+      from: text('The version before.'),
+      to: text('The version after.'),
+    }),
+  ),
   specHash: text('Spec hash of its members.', SPEC_HASH),
   template: text('Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.', SPEC_HASH),
   gates: optional(text('Digest of its readiness gates.', SPEC_HASH)),

@@ -72,6 +72,12 @@ export function describedInputs(inputs: SpecHashInputs, spec: PoolSpec): SpecHas
 export const changedPaths = (before: SpecHashInputs, after: SpecHashInputs): string[] =>
   abridged(allPaths(before, after))
 
+/** A version is no secret, and is what people want to know of an upgrade. */
+export function changedVersion(before: SpecHashInputs, after: SpecHashInputs): Revision['version'] {
+  const [from, to] = [before, after].map(({ spec }) => spec.cluster?.version.slice(0, MAX_PATH_LENGTH))
+  return from === undefined || to === undefined || from === to ? undefined : { from, to }
+}
+
 /** Returns the changes from `pinned` to `undone` that `edited` has left as they were. */
 export function remainingChanges(pinned: SpecHashInputs, undone: SpecHashInputs, edited: SpecHashInputs): string[] {
   return abridged(untouchedBy(allPaths(pinned, undone), allPaths(undone, edited)))

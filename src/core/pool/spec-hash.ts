@@ -41,6 +41,7 @@ export interface Named {
 export interface SpecHashInputs {
   readonly spec: {
     readonly backend: BackendInput
+    readonly cluster?: PoolSpec['cluster']
     readonly addons: readonly Named[]
     readonly bootstraps: readonly Named[]
     readonly [field: string]: unknown

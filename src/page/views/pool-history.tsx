@@ -1,5 +1,5 @@
 /** The revisions of a pool, newest first. */
-import { describeJobs, remarksOn } from '../../client/describe-revision.ts'
+import { changesOf, describeJobs, remarksOn } from '../../client/describe-revision.ts'
 import { type Item, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Loading, Notice } from '../parts/layout.tsx'
@@ -27,7 +27,7 @@ export function History({ pool }: { pool: Item<'pools'> }) {
               <Badge state={revision.outcome} />
             </span>
             <span class="muted">{[...remarksOn(revision), describeJobs(revision)].join(' · ')}</span>
-            <span>{revision.changes.join(', ')}</span>
+            <span>{changesOf(revision).join(', ')}</span>
             <span class="muted end">{momentOf(revision.createdAt)}</span>
           </li>
         ))}

@@ -70,6 +70,7 @@ it('keeps ten revisions with an Event for each, and only as many templates as th
   await world.reaches(1)
   for (let number = 2; number <= 16; number += 1) await world.roll(number)
   expect(world.status()?.revisions?.map(({ number }) => number)).toEqual([7, 8, 9, 10, 11, 12, 13, 14, 15, 16])
+  expect(currentRevision(world.status())?.version).toEqual({ from: 'v1.35.15', to: 'v1.35.16' })
   await world.until('ten templates are stored', () => secretsOf(world, 'a').length === 10)
   await world.operator().deps.recorder.flush()
   const { items } = await world.client.list(EVENTS, { namespace: world.namespace })

@@ -1,7 +1,7 @@
 /** `kobe pool status` and `kobe pool history`. */
 
 import { shortDuration } from '../../../base/short-duration.ts'
-import { describeJobs, remarksOn } from '../../../client/describe-revision.ts'
+import { changesOf, describeJobs, remarksOn } from '../../../client/describe-revision.ts'
 import { POOL_ARGUMENT, poolArgument } from '../../choose-pool.ts'
 import { defineCommand } from '../../define-command.ts'
 import { followOptions, printUpgrade, showUntilResult, UPGRADE_WAIT_OPTIONS } from '../../pools/show-upgrade.ts'
@@ -39,12 +39,8 @@ export const historyCommand = defineCommand({
     const name = await poolArgument(context, input, 'history')
     return await output.result(await call('getPoolHistory', { params: { name } }), (revisions) => {
       const rows = revisions.flatMap((revision) => {
-        const {
-          number,
-          createdAt,
-          outcome,
-          changes: [first = '', ...more],
-        } = revision
+        const { number, createdAt, outcome } = revision
+        const [first = '', ...more] = changesOf(revision)
         const age = shortDuration(Math.max(0, Date.now() - Date.parse(createdAt)))
         const cells = [String(number), age, [outcome, ...remarksOn(revision)].join(', '), describeJobs(revision)]
         return [[...cells, first], ...more.map((change) => [...cells.map(() => ''), change])]

@@ -9,7 +9,7 @@ import { driftOf } from '../drift.ts'
 import type { PoolFacts } from '../facts.ts'
 import type { KnownHash, LeaseReports, PoolObserved } from '../observed.ts'
 import type { Proof } from '../proof.ts'
-import { changedPaths, changedSources } from '../spec-change.ts'
+import { changedPaths, changedSources, changedVersion } from '../spec-change.ts'
 import type { Build, History } from './history.ts'
 import {
   currentRevision,
@@ -95,7 +95,7 @@ function changeSince(
   { pool, specHash, templates }: PoolObserved,
   last: Revision | undefined,
   build: Build,
-): Pick<Revision, 'source' | 'changes'> {
+): Pick<Revision, 'source' | 'changes' | 'version'> {
   if (last === undefined || specHash.state !== 'known') return { source: 'Initial' }
   if (isSameContent({ ...build, ...last }, build))
     return { source: last.restart === build.restart ? 'Kobe' : 'Restart' }
@@ -105,6 +105,7 @@ function changeSince(
   return omitUndefined({
     source: sources.includes('bootstraps') && !sources.includes('spec') ? 'BootstrapConfig' : 'Spec',
     changes: before && specHash.inputs && changedPaths(before, specHash.inputs),
+    version: before && specHash.inputs && changedVersion(before, specHash.inputs),
   })
 }
 
