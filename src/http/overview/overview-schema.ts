@@ -27,7 +27,7 @@ const PoolItem = object('One pool.', {
   ),
   floor: count('Ready members that an upgrade must leave.'),
   notes: array("The planner's current notes, one for each reason.", NoteView),
-  may: may(['lease']),
+  may: may(['lease', 'undo', 'pause', 'resume']),
 })
 
 const MemberItem = object('One member of a pool.', {
@@ -37,6 +37,7 @@ const MemberItem = object('One member of a pool.', {
     ['creating', 'ready', 'leased', 'recycling', 'unhealthy', 'quarantined'],
     'The counter of the pool that includes it.',
   ),
+  revision: optional(count('Number of its revision; absent if that is not in the history.')),
   outdated: optional(flag('It was made from an earlier template.')),
   since: text('When it entered its phase (RFC 3339).'),
   message: optional(text('What delays it, or why it failed.')),

@@ -20,6 +20,8 @@ import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { currentHash } from '../../core/pool/explain-members.ts'
 import { isGolden, toMember } from '../../core/pool/member.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
+import { usefulCommands } from '../../core/pool/revisions/commands.ts'
+import { revisionOfMember } from '../../core/pool/revisions/history.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import { keyOf } from '../../kube/object-key.ts'
 import { verbsFor } from '../auth/cluster-access.ts'
@@ -125,9 +127,12 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
     floor,
     notes: [...new Map(notes.map((note) => [note.reason, note])).values()],
   }
-  return personalEntry<'pools', 'may'>(item, ({ rule }) =>
-    mayUsePool(rule, name) ? { may: granted({ lease: rule.maxConcurrentLeases > 0 && !isDeleting(pool) }) } : undefined,
-  )
+  const commands = observed === undefined ? [] : granted(usefulCommands(observed))
+  return personalEntry<'pools', 'may'>(item, ({ rule }) => {
+    if (!mayUsePool(rule, name)) return undefined
+    const lease = granted({ lease: rule.maxConcurrentLeases > 0 && !isDeleting(pool) })
+    return { may: [...lease, ...commands.filter((verb) => rule.upgrades?.includes(verb))] }
+  })
 }
 
 /** Returns the lease that a message about a member names, even if it is gone. Not everybody who may see the member may see it. */
@@ -142,7 +147,8 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
   const pool = poolRef && caches.pools.get(namespace, poolRef.name)
   // A recreated pool does not own its predecessor's members.
   if (pool === undefined || (poolRef?.uid ?? pool.metadata.uid) !== pool.metadata.uid || isGolden(instance)) return []
-  const { name, bucket, drifted, since, notice, message } = toMember(instance, currentHash(pool))
+  const member = toMember(instance, currentHash(pool))
+  const { name, bucket, drifted, since, notice, message } = member
   const trouble = notice?.message ?? (bucket === 'unhealthy' ? message : undefined)
   // What is left of a quarantined member takes a grant of its own.
   const isShared = bucket !== 'quarantined' && namedLease(deps, trouble) === undefined
@@ -150,6 +156,7 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
     name,
     pool: pool.metadata.name,
     state: bucket,
+    revision: revisionOfMember(pool.status, member)?.number,
     outdated: drifted || undefined,
     since: formatTimestamp(since),
     message: isShared ? trouble : undefined,

@@ -38,6 +38,11 @@ export const POOL_ERRORS = {
     'The pool was not changed',
     'The pool has no such revision, or the revision cannot be built.',
   ),
+  pool_changed: define(
+    409,
+    'The pool has changed since the preview',
+    'Nothing was done. Ask for the preview again, and pass its `digest`.',
+  ),
   diff_forbidden: define(
     403,
     'Only administrators may preview an edit',

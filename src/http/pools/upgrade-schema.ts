@@ -67,6 +67,21 @@ export const CommandResult = object('What the command has changed.', {
 })
 export type CommandResult = Static<typeof CommandResult>
 
+export const CommandPreview = object('What the command would do. Nothing was changed.', {
+  ...CommandResult.properties,
+  effects: array('What would happen to members and jobs.', text('A sentence.')),
+  digest: text('Stands for the pool and the result. Pass it as `planDigest` to get only this result.'),
+})
+export type CommandPreview = Static<typeof CommandPreview>
+
+export const CommandQuery = Type.Object({
+  planDigest: optional(
+    text('The `digest` of the preview that was shown. If the pool has changed since, nothing is done.', {
+      maxLength: 64,
+    }),
+  ),
+})
+
 export const DiffBody = Type.Object({
   objects: array('ClusterPools and BootstrapConfigs.', Type.Record(Type.String(), Type.Unknown()), {
     minItems: 1,

@@ -1,8 +1,10 @@
-/** Renders a pool's history, and the state of its upgrade. */
+/** Renders a pool's history, the state of its upgrade, and the result of a command. */
 
+import { hash } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { heldBy } from '../../core/instance/holder.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
@@ -10,6 +12,8 @@ import type { PoolFacts } from '../../core/pool/facts.ts'
 import { gatherFacts } from '../../core/pool/gather-facts.ts'
 import type { Member } from '../../core/pool/member.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
+import { commandEffects } from '../../core/pool/revisions/command-effects.ts'
+import type { Accepted } from '../../core/pool/revisions/commands.ts'
 import {
   currentRevision,
   describePause,
@@ -20,7 +24,7 @@ import {
 } from '../../core/pool/revisions/history.ts'
 import { describeChanges } from '../../core/pool/spec-change.ts'
 import { conditionView, stalledView } from './pool-view.ts'
-import type { RevisionView, UpgradeView } from './upgrade-schema.ts'
+import type { CommandPreview, CommandResult, RevisionView, UpgradeView } from './upgrade-schema.ts'
 
 export function historyView({ pool: { status }, templates }: PoolObserved): RevisionView[] {
   return (status?.revisions ?? []).map((revision) => ({
@@ -129,4 +133,33 @@ function holdersOf(facts: PoolFacts, mayName: (lease: ClusterLease) => boolean):
       expiresAt: lease.status?.expiresAt,
     })
   })
+}
+
+export const commandResult = (name: string, { message, warnings = [] }: Accepted): CommandResult => ({
+  name,
+  message: `Pool ${name} ${message}`,
+  warnings: [...warnings],
+})
+
+export const commandPreview = (observed: PoolObserved, accepted: Accepted, now: number): CommandPreview => ({
+  ...commandResult(observed.pool.metadata.name, accepted),
+  effects: commandEffects(observed, accepted.history, now),
+  digest: commandDigest(observed, accepted),
+})
+
+/** Identifies what a user agrees to. Members, outcomes and counts of jobs change all the time in a busy pool, and are left out. */
+export function commandDigest({ pool: { metadata } }: PoolObserved, { history, message }: Accepted): string {
+  const { revision, revisions = [], restart, pin, pause } = history
+  const { number, template, gates } = revisions.at(-1) ?? {}
+  const agreed = {
+    uid: metadata.uid,
+    generation: metadata.generation,
+    message,
+    revision,
+    latest: { number, template, gates },
+    restart,
+    pin: pin && { ...pin, since: undefined },
+    paused: pause?.revision,
+  }
+  return hash('sha256', canonicalJson(agreed)).slice(0, 16)
 }

@@ -31,7 +31,7 @@ export interface PoolCommand {
   readonly clear?: boolean
 }
 
-interface Accepted {
+export interface Accepted {
   readonly history: History
   readonly message: string
   readonly warnings?: readonly string[]
@@ -66,6 +66,19 @@ function decide(subject: Subject, { verb, to, clear }: PoolCommand): Decision {
       return history.pin !== undefined && to === undefined ? repeatedUndo(subject) : undo(subject, to)
     default:
       return assertNever(verb)
+  }
+}
+
+/** Returns the commands that would change the pool, and so are worth a button. A restart is always possible, and is left out. */
+export function usefulCommands({ pool, specHash }: PoolObserved): Record<'undo' | 'pause' | 'resume', boolean> {
+  const history: History = pool.status ?? {}
+  const current = currentRevision(history)
+  const isOpen = current !== undefined && !isDeleting(pool)
+  const target = undoTarget(history, specHash.state === 'known' ? current : undefined)
+  return {
+    undo: isOpen && history.pin === undefined && target !== undefined,
+    pause: isOpen && history.pause === undefined,
+    resume: isOpen && history.pause !== undefined,
   }
 }
 

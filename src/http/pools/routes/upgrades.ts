@@ -8,7 +8,7 @@ import { BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../../api/v1alpha1/resource
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { poolNotFound } from '../../../core/lease/admission/preflight.ts'
 import type { PoolObserved } from '../../../core/pool/observed.ts'
-import type { PoolCommand } from '../../../core/pool/revisions/commands.ts'
+import type { Accepted, PoolCommand } from '../../../core/pool/revisions/commands.ts'
 import { planCommand, withHistory } from '../../../core/pool/revisions/commands.ts'
 import { patchStatus } from '../../../kube/write-status.ts'
 import type { HttpDeps } from '../../deps.ts'
@@ -19,11 +19,15 @@ import { readObject } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
 import { array } from '../../server/schema.ts'
 import { updateWithRetry } from '../../server/update-with-retry.ts'
-import { CommandResult, RevisionView, UndoBody, UpgradeView } from '../upgrade-schema.ts'
-import { historyView, upgradeView } from '../upgrade-view.ts'
+import { CommandPreview, CommandQuery, CommandResult, RevisionView, UndoBody, UpgradeView } from '../upgrade-schema.ts'
+import { commandDigest, commandPreview, commandResult, historyView, upgradeView } from '../upgrade-view.ts'
 import { observe, poolRoute, usablePool } from './pools.ts'
 
-type Route = { Params: { name: string }; Body: Omit<PoolCommand, 'verb'> | undefined }
+type Route = {
+  Params: { name: string }
+  Querystring: { planDigest?: string }
+  Body: Omit<PoolCommand, 'verb'> | undefined
+}
 
 const STATUS_SCHEMA = poolRoute('getPoolStatus', {
   summary: "Get the state of a pool's upgrade",
@@ -42,6 +46,11 @@ const SUMMARIES: Readonly<Record<UpgradeVerb, string>> = {
   restart: 'Replace the members of a pool with new ones of the same template',
   undo: 'Pin a pool to an earlier revision, or end the pin',
 }
+
+/** A preview has a route of its own, because an older replica would ignore a parameter, and carry the command out. */
+const PREVIEWS = { pause: 'previewPoolPause', resume: 'previewPoolResume', undo: 'previewPoolUndo' } as const
+
+const needs = (verb: UpgradeVerb): string => `Needs \`${verb}\` under \`upgrades\` in the caller's rule.`
 
 export function upgradeRoutes(app: FastifyInstance, services: RouteDeps): void {
   const { deps, sessions } = services
@@ -62,13 +71,30 @@ export function upgradeRoutes(app: FastifyInstance, services: RouteDeps): void {
   for (const verb of UPGRADE_VERBS) {
     const schema = poolRoute(`${verb}Pool`, {
       summary: SUMMARIES[verb],
-      description: `Needs \`${verb}\` under \`upgrades\` in the caller's rule.`,
+      description: needs(verb),
       ...(verb === 'undo' && { body: UndoBody }),
+      ...(verb !== 'restart' && { querystring: CommandQuery }),
       response: { 200: CommandResult },
-      errors: ['upgrades_forbidden', 'pool_command_refused', 'conflict_retryable', 'rate_limited'],
+      errors: ['upgrades_forbidden', 'pool_command_refused', 'pool_changed', 'conflict_retryable', 'rate_limited'],
     })
     app.post<Route>(`/v1/pools/:name/${verb}`, { onRequest, schema }, (request) => command(services, request, verb))
+    if (verb !== 'restart') previewRoute(app, services, verb)
   }
+}
+
+function previewRoute(app: FastifyInstance, services: RouteDeps, verb: keyof typeof PREVIEWS): void {
+  const { deps, sessions } = services
+  const schema = poolRoute(PREVIEWS[verb], {
+    summary: `Preview what \`${verb}\` would do to a pool`,
+    description: needs(verb),
+    response: { 200: CommandPreview },
+    errors: ['upgrades_forbidden', 'pool_command_refused', 'rate_limited'],
+  })
+  app.get<Route>(`/v1/pools/:name/${verb}/preview`, { onRequest: sessions.requireCounted, schema }, async (request) => {
+    const observed = await observeLive(deps, await readPool(deps, await permittedPool(services, request, verb)))
+    const now = deps.clock.now()
+    return commandPreview(observed, accept(observed, { verb }, now), now)
+  })
 }
 
 /** The caches may lack an edit that the caller has just applied, so the pool and its BootstrapConfigs come from the API server. */
@@ -88,25 +114,38 @@ async function observeLive({ client, namespace, observeEdit }: HttpDeps, pool: C
   )
 }
 
-async function command(services: RouteDeps, request: FastifyRequest<Route>, verb: UpgradeVerb): Promise<CommandResult> {
-  const { deps, sessions } = services
+/** Returns the name of the pool, if the caller may give it this command. */
+async function permittedPool(services: RouteDeps, request: FastifyRequest<Route>, verb: UpgradeVerb): Promise<string> {
   const { name } = (await usablePool(services, request)).metadata
-  if (!sessions.principalOf(request).rule.upgrades?.includes(verb)) {
-    const detail = `Your AccessPolicy rule does not list \`${verb}\` under \`upgrades\``
-    throw new ApiError('upgrades_forbidden', { detail, field: 'authorization' })
-  }
+  if (services.sessions.principalOf(request).rule.upgrades?.includes(verb)) return name
+  const detail = `Your AccessPolicy rule does not list \`${verb}\` under \`upgrades\``
+  throw new ApiError('upgrades_forbidden', { detail, field: 'authorization' })
+}
+
+function accept(observed: PoolObserved, asked: PoolCommand, now: number): Accepted {
+  const decision = planCommand(observed, asked, now)
+  if (!('refusal' in decision)) return decision
+  const error = `Pool ${observed.pool.metadata.name} was not changed`
+  throw new ApiError('pool_command_refused', { error, detail: decision.refusal })
+}
+
+async function command(services: RouteDeps, request: FastifyRequest<Route>, verb: UpgradeVerb): Promise<CommandResult> {
+  const { deps } = services
+  const name = await permittedPool(services, request, verb)
   const { to, clear } = (verb === 'undo' && request.body) || {}
   if (to !== undefined && clear)
     throw new ApiError('invalid_request', { detail: 'Give either `to` or `clear`', field: 'to' })
-  const result: CommandResult = { name, message: '', warnings: [] }
+  const { planDigest } = request.query
+  let result: CommandResult = { name, message: '', warnings: [] }
   const read = (): Promise<ClusterPool> => readPool(deps, name)
   const { status } = await updateWithRetry({ read, notFound: 'pool_not_found' }, await read(), async (pool) => {
-    const decision = planCommand(await observeLive(deps, pool), omitUndefined({ verb, to, clear }), deps.clock.now())
-    if ('refusal' in decision)
-      throw new ApiError('pool_command_refused', { error: `Pool ${name} was not changed`, detail: decision.refusal })
-    result.message = `Pool ${name} ${decision.message}`
-    result.warnings = [...(decision.warnings ?? [])]
-    return await patchStatus(deps.client, deps.caches.pools, pool, withHistory(pool.status, decision.history))
+    const observed = await observeLive(deps, pool)
+    const accepted = accept(observed, omitUndefined({ verb, to, clear }), deps.clock.now())
+    // The write is fenced by the version that is checked here, so each attempt checks again.
+    if (planDigest !== undefined && planDigest !== commandDigest(observed, accepted))
+      throw new ApiError('pool_changed', { field: 'planDigest' })
+    result = commandResult(name, accepted)
+    return await patchStatus(deps.client, deps.caches.pools, pool, withHistory(pool.status, accepted.history))
   })
   auditCall(services, request, `pool.${verb}`, { pool: name, revision: status?.revision, clear })
   return result
