@@ -1,6 +1,6 @@
 /** `kobe node rollout --resume`: repeats the request of a cluster's last rollout, which then skips the nodes that are done. */
 
-import { omitUndefined } from '../../base/omit-undefined.ts'
+import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { CommandContext, CommandInput } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import type { OperationAnswer } from './find-operation.ts'
@@ -19,18 +19,17 @@ async function unfinishedRollout({ call }: CommandContext, cluster: string): Pro
     )
   if (lastOperation === undefined) throw nothingToResume(cluster, 'no operation has run on it')
   const last = await call('getOperation', { params: { name: lastOperation.name } })
-  if (last.type !== 'Rollout' || last.strategy === 'Replace')
+  const obstacle = whyNotResumable(last)
+  if (obstacle === 'OtherKind')
     throw nothingToResume(
       cluster,
       `its last operation, ${last.name}, is of another kind`,
       'repeat the command of that operation',
     )
-  if (last.phase === 'Succeeded' && !last.progress?.skipped)
-    throw nothingToResume(cluster, `${last.name} has done every node`)
+  if (obstacle === 'Done') throw nothingToResume(cluster, `${last.name} has done every node`)
   return last
 }
 
-/** Overrides are for one operation, so they are not repeated. */
 export async function resumedRequest(context: CommandContext, input: CommandInput): Promise<RolloutRequest> {
   const { settings, restart: asked, selector: only, groups: named, ...limits } = rolloutRequest(input)
   if ((settings ?? asked ?? only ?? named) !== undefined)
@@ -38,16 +37,5 @@ export async function resumedRequest(context: CommandContext, input: CommandInpu
       '--resume keeps the nodes and the change of the last rollout',
       'remove --restart, the settings and the selectors',
     )
-  const { uid, restart, selector, groups, maxUnavailable, allowLastWorker } = await unfinishedRollout(
-    context,
-    input.args[0] ?? '',
-  )
-  return omitUndefined({
-    restart: restart && { ...restart, id: restart.id ?? uid },
-    selector,
-    groups,
-    maxUnavailable: maxUnavailable as RolloutRequest['maxUnavailable'],
-    allowLastWorker,
-    ...limits,
-  })
+  return { ...restOfRollout(await unfinishedRollout(context, input.args[0] ?? '')), ...limits }
 }

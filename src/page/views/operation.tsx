@@ -5,6 +5,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { plural } from '../../base/plural.ts'
 import { isBlocked, obstacleOf, STAGES } from '../../client/node-steps.ts'
+import { restOfRollout } from '../../client/resume-rollout.ts'
 import { type Item, outage } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog } from '../parts/dialog.tsx'
@@ -145,15 +146,13 @@ function Next({ plan, problem, isOpen, setOpen, begun }: ReturnType<typeof useRe
 }
 
 function planOf(operation: OperationItem): Promise<Plan> {
-  const { cluster, type, strategy, uid, allowLastWorker, selector, groups, overrides, version } = operation
+  const { cluster, type, strategy, overrides, version } = operation
   const params = { name: cluster }
-  const maxUnavailable = operation.maxUnavailable as number | string | undefined
-  const shared = { maxUnavailable, allowLastWorker, selector, groups, overrides }
+  const { restart, ...scope } = restOfRollout(operation)
+  const shared = { ...scope, overrides }
   if (type === 'Upgrade')
     return call('planRolloutOfSettings', { params, body: omitUndefined({ ...shared, type, version }) })
   if (strategy === 'Replace') return call('planRotation', { params, body: omitUndefined(shared) })
-  // With the operation's ID, the plan leaves out the nodes that it has restarted.
-  const restart = operation.restart && { id: uid, ...operation.restart }
   return call('planRolloutOfSettings', { params, body: omitUndefined({ ...shared, restart }) })
 }
 
