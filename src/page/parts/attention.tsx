@@ -1,5 +1,5 @@
+import { Prose, Sentence } from './prose.tsx'
 import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
-import { sentence } from '../sentence.ts'
 import { Elapsed, List, Notice } from './layout.tsx'
 
 const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
@@ -19,13 +19,16 @@ export function AttentionList({ entries }: { entries: readonly Attention[] }) {
 function Entry({ entry }: { entry: Attention }) {
   const { severity, title, cause, advice, command, since, pool, cluster } = entry
   const link = cluster ? `#/clusters/${cluster}` : pool && `#/pools/${pool}`
+  const isInCause = advice === undefined && cause.includes(`\`${command}\``)
   return (
     <Notice tone={TONES[severity]}>
       <strong>{link ? <a href={link}>{title}</a> : title}</strong>
-      <p>{sentence(cause)}</p>
-      <p>
-        Next: {advice && `${advice}, then `}run <code>{command}</code>
-      </p>
+      <p><Sentence text={cause} /></p>
+      {!isInCause && (
+        <p>
+          Next: {advice && <Prose text={`${advice}, then `} />}run <code>{command}</code>
+        </p>
+      )}
       <p class="muted">
         {describeObjects(entry)}
         {since && ' · for '}

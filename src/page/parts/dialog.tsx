@@ -1,4 +1,5 @@
 /** Actions that ask before they act. A refusal is shown in the dialog, and what the user typed stays. */
+import { Prose } from './prose.tsx'
 import { signal } from '@preact/signals'
 import { type ComponentChildren, Fragment } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
@@ -95,7 +96,7 @@ export function Dialog(props: DialogProps) {
         <h2 id="dialog-title">{props.title}</h2>
         {props.children}
         <div class="tools">
-          <div role="alert">{problem && <Notice tone="bad">{problem}</Notice>}</div>
+          <div role="alert">{problem && <Notice tone="bad"><Prose text={problem} /></Notice>}</div>
           <button type="button" onClick={close}>
             Close
           </button>

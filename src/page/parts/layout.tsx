@@ -1,9 +1,9 @@
 /** The parts that every view is made of. */
+import { Sentence } from './prose.tsx'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { shortDuration } from '../../base/short-duration.ts'
 import { parameter, setParameter } from '../route.ts'
-import { sentence } from '../sentence.ts'
 import { now } from '../time.ts'
 import { Icon } from './icon.tsx'
 
@@ -87,7 +87,7 @@ export const Remarks = ({ lines }: { lines: readonly string[] }) =>
   lines.length === 0 ? null : (
     <Notice tone="idle">
       <List class="remarks" items={[...new Set(lines)].map((name) => ({ name }))} first={5}>
-        {({ name }) => sentence(name)}
+        {({ name }) => <Sentence text={name} />}
       </List>
     </Notice>
   )

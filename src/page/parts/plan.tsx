@@ -1,10 +1,10 @@
 /** The plan of a rollout: its batches in order, what is in their way, and where their pods would go. */
 
+import { Prose, Sentence } from './prose.tsx'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/operations.ts'
-import { sentence } from '../sentence.ts'
 import { Icon } from './icon.tsx'
 import { List, Notice, Remarks } from './layout.tsx'
 
@@ -30,10 +30,10 @@ export function PlanPreview({ plan }: { plan: Plan }) {
       <h3 ref={heading} tabIndex={-1}>
         {totalNodes === 0 ? 'No node would change' : `${size}, ${duration}`}
       </h3>
-      {refused && <Notice tone="bad">The rollout cannot start now: {refused.message}</Notice>}
+      {refused && <Notice tone="bad">The rollout cannot start now: <Prose text={refused.message} /></Notice>}
       {interruptions.map(({ message }) => (
         <Notice key={message} tone="warn">
-          {sentence(message)}
+          <Sentence text={message} />
         </Notice>
       ))}
       <Remarks lines={remarks} />
@@ -50,7 +50,7 @@ export const Batches = ({ batches, first }: { batches: Plan['batches']; first: n
         <div>
           {waitsFor.map((what) => (
             <p key={what} class="muted">
-              Waits first: {what}
+              Waits first: <Prose text={what} />
             </p>
           ))}
           <List class="planned" items={nodes} first={5}>
@@ -72,11 +72,11 @@ const Node = ({ node: { name, reasons, findings, pods = [] } }: { node: PlannedN
     {findings.map(({ message, blocks }) =>
       blocks ? (
         <Notice key={message} tone="bad">
-          {message}
+          <Prose text={message} />
         </Notice>
       ) : (
         <p key={message} class="muted">
-          {message}
+          <Prose text={message} />
         </p>
       ),
     )}
@@ -88,8 +88,13 @@ export const Moves = ({ pods }: { pods: NonNullable<PlannedNode['pods']> }) => (
   <ul class="moves">
     {[...Map.groupBy(pods, ({ to, reason, verdict }) => to ?? reason ?? verdict)].map(([place, own]) => (
       <li key={place} class={own.every(({ verdict }) => verdict === 'Fits') ? undefined : 'warn'}>
-        {own.map(({ pod }) => pod).join(', ')} <Icon name={own[0]?.to ? 'arrow' : 'alert'} />
-        <span class="unseen">{own[0]?.to && 'to'}</span> <b>{place}</b>
+        <span>
+          <Prose text={own.map(({ pod }) => pod).join(', ')} />
+        </span>{' '}
+        <span class="destination">
+          <Icon name={own[0]?.to ? 'arrow' : 'alert'} />
+          <span class="unseen">{own[0]?.to && 'to'}</span> <b>{place}</b>
+        </span>
       </li>
     ))}
   </ul>

@@ -1,3 +1,4 @@
+import { Prose } from '../parts/prose.tsx'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
@@ -99,7 +100,7 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
   const newestFirst = operations.toSorted((a, b) => Date.parse(b.endedAt ?? '') - Date.parse(a.endedAt ?? ''))
   return (
     <Card title="Earlier operations">
-      <List class="rows" items={newestFirst} first={5}>
+      <List class="rows earlier" items={newestFirst} first={5}>
         {({ name, type, phase, message, endedAt, requestedBy }) => (
           <>
             <div>
@@ -112,7 +113,7 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
             <span>
               <Badge state={phase} />
             </span>
-            <span class="muted">{message}</span>
+            <span class="muted">{message && <Prose text={message} />}</span>
             <span class="muted end">
               {endedAt && <Elapsed at={endedAt} />}
               {endedAt && ' ago'}

@@ -1,9 +1,9 @@
+import { Prose, Sentence } from '../parts/prose.tsx'
 import { plural } from '../../base/plural.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
 import { filtered } from '../route.ts'
-import { sentence } from '../sentence.ts'
 import { Progress } from './operation.tsx'
 
 type Cluster = Item<'clusters'>
@@ -39,15 +39,15 @@ export const ClusterNotices = ({
         {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
       </Notice>
     )}
-    {lastError && <Notice tone="bad">The last operation stopped: {lastError}</Notice>}
+    {lastError && <Notice tone="bad">The last operation stopped: <Prose text={lastError} /></Notice>}
     {healthChecks
       .filter(({ result }) => result !== 'Passing')
       .map(({ name, message }) => (
         <Notice key={name} tone="warn">
-          The health check {name} is not passing: {message}
+          The health check {name} is not passing: <Prose text={message ?? ''} />
         </Notice>
       ))}
-    {policy?.message && <Notice tone="idle">{sentence(policy.message)}</Notice>}
+    {policy?.message && <Notice tone="idle"><Sentence text={policy.message} /></Notice>}
   </>
 )
 

@@ -1,3 +1,4 @@
+import { Sentence } from '../parts/prose.tsx'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
@@ -5,7 +6,6 @@ import { Icon } from '../parts/icon.tsx'
 import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Toggle, View } from '../parts/layout.tsx'
 import { announceFailure } from '../parts/toast.tsx'
 import { filtered, parameter } from '../route.ts'
-import { sentence } from '../sentence.ts'
 import { now } from '../time.ts'
 import { EndedLeases } from './ended-leases.tsx'
 import { downloadKubeconfig, ExtendDialog, ForkDialog, LeaseDialog, nameOf, ReleaseDialog } from './lease-dialogs.tsx'
@@ -105,7 +105,7 @@ function Row({ lease }: { lease: Lease }) {
           </a>
         </p>
       )}
-      {lease.message && <p class="muted whole">{sentence(lease.message)}</p>}
+      {lease.message && <p class="muted whole"><Sentence text={lease.message} /></p>}
     </>
   )
 }

@@ -1,5 +1,6 @@
 /** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
 
+import { Sentence } from '../parts/prose.tsx'
 import type { ComponentChildren } from 'preact'
 import { remedyFor } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
@@ -17,7 +18,6 @@ import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/layout.tsx'
 import { filtered } from '../route.ts'
-import { sentence } from '../sentence.ts'
 import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
 
@@ -67,7 +67,7 @@ export function Report({ name }: { name: string }) {
             message,
             remedy ? `Next: ${remedy}` : undefined,
             cancelReason && `Cancellation: ${cancelReason}`,
-          ].map((line) => line && <p key={line}>{sentence(line)}</p>)}
+          ].map((line) => line && <p key={line}><Sentence text={line} /></p>)}
         </div>
         <Remarks lines={report.omissions} />
       </Card>
@@ -158,7 +158,7 @@ const Row = ({
     <span>{name}</span>
     <div class="track">{children}</div>
     <span class="muted">{note}</span>
-    {details && <p class="muted">{sentence(details)}</p>}
+    {details && <p class="muted"><Sentence text={details} /></p>}
   </div>
 )
 
@@ -198,7 +198,7 @@ function Checks({ report }: { report: OperationReport }) {
               <p class="muted">Since {momentOf(Date.parse(report.from) + check.startMs)}</p>
             </div>
             <span>{check.passed ? 'Passes' : 'Fails'}</span>
-            <p>{check.message && sentence(check.message)}</p>
+            <p>{check.message && <Sentence text={check.message} />}</p>
           </>
         )}
       </List>
@@ -223,7 +223,7 @@ function Waits({ report }: { report: OperationReport }) {
               </p>
             </div>
             <span>{wait.durationMs > 0 && spanLength(wait)}</span>
-            <p>{sentence(wait.reason)}</p>
+            <p><Sentence text={wait.reason} /></p>
           </>
         )}
       </List>

@@ -1,5 +1,6 @@
 /** An operation that has not ended: its progress, the step of each node, and what is still to come. */
 
+import { Prose } from '../parts/prose.tsx'
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -93,7 +94,7 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
       <div>{current === -1 ? <Badge state={step} /> : <ol class="stages">{stages}</ol>}</div>
       <p class="muted">
         {step} for <Elapsed at={since} />
-        {waitingFor && `: ${waitingFor}`}
+        {waitingFor && <Prose text={`: ${waitingFor}`} />}
       </p>
       {pods && current >= 0 && current <= 1 && <Moves pods={pods} />}
     </>

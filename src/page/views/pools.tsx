@@ -1,3 +1,4 @@
+import { Prose, Sentence } from '../parts/prose.tsx'
 import { plural } from '../../base/plural.ts'
 import { stalledCause } from '../../client/describe-revision.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
@@ -8,7 +9,6 @@ import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, Remarks, 
 import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/member-picture.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
-import { sentence } from '../sentence.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
 import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
@@ -119,7 +119,7 @@ function PoolState({ pool, members, listed = [] }: { pool: PoolItem; members: Me
     <>
       <MemberPicture pool={pool} members={members} />
       {cause ? (
-        <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}>{sentence(cause.message)}</Notice>
+        <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}><Sentence text={cause.message} /></Notice>
       ) : (
         <Remarks lines={whyWaiting(pool, members)} />
       )}
@@ -160,20 +160,22 @@ export function Pool({ name }: { name: string }) {
 }
 
 function MemberList({ members }: { members: Members }) {
-  const shown = filtered(members, ({ name, state, outdated }) => [name, state, outdated ? 'outdated' : 'current'])
+  const shown = filtered(members, ({ name, state, outdated, revision }) => [name, state, outdated ? 'outdated' : 'current', revision === undefined ? undefined : `revision:${revision}`])
   return (
     <Card title="Members" tools={<Filter of="members" />}>
       {shown.length === 0 && <NoMatch />}
-      <List class="rows" items={shown} first={12}>
+      <List class="rows members" items={shown} first={12}>
         {(member) => (
           <>
             <strong>{member.name}</strong>
             <span class="titled">
               <Badge state={stateOf(member)} />
               {member.outdated && <Badge state="Outdated" />}
+              {member.revision && <span class="muted">revision {member.revision}</span>}
             </span>
             <span class="muted">
-              {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>} {member.message}
+              {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>}{' '}
+{member.message && <Prose text={member.message} />}
             </span>
             <span class="muted end">
               for <Elapsed at={member.since} />

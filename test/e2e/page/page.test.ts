@@ -59,7 +59,7 @@ describe.runIf(needs('chromium', 'kubectl'))('the web page', () => {
     await tab.see('No pools that you may use')
     expect(tab.page.url()).toBe(`${stage.endpoint}/#/pools`)
     await using second = await openTab(browser, link)
-    await second.see('This link was used already or has expired. Run `kobe open` for a new link.')
+    await second.see('This link was used already or has expired. Run kobe open for a new link.')
     expect(await second.audit()).toEqual([])
     await second.logIn('wrong')
     await second.see('Kobe does not accept this token')
