@@ -10,6 +10,7 @@ import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/membe
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
+import { PoolCommands } from './pool-commands.tsx'
 import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
 
@@ -64,7 +65,7 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
   return (
     <List class="stack" items={shown} first={20}>
       {(pool) => (
-        <Card title={<a href={`#/pools/${pool.name}`}>{pool.name}</a>} {...headingOf(pool, membersOf(pool))}>
+        <Card title={<a href={`#/pools/${pool.name}`}>{pool.name}</a>} {...headingOf(pool, membersOf(pool), 'list')}>
           <PoolState pool={pool} members={membersOf(pool)} listed={listed} />
         </Card>
       )}
@@ -72,7 +73,7 @@ function PoolCards({ pools, members, listed }: { pools: readonly PoolItem[]; mem
   )
 }
 
-function headingOf(pool: PoolItem, members: Members) {
+function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
   const { policy, queueDepth, outdated, may } = pool
   const facts = [
     `Keeps ${policy.warmTarget} warm`,
@@ -92,7 +93,12 @@ function headingOf(pool: PoolItem, members: Members) {
       </>
     ),
     about: facts.filter(Boolean).join(' · '),
-    tools: may.includes('lease') && <Action label="Lease" primary dialog={<LeaseDialog pools={[pool]} />} />,
+    tools: (
+      <>
+        <PoolCommands pool={pool} onlyRecovery={view === 'list'} />
+        {may.includes('lease') && <Action label="Lease" primary dialog={<LeaseDialog pools={[pool]} />} />}
+      </>
+    ),
   }
 }
 
@@ -141,7 +147,7 @@ export function Pool({ name }: { name: string }) {
       </View>
     )
   return (
-    <View title={name} {...headingOf(pool, own)}>
+    <View title={name} {...headingOf(pool, own, 'pool')}>
       <div class="card">
         <PoolState pool={pool} members={own} />
         <Remarks

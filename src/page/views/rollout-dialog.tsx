@@ -5,7 +5,7 @@ import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { type Plan, PlanPreview } from '../parts/plan.tsx'
-import { RequestError } from '../request.ts'
+import { isPreviewStale } from '../parts/preview-dialog.tsx'
 import { call } from '../session.ts'
 
 type Cluster = Item<'clusters'>
@@ -60,7 +60,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
 }
 
 function unlessPlanChanged(error: unknown): undefined {
-  if (!(error instanceof RequestError) || error.reason !== 'plan_changed') throw error
+  if (!isPreviewStale(error)) throw error
 }
 
 const factsOf = ({ batches }: Plan, groups: Cluster['groups']): string[] => [

@@ -1,0 +1,71 @@
+/** An action without input, which shows what it would do as soon as it opens. Only what was last shown can be confirmed. */
+import type { ComponentChildren } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { errorMessage } from '../../base/error-message.ts'
+import { RequestError } from '../request.ts'
+import { Dialog, type Submission } from './dialog.tsx'
+import { Loading, Notice } from './layout.tsx'
+import { Prose } from './prose.tsx'
+
+interface PreviewDialogProps<Preview> {
+  readonly title: string
+  readonly confirm: string
+  readonly wide?: boolean
+  read(): Promise<Preview>
+  /** Default: every preview can be confirmed. */
+  canConfirm?(preview: Preview): boolean
+  /** Passes the preview's digest to the server, and returns what to announce. */
+  onConfirm(preview: Preview, submission: Submission): Promise<string>
+  children(preview: Preview): ComponentChildren
+}
+
+/** Whether the server has refused an action because its preview is out of date. */
+export const isPreviewStale = (error: unknown): boolean =>
+  error instanceof RequestError && (error.reason === 'plan_changed' || error.reason === 'pool_changed')
+
+export function PreviewDialog<Preview>(props: PreviewDialogProps<Preview>) {
+  const { read, canConfirm = () => true, onConfirm, children, confirm, ...dialog } = props
+  const [{ preview, problem, isLoading }, setState] = useState<{
+    preview?: Preview
+    problem?: string
+    isLoading?: boolean
+  }>({ isLoading: true })
+  const load = (): void => {
+    setState({ isLoading: true })
+    read().then(
+      (answer) => setState({ preview: answer }),
+      (error) => setState({ problem: errorMessage(error) }),
+    )
+  }
+  useEffect(load, [])
+  const onSubmit = async (submission: Submission) => {
+    if (preview === undefined) {
+      load()
+      return undefined
+    }
+    return await onConfirm(preview, submission).catch((error: unknown) => {
+      if (!isPreviewStale(error)) throw error
+      // The new preview has to be asked for, so that a second click confirms nothing unseen.
+      setState({ problem: `${errorMessage(error)} Nothing was done.` })
+      return undefined
+    })
+  }
+  return (
+    <Dialog
+      {...dialog}
+      confirm={problem === undefined ? confirm : 'Preview again'}
+      disabled={isLoading === true || (preview !== undefined && !canConfirm(preview))}
+      onSubmit={onSubmit}
+    >
+      {isLoading && <Loading what="the preview" />}
+      {problem && (
+        <div role="alert">
+          <Notice tone="bad">
+            <Prose text={problem} />
+          </Notice>
+        </div>
+      )}
+      {preview !== undefined && children(preview)}
+    </Dialog>
+  )
+}

@@ -1,0 +1,67 @@
+/** Undo, Pause and Resume for a pool. */
+import type { Item } from '../live.ts'
+import { Action } from '../parts/dialog.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { PreviewDialog } from '../parts/preview-dialog.tsx'
+import { Sentence } from '../parts/prose.tsx'
+import { sentence } from '../sentence.ts'
+import { call } from '../session.ts'
+
+const COMMANDS = {
+  undo: { label: 'Undo', subject: 'the last upgrade of', preview: 'previewPoolUndo' },
+  pause: { label: 'Pause', subject: 'the upgrades of', preview: 'previewPoolPause' },
+  resume: { label: 'Resume', subject: 'the upgrades of', preview: 'previewPoolResume' },
+} as const
+type Verb = keyof typeof COMMANDS
+
+/** In the list of pools, `onlyRecovery` leaves out the commands that a healthy pool has too. */
+export function PoolCommands({ pool, onlyRecovery }: { pool: Item<'pools'>; onlyRecovery: boolean }) {
+  const isBroken = (pool.failedUpgrade ?? pool.stalled) !== undefined
+  const recovers: Record<Verb, boolean> = { undo: isBroken, pause: false, resume: true }
+  const verbs = pool.may.filter((verb) => verb !== 'lease').filter((verb) => !onlyRecovery || recovers[verb])
+  return (
+    <>
+      {verbs.map((verb) => (
+        <Action key={verb} label={COMMANDS[verb].label} dialog={<CommandDialog name={pool.name} verb={verb} />} />
+      ))}
+    </>
+  )
+}
+
+function CommandDialog({ name, verb }: { name: string; verb: Verb }) {
+  const { label, subject, preview } = COMMANDS[verb]
+  const params = { name }
+  const onConfirm = async ({ digest }: { digest: string }) => {
+    const input = { params, query: { planDigest: digest } }
+    const { message } = await (verb === 'undo' ? call('undoPool', { ...input, body: {} }) : call(`${verb}Pool`, input))
+    return sentence(message)
+  }
+  return (
+    <PreviewDialog
+      title={`${label} ${subject} ${name}?`}
+      confirm={label}
+      read={() => call(preview, { params })}
+      onConfirm={onConfirm}
+    >
+      {({ message, effects, warnings }) => (
+        <>
+          <div>
+            <h3>If you confirm</h3>
+            <ul class="effects">
+              {[message, ...effects].map((effect) => (
+                <li key={effect}>
+                  <Sentence text={effect} />
+                </li>
+              ))}
+            </ul>
+          </div>
+          {warnings.map((warning) => (
+            <Notice key={warning} tone="warn">
+              <Sentence text={warning} />
+            </Notice>
+          ))}
+        </>
+      )}
+    </PreviewDialog>
+  )
+}
