@@ -11,6 +11,8 @@ import { List, Notice, Remarks } from './layout.tsx'
 export type Plan = Answer<'planRollout'>
 type PlannedNode = Plan['batches'][number]['nodes'][number]
 
+export const canStart = ({ refused, totalNodes }: Plan): boolean => refused === undefined && totalNodes > 0
+
 export function PlanPreview({ plan }: { plan: Plan }) {
   const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
   const duration = plan.estimateUnknown ? 'duration unknown' : `about ${shortDuration(estimateMs)}`

@@ -6,6 +6,7 @@ import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { call } from '../session.ts'
 import { ClusterNotices, headingOf } from './clusters.tsx'
+import { failedOperation, mayResume } from './failed-operation.tsx'
 import { Nodes } from './nodes.tsx'
 import { Operation } from './operation.tsx'
 import { RolloutDialog } from './rollout-dialog.tsx'
@@ -30,20 +31,27 @@ export function Cluster({ name }: { name: string }) {
     )
   const own = operations.filter((operation) => operation.cluster === name)
   const running = own.filter(({ ended }) => !ended)
+  const failed = failedOperation(cluster, own)
+  const canResume = mayResume(cluster, failed)
+  const steps = [
+    ...(failed?.nodes.filter(({ step }) => step === 'Failed') ?? []),
+    ...running.flatMap((operation) => operation.nodes),
+  ]
   return (
-    <View title={name} {...headingOf(cluster)} tools={<Tools cluster={cluster} />}>
-      <ClusterNotices cluster={cluster} />
+    <View title={name} {...headingOf(cluster)} tools={<Tools cluster={cluster} canResume={canResume} />}>
+      <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
+      {failed && <Operation operation={failed} canResume={canResume} />}
       {running.map((operation) => (
         <Operation key={operation.name} operation={operation} />
       ))}
-      <Nodes cluster={cluster} nodes={nodes} steps={running.flatMap((operation) => operation.nodes)} />
-      <History operations={own.filter(({ ended }) => ended)} />
+      <Nodes cluster={cluster} nodes={nodes} steps={steps} />
+      <History operations={own.filter((operation) => operation.ended && operation !== failed)} />
       <RecentEvents events={events} />
     </View>
   )
 }
 
-function Tools({ cluster }: { cluster: ClusterItem }) {
+function Tools({ cluster, canResume }: { cluster: ClusterItem; canResume: boolean }) {
   if (!cluster.may.includes('rollout')) return null
   return (
     <>
@@ -52,7 +60,7 @@ function Tools({ cluster }: { cluster: ClusterItem }) {
       ) : (
         <Action label="Freeze" dialog={<FreezeDialog cluster={cluster} />} />
       )}
-      {!cluster.operation && <Action label="Roll nodes" primary dialog={<RolloutDialog cluster={cluster} />} />}
+      {!cluster.operation && <Action label="Roll nodes" primary={!canResume} dialog={<RolloutDialog cluster={cluster} />} />}
     </>
   )
 }

@@ -4,6 +4,7 @@ import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
 import { filtered } from '../route.ts'
+import { Failure, failedOperation, mayResume, Resume } from './failed-operation.tsx'
 import { Progress } from './operation.tsx'
 
 type Cluster = Item<'clusters'>
@@ -29,8 +30,11 @@ export function headingOf(cluster: Cluster) {
 
 export const ClusterNotices = ({
   cluster: { frozen, freezes = [], lastError, policy, healthChecks = [] },
+  showsFailure,
 }: {
   cluster: Cluster
+  /** The view shows the failed operation, which says the same as `lastError`. */
+  showsFailure: boolean
 }) => (
   <>
     {frozen !== undefined && (
@@ -39,7 +43,7 @@ export const ClusterNotices = ({
         {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
       </Notice>
     )}
-    {lastError && <Notice tone="bad">The last operation stopped: <Prose text={lastError} /></Notice>}
+    {lastError && !showsFailure && <Notice tone="bad">The last operation stopped: <Prose text={lastError} /></Notice>}
     {healthChecks
       .filter(({ result }) => result !== 'Passing')
       .map(({ name, message }) => (
@@ -71,17 +75,25 @@ function Cards({ clusters, operations }: Required<Pick<Overview, 'clusters' | 'o
   if (shown.length === 0) return <NoMatch />
   return (
     <List class="stack" items={shown}>
-      {(cluster) => {
-        const operation = operations.find(({ name }) => name === cluster.operation?.name)
-        return (
-          <Card title={<a href={`#/clusters/${cluster.name}`}>{cluster.name}</a>} {...headingOf(cluster)}>
-            <Groups cluster={cluster} />
-            {operation && <Progress operation={operation} />}
-            <ClusterNotices cluster={cluster} />
-          </Card>
-        )
-      }}
+      {(cluster) => <ClusterCard cluster={cluster} operations={operations} />}
     </List>
+  )
+}
+
+function ClusterCard({ cluster, operations }: { cluster: Cluster; operations: readonly Item<'operations'>[] }) {
+  const failed = failedOperation(cluster, operations)
+  const operation = failed ?? operations.find(({ name }) => name === cluster.operation?.name)
+  return (
+    <Card
+      title={<a href={`#/clusters/${cluster.name}`}>{cluster.name}</a>}
+      {...headingOf(cluster)}
+      tools={failed && mayResume(cluster, failed) && <Resume operation={failed} />}
+    >
+      <Groups cluster={cluster} />
+      {operation && <Progress operation={operation} />}
+      {failed && <Failure operation={failed} />}
+      <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
+    </Card>
   )
 }
 

@@ -2,7 +2,6 @@
 
 import { Sentence } from '../parts/prose.tsx'
 import type { ComponentChildren } from 'preact'
-import { remedyFor } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import {
   gapsOf,
@@ -46,8 +45,7 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, phase, reason, message, cancelReason } = report.operation
-  const remedy = (phase === 'Failed' || phase === 'Frozen') && remedyFor(reason)
+  const { type, cluster, phase, message, remedy, cancelReason } = report.operation
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}

@@ -1,4 +1,4 @@
-/** An operation that has not ended: its progress, the step of each node, and what is still to come. */
+/** An operation that runs or has failed: its progress, the step of each node, and what is still to come. */
 
 import { Prose } from '../parts/prose.tsx'
 import { useEffect, useState } from 'preact/hooks'
@@ -15,13 +15,14 @@ import { Card, Elapsed, List, Loading, Notice, Remarks } from '../parts/layout.t
 import { Batches, Moves, type Plan } from '../parts/plan.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
+import { Failure, Resume } from './failed-operation.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
 
-export function Operation({ operation }: { operation: OperationItem }) {
-  const { name, type, phase, requestedBy, message, cancelRequested, nodes, may } = operation
-  const state = cancelRequested ? 'Cancelling' : phase === 'Running' ? 'InProgress' : phase
+export function Operation({ operation, canResume }: { operation: OperationItem; canResume?: boolean }) {
+  const { name, type, phase, requestedBy, message, cancelRequested, ended, nodes, may } = operation
+  const state = cancelRequested && !ended ? 'Cancelling' : phase === 'Running' ? 'InProgress' : phase
   const remaining = useRemaining(operation)
   const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
   return (
@@ -34,10 +35,15 @@ export function Operation({ operation }: { operation: OperationItem }) {
           {requestedBy && ` · requested by ${requestedBy}`} · <a href={`#/operations/${name}`}>Timeline</a>
         </>
       }
-      tools={may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
+      tools={
+        <>
+          {may.includes('cancel') && <Action label="Cancel" dialog={<CancelDialog operation={operation} />} />}
+          {canResume && <Resume operation={operation} />}
+        </>
+      }
     >
       <Progress operation={operation} />
-      <Remarks lines={nodes.length === 0 && message ? [message] : []} />
+      {ended ? <Failure operation={operation} /> : <Remarks lines={nodes.length === 0 && message ? [message] : []} />}
       <List class="rows steps" items={nodes} first={10}>
         {(node) => <NodeSteps node={node} pods={planned?.find((one) => one.name === node.name)?.pods} />}
       </List>
@@ -47,7 +53,7 @@ export function Operation({ operation }: { operation: OperationItem }) {
 }
 
 export function Progress({ operation }: { operation: OperationItem }) {
-  const { type, progress, eta } = operation
+  const { type, phase, progress, eta } = operation
   if (progress === undefined) return null
   const { total, done, inFlight, failed, skipped } = progress
   const others = Object.entries({ 'in progress': inFlight, failed, skipped }).filter(([, count]) => count > 0)
@@ -66,7 +72,7 @@ export function Progress({ operation }: { operation: OperationItem }) {
           </span>
         )}
       </div>
-      <progress class="good" aria-label={`Progress of the ${type}`} max={total || 1} value={done} />
+      <progress class={phase === 'Failed' ? 'bad' : 'good'} aria-label={`Progress of the ${type}`} max={total || 1} value={done} />
     </div>
   )
 }
@@ -106,8 +112,8 @@ const MOST_PLANNED_UNASKED = 50
 
 /** Plans the rest of the operation again whenever a node begins or ends. */
 function useRemaining(operation: OperationItem) {
-  const { type, progress, cancelRequested } = operation
-  const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested
+  const { type, progress, cancelRequested, ended } = operation
+  const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested && !ended
   const [asked, setOpen] = useState<boolean>()
   const isOpen = canPlan && (asked ?? progress.total <= MOST_PLANNED_UNASKED)
   const [result, setResult] = useState<{ plan?: Plan; problem?: string }>({})

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Dialog, Field, type Submission } from '../parts/dialog.tsx'
-import { type Plan, PlanPreview } from '../parts/plan.tsx'
+import { canStart, type Plan, PlanPreview } from '../parts/plan.tsx'
 import { isPreviewStale } from '../parts/preview-dialog.tsx'
 import { call } from '../session.ts'
 
@@ -48,7 +48,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
     <Dialog
       title={`Roll the nodes of ${cluster.name}`}
       confirm={plan ? 'Start the rollout' : 'Show the plan'}
-      disabled={plan !== undefined && (plan.refused !== undefined || plan.totalNodes === 0)}
+      disabled={plan !== undefined && !canStart(plan)}
       wide
       onEdit={onEdit}
       onSubmit={onSubmit}

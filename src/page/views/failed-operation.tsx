@@ -1,0 +1,67 @@
+/** The last operation of a cluster, if it has failed: how far it got, why it stopped, and the way on. */
+import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
+import type { Item } from '../live.ts'
+import { Action } from '../parts/dialog.tsx'
+import { Notice } from '../parts/layout.tsx'
+import { canStart, PlanPreview } from '../parts/plan.tsx'
+import { PreviewDialog } from '../parts/preview-dialog.tsx'
+import { Sentence } from '../parts/prose.tsx'
+import { call } from '../session.ts'
+
+type ClusterItem = Item<'clusters'>
+type OperationItem = Item<'operations'>
+
+/** A failure stays in view until another operation has taken the cluster. */
+export function failedOperation(
+  { operation, lastOperation }: ClusterItem,
+  operations: readonly OperationItem[],
+): OperationItem | undefined {
+  if (operation !== undefined) return undefined
+  return operations.find(({ name, phase }) => name === lastOperation?.name && phase === 'Failed')
+}
+
+export const mayResume = ({ may }: ClusterItem, failed: OperationItem | undefined): boolean =>
+  failed !== undefined && may.includes('rollout') && whyNotResumable(failed) === undefined
+
+/** The server computes the remedy, so that the page and the commands give the same advice. */
+export const Failure = ({ operation: { result, message, remedy } }: { operation: OperationItem }) => (
+  <Notice tone="bad">
+    <p>
+      <Sentence text={result?.summary ?? message ?? 'the operation has failed'} />
+    </p>
+    {remedy && (
+      <p>
+        <Sentence text={`Next: ${remedy}`} />
+      </p>
+    )}
+  </Notice>
+)
+
+export const Resume = ({ operation }: { operation: OperationItem }) => (
+  <Action label="Resume" primary dialog={<ResumeDialog operation={operation} />} />
+)
+
+function ResumeDialog({ operation }: { operation: OperationItem }) {
+  const { cluster } = operation
+  const body = restOfRollout(operation)
+  return (
+    <PreviewDialog
+      title={`Resume the rollout of ${cluster}?`}
+      confirm="Resume"
+      wide
+      read={() => call('planRolloutOfSettings', { params: { name: cluster }, body })}
+      canConfirm={canStart}
+      onConfirm={async ({ digest = '' }, { idempotencyKey }) => {
+        const request = { ...body, cluster, type: 'Rollout', idempotencyKey, planDigest: digest } as const
+        return `${(await call('createOperation', { body: request })).name} has started.`
+      }}
+    >
+      {(plan) => (
+        <>
+          <p>A new rollout continues with the same nodes and limits. It skips the nodes that are done.</p>
+          <PlanPreview plan={plan} />
+        </>
+      )}
+    </PreviewDialog>
+  )
+}
