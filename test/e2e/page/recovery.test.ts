@@ -1,0 +1,217 @@
+/** Recovers from a failed rollout and a failed pool upgrade with clicks alone, in Chromium. The tests share one Kobe and run in order. */
+
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { restOfRollout } from '../../../src/client/resume-rollout.ts'
+import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
+import { launchBrowser, openTab, type Tab } from '../../support/harness/browser.ts'
+import { MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
+import { type PageStage, startPageStage } from '../../support/harness/page-stage.ts'
+import { needs } from '../../support/needs.ts'
+import { ROOT, until } from '../../support/run.ts'
+
+const PATIENT = { timeout: PATIENCE_MS }
+const TYPO = { name: 'typo', manifest: '{apiVersion: v1, kind: Typo, metadata: {name: a}}' }
+const params = { name: 'ci' }
+
+/** Finds the names of nodes and members that the browser has spread over several lines. */
+const BROKEN_NAMES = `(() => {
+  const broken = []
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT)
+  while (walker.nextNode())
+    for (const { 0: name, index } of walker.currentNode.data.matchAll(/(worker|control|pool-ci)-\\d+/g)) {
+      const range = new Range()
+      range.setStart(walker.currentNode, index)
+      range.setEnd(walker.currentNode, index + name.length)
+      if (new Set(Array.from(range.getClientRects(), ({ top }) => top)).size > 1) broken.push(walker.currentNode.data)
+    }
+  return broken
+})()`
+
+describe.runIf(needs('chromium'))('recovery on the web page', () => {
+  const cleanup = new AsyncDisposableStack()
+  let stage: PageStage
+  let tab: Tab
+  let viewer: Awaited<ReturnType<PageStage['user']>>
+  let viewerTab: Tab
+
+  beforeAll(async () => {
+    stage = await startPageStage(cleanup)
+    const browser = cleanup.adopt(await launchBrowser(), (it) => it.close())
+    tab = await openTab(browser, await stage.loginLink())
+    const clusters = [{ names: ['*'], verbs: ['view' as const] }]
+    viewer = await stage.user('viewer', 'viewer', { maxConcurrentLeases: 0, clusters, upgrades: ['resume'] })
+    viewerTab = await openTab(browser, stage.endpoint)
+    await viewerTab.logIn(viewer.token)
+    await Promise.all([tab, viewerTab].map((one) => one.see('No pools that you may use')))
+  })
+  afterEach(() => expect([...tab.problems, ...viewerTab.problems]).toEqual([]))
+  afterAll(() => cleanup.disposeAsync())
+
+  const dialog = () => tab.page.getByRole('dialog')
+  const inDialog = (text: string | RegExp) => dialog().getByText(text).first().waitFor()
+  const buttonsOf = ({ page }: Tab) =>
+    page
+      .getByRole('main')
+      .getByRole('button', { name: /^(?!Show more)/ })
+      .allInnerTexts()
+  const operations = async () => (await stage.api.call('listOperations', {})).operations
+  const pool = () => stage.api.call('getPool', { params })
+  const completes = (revision: number) =>
+    until(`revision ${revision} is complete`, async () => {
+      const status = await stage.api.call('getPoolStatus', { params })
+      return status.revision === revision && status.state === 'Complete'
+    })
+  const refuseStart = (names: string | null) =>
+    stage.client.patch(CONFIG_MAPS, MACHINES, {
+      type: 'merge',
+      body: { metadata: { annotations: { [CLOUD_ANNOTATIONS.refuseStart]: names } } },
+    })
+
+  /** Checks the view on a phone and on a desktop, and leaves a picture of each in .cache/pictures. */
+  async function look(name: string): Promise<void> {
+    expect(await tab.audit()).toEqual([])
+    expect(await tab.page.locator('body').innerText()).not.toContain('`')
+    for (const width of [390, 1280]) {
+      await tab.page.setViewportSize({ width, height: 844 })
+      const path = join(ROOT, '.cache', 'pictures', `${name}-${width}.png`)
+      await tab.page.screenshot({ path, fullPage: (await dialog().count()) === 0 })
+      expect(await tab.page.evaluate(BROKEN_NAMES)).toEqual([])
+    }
+  }
+
+  test('keeps the progress of a failed rollout, with its node in red and the remedy of the server', async () => {
+    await stage.machinesTake('50ms')
+    await refuseStart('worker-2')
+    const request = { restart: {}, groups: ['workers'], maxUnavailable: 1 }
+    await stage.api.call('createOperation', { body: { cluster: 'demo', type: 'Rollout', ...request } })
+    await tab.go('clusters/demo')
+    await tab.see(/^[1-4] of 5 nodes done, 1 failed$/)
+    await expect.poll(() => tab.page.locator('.node.bad strong').allInnerTexts(), PATIENT).toEqual(['worker-2'])
+    const { remedy } = await until('the rollout has ended', async () => (await operations()).find(({ ended }) => ended))
+    await tab.see(remedy!.replaceAll('`', ''))
+    expect(await tab.page.locator('.notice.bad code').allInnerTexts()).toContain('kobe node rollout demo --resume')
+    expect(await tab.page.getByRole('main').innerText()).not.toContain('--restart-id')
+    await look('failed-rollout')
+    await tab.go('clusters')
+    await tab.see(/^[1-4] of 5 nodes done, 1 failed$/)
+    expect(await buttonsOf(tab)).toEqual(['Resume'])
+    await look('failed-rollout-list')
+  })
+
+  test('offers no Resume without the right to roll nodes, and the route refuses', async () => {
+    for (const view of ['clusters', 'clusters/demo']) {
+      await viewerTab.go(view)
+      await viewerTab.see(view === 'clusters' ? 'Existing clusters' : 'Zone a')
+      await viewerTab.see(/1 failed$/)
+      expect(await buttonsOf(viewerTab)).toEqual([])
+    }
+    const body = { ...restOfRollout((await operations())[0]!), cluster: 'demo', type: 'Rollout' as const }
+    await expect(viewer.api.call('createOperation', { body })).rejects.toMatchObject({ reason: 'cluster_forbidden' })
+  })
+
+  test('resumes the rollout without restarting a finished node, and shows nothing red meanwhile', async () => {
+    const nodesIn = async ({ name }: { name: string }, outcome: string) =>
+      (await stage.api.call('getOperationReport', { params: { name } })).nodes
+        .filter((node) => node.outcome === outcome)
+        .map((node) => node.name)
+    const finished = await nodesIn((await operations())[0]!, 'Done')
+    const rest = [1, 2, 3, 4, 5].map((number) => `worker-${number}`).filter((name) => !finished.includes(name))
+    expect(finished).not.toEqual([])
+    await refuseStart(null)
+    await tab.go('clusters/demo')
+    await tab.see('Zone a')
+    await tab.press('Resume')
+    await inDialog(`${rest.length} nodes in`)
+    expect((await dialog().locator('.planned strong').allInnerTexts()).sort()).toEqual(rest)
+    await look('resume-rollout')
+    expect(await operations()).toHaveLength(1)
+    await tab.answer({}, 'Resume')
+    await tab.see(/^In progress$/)
+    await tab.page.evaluate(`window.alarms = new Set(); new MutationObserver(() => {
+      for (const notice of document.querySelectorAll('.batches .notice.bad')) alarms.add(notice.textContent)
+    }).observe(document.body, { subtree: true, childList: true })`)
+    await tab.see(/^Succeeded$/)
+    expect(await tab.page.evaluate('[...alarms]')).toEqual([])
+    expect((await nodesIn((await operations())[0]!, 'Done')).sort()).toEqual(rest)
+    await expect.poll(() => tab.page.locator('.node span').allInnerTexts(), PATIENT).toEqual(Array(8).fill('Ready'))
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Freeze', 'Roll nodes'])
+  })
+
+  test('shows the Kubernetes version before and after an upgrade, and the revision of each member', async () => {
+    await stage.pool('ci', 2, { cluster: { version: 'v1.36.3' } })
+    await tab.go('pools/ci')
+    await tab.see('Revision 1')
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Pause', 'Lease'])
+    await stage.api.call('createLease', { body: { pool: 'ci', alias: 'held' } })
+    await tab.page.getByRole('link', { name: 'held', exact: true }).waitFor()
+    await stage.patchPool('ci', { cluster: { version: 'v1.36.4' } })
+    await completes(2)
+    await tab.see('Kubernetes v1.36.3 to v1.36.4')
+    expect(await stage.kobe.cliOk('pool', 'history', 'ci')).toContain('v1.36.3 to v1.36.4')
+    await expect
+      .poll(() => tab.page.locator('.members .titled .muted').allInnerTexts(), PATIENT)
+      .toEqual(['revision 1', 'revision 2', 'revision 2'])
+  })
+
+  test('offers no Undo or Pause without the grant, and the routes refuse', async () => {
+    await stage.patchPool('ci', { addons: [TYPO] })
+    await until('the upgrade has failed', async () => (await pool()).failedUpgrade)
+    await viewerTab.go('pools/ci')
+    await viewerTab.see('Upgrade failed')
+    expect(await buttonsOf(viewerTab)).toEqual([])
+    const refused = { reason: 'upgrades_forbidden' }
+    await expect(viewer.api.call('undoPool', { params, body: {} })).rejects.toMatchObject(refused)
+    for (const id of ['pausePool', 'previewPoolUndo', 'previewPoolPause'] as const)
+      await expect(viewer.api.call(id, { params })).rejects.toMatchObject(refused)
+  })
+
+  test('undoes a failed upgrade, but only the one that its preview has shown', async () => {
+    await tab.see('Upgrade failed')
+    await look('failed-upgrade')
+    await tab.go('pools')
+    await tab.see('Needs attention')
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Undo', 'Lease'])
+    await look('failed-upgrade-list')
+    await tab.page.setViewportSize({ width: 390, height: 844 })
+    const lanes = await Promise.all(
+      ['creating', 'ready', 'leased'].map(async (lane) => (await tab.page.locator(`.lane-${lane}`).boundingBox())!),
+    )
+    expect(lanes.toSorted((a, b) => a.y - b.y || a.x - b.x)).toEqual(lanes)
+
+    await tab.press('Undo')
+    await inDialog('Pool ci is pinned to revision 2. This undoes revision 3 (spec.addons[typo] added).')
+    await inDialog('Jobs keep the 1 leased member of other revisions.')
+    await look('undo')
+    await stage.patchPool('ci', { addons: [{ ...TYPO, name: 'again' }] })
+    await tab.answer({}, 'Undo')
+    await inDialog('The pool has changed since the preview. Nothing was done.')
+    await look('undo-changed')
+    expect((await pool()).pinned).toBeUndefined()
+    await tab.answer({}, 'Preview again')
+    await inDialog(/This undoes revision 3 .* revision 4/)
+    await tab.answer({}, 'Undo')
+    await tab.see(/^Pinned$/)
+    await completes(2)
+    await tab.go('pools/ci')
+    await expect.poll(() => buttonsOf(tab), PATIENT).toEqual(['Pause', 'Lease'])
+  })
+
+  test('pauses a pool, and a user with only that grant resumes it', async () => {
+    await tab.press('Pause')
+    await inDialog('Pool ci is paused, and serves revision 2.')
+    expect((await pool()).paused).toBeUndefined()
+    await tab.answer({}, 'Pause')
+    await tab.see(/^Paused$/)
+    await stage.patchPool('ci', { addons: [], cluster: { version: 'v1.36.5' } })
+    await tab.see('Kubernetes v1.36.4 to v1.36.5')
+    await look('paused')
+    await expect.poll(() => buttonsOf(viewerTab), PATIENT).toEqual(['Resume'])
+    await viewerTab.press('Resume')
+    await viewerTab.see('The pool rolls to revision 5, which replaces 2 idle members.')
+    await viewerTab.answer({}, 'Resume')
+    await viewerTab.see('Pool ci is resumed.')
+    await completes(5)
+  })
+})
