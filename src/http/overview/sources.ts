@@ -103,7 +103,7 @@ export function cachedSources(deps: HttpDeps): Record<Exclude<Collection, 'nodes
     members: { watch: watchCaches(pools, instances), read: () => each(instances, (one) => memberEntry(deps, one)) },
     leases: { watch: watchCaches(leases, pools), read: () => each(leases, (lease) => leaseEntry(deps, lease)) },
     clusters: { watch: watchCaches(clusters), read: () => each(clusters, clusterEntry) },
-    operations: { watch: watchCaches(operations), read: () => each(operations, operationEntry) },
+    operations: { watch: watchCaches(operations, clusters), read: () => each(operations, (one) => operationEntry(deps, one)) },
   }
 }
 
@@ -207,9 +207,10 @@ function clusterEntry(cluster: ManagedCluster): Entry {
   })
 }
 
-function operationEntry(operation: NodeOperation): Entry {
+function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperation): Entry {
+  const cluster = caches.clusters.get(namespace, operation.spec.clusterRef.name)
   // The time that is left would differ in every read.
-  const { etaMs: _, ...item } = operationView(operation, 0)
+  const { etaMs: _, ...item } = operationView(operation, 0, cluster)
   return personalEntry<'operations', 'may'>(item, ({ rule }) => {
     if (!mayOnCluster(rule, 'view', item.cluster)) return undefined
     const mayStart = verbsFor(item.type).every((verb) => mayOnCluster(rule, verb, item.cluster))

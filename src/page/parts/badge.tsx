@@ -10,7 +10,7 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['warn', 'pause'], /^(Frozen|Cordoned|Backoff|Skipped|Kept|Paused)$/],
   [['warn', 'clock'], /^(Pending|Queued|Untried)$/],
   [['bad', 'alert'], /^(Fail(ing|ed)|Alert|Error|Unhealthy|Quarantined|Stalled|UpgradeFailed|Down|Not ready)$/],
-  [['idle', 'cross'], /^(Released|Expired|Cancelled|Superseded|Recycling)$/],
+  [['idle', 'cross'], /^(Released|Expired|Cancelled|Refused|Superseded|Recycling)$/],
   [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],
 ]
 

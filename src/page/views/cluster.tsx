@@ -1,3 +1,4 @@
+import { withoutCode } from '../../api/causes.ts'
 import { Prose } from '../parts/prose.tsx'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
@@ -109,7 +110,7 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
   return (
     <Card title="Earlier operations">
       <List class="rows earlier" items={newestFirst} first={5}>
-        {({ name, type, phase, message, endedAt, requestedBy }) => (
+        {({ name, type, phase, refused, reason, message, endedAt, requestedBy }) => (
           <>
             <div>
               <strong>{type}</strong>
@@ -119,9 +120,9 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
               </p>
             </div>
             <span>
-              <Badge state={phase} />
+              <Badge state={refused ? 'Refused' : phase} />
             </span>
-            <span class="muted">{message && <Prose text={message} />}</span>
+            <span class="muted">{message && <Prose text={withoutCode(message, reason)} />}</span>
             <span class="muted end">
               {endedAt && <Elapsed at={endedAt} />}
               {endedAt && ' ago'}

@@ -4,7 +4,7 @@ import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
 import { filtered } from '../route.ts'
-import { Failure, failedOperation, mayResume, Resume } from './failed-operation.tsx'
+import { Trouble, failedOperation, mayResume, Resume } from './failed-operation.tsx'
 import { Progress } from './operation.tsx'
 
 type Cluster = Item<'clusters'>
@@ -91,7 +91,7 @@ function ClusterCard({ cluster, operations }: { cluster: Cluster; operations: re
     >
       <Groups cluster={cluster} />
       {operation && <Progress operation={operation} />}
-      {failed && <Failure operation={failed} />}
+      {failed && <Trouble operation={failed} />}
       <ClusterNotices cluster={cluster} showsFailure={failed !== undefined} />
     </Card>
   )

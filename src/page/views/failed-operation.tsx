@@ -1,4 +1,5 @@
 /** The last operation of a cluster, if it has failed: how far it got, why it stopped, and the way on. */
+import { withoutCode } from '../../api/causes.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
 import { Action } from '../parts/dialog.tsx'
@@ -23,11 +24,11 @@ export function failedOperation(
 export const mayResume = ({ may }: ClusterItem, failed: OperationItem | undefined): boolean =>
   failed !== undefined && may.includes('rollout') && whyNotResumable(failed) === undefined
 
-/** The server computes the remedy, so that the page and the commands give the same advice. */
-export const Failure = ({ operation: { result, message, remedy } }: { operation: OperationItem }) => (
-  <Notice tone="bad">
+/** Says why an operation has failed or is frozen. The server computes the remedy, so that the page and the commands agree. */
+export const Trouble = ({ operation: { ended, reason, message = '', remedy } }: { operation: OperationItem }) => (
+  <Notice tone={ended ? 'bad' : 'warn'}>
     <p>
-      <Sentence text={result?.summary ?? message ?? 'the operation has failed'} />
+      <Sentence text={withoutCode(message, reason)} />
     </p>
     {remedy && (
       <p>

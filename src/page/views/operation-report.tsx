@@ -1,5 +1,6 @@
 /** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
 
+import { withoutCode } from '../../api/causes.ts'
 import { Sentence } from '../parts/prose.tsx'
 import type { ComponentChildren } from 'preact'
 import { plural } from '../../base/plural.ts'
@@ -45,7 +46,7 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, phase, message, remedy, cancelReason } = report.operation
+  const { type, cluster, phase, refused, reason, message, remedy, cancelReason } = report.operation
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}
@@ -54,7 +55,7 @@ export function Report({ name }: { name: string }) {
   return (
     <View
       title={`${type} of ${cluster}`}
-      badges={<Badge state={phase === 'Running' ? 'InProgress' : phase} />}
+      badges={<Badge state={refused ? 'Refused' : phase === 'Running' ? 'InProgress' : phase} />}
       about={about}
     >
       {trouble}
@@ -62,7 +63,7 @@ export function Report({ name }: { name: string }) {
         <div>
           {[
             ...report.changes,
-            message,
+            message && withoutCode(message, reason),
             remedy ? `Next: ${remedy}` : undefined,
             cancelReason && `Cancellation: ${cancelReason}`,
           ].map((line) => line && <p key={line}><Sentence text={line} /></p>)}

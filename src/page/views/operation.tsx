@@ -15,13 +15,13 @@ import { Card, Elapsed, List, Loading, Notice, Remarks } from '../parts/layout.t
 import { Batches, Moves, type Plan } from '../parts/plan.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
-import { Failure, Resume } from './failed-operation.tsx'
+import { Trouble, Resume } from './failed-operation.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
 
 export function Operation({ operation, canResume }: { operation: OperationItem; canResume?: boolean }) {
-  const { name, type, phase, requestedBy, message, cancelRequested, ended, nodes, may } = operation
+  const { name, type, phase, requestedBy, message, remedy, cancelRequested, ended, nodes, may } = operation
   const state = cancelRequested && !ended ? 'Cancelling' : phase === 'Running' ? 'InProgress' : phase
   const remaining = useRemaining(operation)
   const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
@@ -43,7 +43,7 @@ export function Operation({ operation, canResume }: { operation: OperationItem; 
       }
     >
       <Progress operation={operation} />
-      {ended ? <Failure operation={operation} /> : <Remarks lines={nodes.length === 0 && message ? [message] : []} />}
+      {ended || remedy ? <Trouble operation={operation} /> : <Remarks lines={nodes.length === 0 && message ? [message] : []} />}
       <List class="rows steps" items={nodes} first={10}>
         {(node) => <NodeSteps node={node} pods={planned?.find((one) => one.name === node.name)?.pods} />}
       </List>

@@ -56,7 +56,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       .getByRole('main')
       .getByRole('button', { name: /^(?!Show more)/ })
       .allInnerTexts()
-  const operations = async () => (await stage.api.call('listOperations', {})).operations
+  const operations = async () => (await stage.api.call('listOperations', {})).operations.filter(({ refused }) => !refused)
   const pool = () => stage.api.call('getPool', { params })
   const completes = (revision: number) =>
     until(`revision ${revision} is complete`, async () => {
@@ -93,6 +93,8 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     await tab.see(remedy!.replaceAll('`', ''))
     expect(await tab.page.locator('.notice.bad code').allInnerTexts()).toContain('kobe node rollout demo --resume')
     expect(await tab.page.getByRole('main').innerText()).not.toContain('--restart-id')
+    await stage.kobe.cli('node', 'rollout', 'demo', '--restart', '--node', 'worker-9')
+    await tab.see(/^Refused$/)
     await look('failed-rollout')
     await tab.go('clusters')
     await tab.see(/^[1-4] of 5 nodes done, 1 failed$/)
