@@ -2331,9 +2331,17 @@ var init_routes = __esmMin((() => {
 			method: "POST",
 			path: "/v1/pools/{name}/pause"
 		},
+		previewPoolPause: {
+			method: "GET",
+			path: "/v1/pools/{name}/pause/preview"
+		},
 		resumePool: {
 			method: "POST",
 			path: "/v1/pools/{name}/resume"
+		},
+		previewPoolResume: {
+			method: "GET",
+			path: "/v1/pools/{name}/resume/preview"
 		},
 		restartPool: {
 			method: "POST",
@@ -2342,6 +2350,10 @@ var init_routes = __esmMin((() => {
 		undoPool: {
 			method: "POST",
 			path: "/v1/pools/{name}/undo"
+		},
+		previewPoolUndo: {
+			method: "GET",
+			path: "/v1/pools/{name}/undo/preview"
 		},
 		diffPools: {
 			method: "POST",

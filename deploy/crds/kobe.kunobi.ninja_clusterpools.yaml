@@ -1753,6 +1753,19 @@ spec:
                         items:
                           description: The path of a field, without its value.
                           type: string
+                      version:
+                        description: Set if it changed the Kubernetes version. No other value of a template is recorded.
+                        type: object
+                        properties:
+                          from:
+                            description: The version before.
+                            type: string
+                          to:
+                            description: The version after.
+                            type: string
+                        required:
+                          - from
+                          - to
                       specHash:
                         description: Spec hash of its members.
                         pattern: ^[0-9a-f]{16}$

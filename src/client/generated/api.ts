@@ -2474,6 +2474,19 @@ export interface Operations {
        */
       changes: string[]
       /**
+       * Set if it changed the Kubernetes version. No other value of a template is recorded.
+       */
+      version?: {
+        /**
+         * The version before.
+         */
+        from: string
+        /**
+         * The version after.
+         */
+        to: string
+      }
+      /**
        * Spec hash of its members.
        */
       specHash: string
@@ -2540,6 +2553,12 @@ export interface Operations {
        */
       name: string
     }
+    query?: {
+      /**
+       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       */
+      planDigest?: string
+    }
     /**
      * What the command has changed.
      */
@@ -2561,6 +2580,46 @@ export interface Operations {
     }
   }
   /**
+   * Preview what `pause` would do to a pool.
+   */
+  previewPoolPause: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command would do. Nothing was changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+      /**
+       * What would happen to members and jobs.
+       *
+       * Items: A sentence.
+       */
+      effects: string[]
+      /**
+       * Stands for the pool and the result. Pass it as `planDigest` to get only this result.
+       */
+      digest: string
+    }
+  }
+  /**
    * End the pause of a pool.
    */
   resumePool: {
@@ -2569,6 +2628,12 @@ export interface Operations {
        * Name of the pool.
        */
       name: string
+    }
+    query?: {
+      /**
+       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       */
+      planDigest?: string
     }
     /**
      * What the command has changed.
@@ -2588,6 +2653,46 @@ export interface Operations {
        * Items: A sentence.
        */
       warnings: string[]
+    }
+  }
+  /**
+   * Preview what `resume` would do to a pool.
+   */
+  previewPoolResume: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command would do. Nothing was changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+      /**
+       * What would happen to members and jobs.
+       *
+       * Items: A sentence.
+       */
+      effects: string[]
+      /**
+       * Stands for the pool and the result. Pass it as `planDigest` to get only this result.
+       */
+      digest: string
     }
   }
   /**
@@ -2630,6 +2735,12 @@ export interface Operations {
        */
       name: string
     }
+    query?: {
+      /**
+       * The `digest` of the preview that was shown. If the pool has changed since, nothing is done.
+       */
+      planDigest?: string
+    }
     body: {
       /**
        * The revision to pin. Default: the last one that worked and differs, unless the pool is pinned.
@@ -2658,6 +2769,46 @@ export interface Operations {
        * Items: A sentence.
        */
       warnings: string[]
+    }
+  }
+  /**
+   * Preview what `undo` would do to a pool.
+   */
+  previewPoolUndo: {
+    params: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+    }
+    /**
+     * What the command would do. Nothing was changed.
+     */
+    answer: {
+      /**
+       * Name of the pool.
+       */
+      name: string
+      /**
+       * A sentence.
+       */
+      message: string
+      /**
+       * What it cannot do, such as bringing back a moved image tag.
+       *
+       * Items: A sentence.
+       */
+      warnings: string[]
+      /**
+       * What would happen to members and jobs.
+       *
+       * Items: A sentence.
+       */
+      effects: string[]
+      /**
+       * Stands for the pool and the result. Pass it as `planDigest` to get only this result.
+       */
+      digest: string
     }
   }
   /**
@@ -12048,7 +12199,7 @@ export interface Operations {
          *
          * Items: One verb.
          */
-        may: 'lease'[]
+        may: ('lease' | 'undo' | 'pause' | 'resume')[]
       }[]
       /**
        * Their members.
@@ -12068,6 +12219,10 @@ export interface Operations {
          * The counter of the pool that includes it.
          */
         state: 'creating' | 'ready' | 'leased' | 'recycling' | 'unhealthy' | 'quarantined'
+        /**
+         * Number of its revision; absent if that is not in the history.
+         */
+        revision?: number
         /**
          * It was made from an earlier template.
          */
