@@ -103,7 +103,10 @@ export function cachedSources(deps: HttpDeps): Record<Exclude<Collection, 'nodes
     members: { watch: watchCaches(pools, instances), read: () => each(instances, (one) => memberEntry(deps, one)) },
     leases: { watch: watchCaches(leases, pools), read: () => each(leases, (lease) => leaseEntry(deps, lease)) },
     clusters: { watch: watchCaches(clusters), read: () => each(clusters, clusterEntry) },
-    operations: { watch: watchCaches(operations, clusters), read: () => each(operations, (one) => operationEntry(deps, one)) },
+    operations: {
+      watch: watchCaches(operations, clusters),
+      read: () => each(operations, (one) => operationEntry(deps, one)),
+    },
   }
 }
 

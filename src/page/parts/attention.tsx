@@ -1,6 +1,6 @@
-import { Prose, Sentence } from './prose.tsx'
 import { type Attention, describeObjects, mostUrgentFirst } from '../../client/describe-attention.ts'
 import { Elapsed, List, Notice } from './layout.tsx'
+import { Prose, Sentence } from './prose.tsx'
 
 const TONES = { error: 'bad', warning: 'warn', note: 'idle' } as const
 
@@ -23,7 +23,9 @@ function Entry({ entry }: { entry: Attention }) {
   return (
     <Notice tone={TONES[severity]}>
       <strong>{link ? <a href={link}>{title}</a> : title}</strong>
-      <p><Sentence text={cause} /></p>
+      <p>
+        <Sentence text={cause} />
+      </p>
       {!isInCause && (
         <p>
           Next: {advice && <Prose text={`${advice}, then `} />}run <code>{command}</code>

@@ -1,10 +1,11 @@
 /** Actions that ask before they act. A refusal is shown in the dialog, and what the user typed stays. */
-import { Prose } from './prose.tsx'
+
 import { signal } from '@preact/signals'
 import { type ComponentChildren, Fragment } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { Notice } from './layout.tsx'
+import { Prose } from './prose.tsx'
 import { announce } from './toast.tsx'
 
 /** The open dialog. It is kept here because the row that opened it may disappear at any time. */
@@ -96,7 +97,13 @@ export function Dialog(props: DialogProps) {
         <h2 id="dialog-title">{props.title}</h2>
         {props.children}
         <div class="tools">
-          <div role="alert">{problem && <Notice tone="bad"><Prose text={problem} /></Notice>}</div>
+          <div role="alert">
+            {problem && (
+              <Notice tone="bad">
+                <Prose text={problem} />
+              </Notice>
+            )}
+          </div>
           <button type="button" onClick={close}>
             Close
           </button>

@@ -1,11 +1,12 @@
 /** The parts that every view is made of. */
-import { Sentence } from './prose.tsx'
+
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { shortDuration } from '../../base/short-duration.ts'
 import { parameter, setParameter } from '../route.ts'
 import { now } from '../time.ts'
 import { Icon } from './icon.tsx'
+import { Sentence } from './prose.tsx'
 
 interface Parent {
   readonly children?: ComponentChildren

@@ -1,12 +1,12 @@
 /** The plan of a rollout: its batches in order, what is in their way, and where their pods would go. */
 
-import { Prose, Sentence } from './prose.tsx'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/operations.ts'
 import { Icon } from './icon.tsx'
 import { List, Notice, Remarks } from './layout.tsx'
+import { Prose, Sentence } from './prose.tsx'
 
 export type Plan = Answer<'planRollout'>
 type PlannedNode = Plan['batches'][number]['nodes'][number]
@@ -32,7 +32,11 @@ export function PlanPreview({ plan }: { plan: Plan }) {
       <h3 ref={heading} tabIndex={-1}>
         {totalNodes === 0 ? 'No node would change' : `${size}, ${duration}`}
       </h3>
-      {refused && <Notice tone="bad">The rollout cannot start now: <Prose text={refused.message} /></Notice>}
+      {refused && (
+        <Notice tone="bad">
+          The rollout cannot start now: <Prose text={refused.message} />
+        </Notice>
+      )}
       {interruptions.map(({ message }) => (
         <Notice key={message} tone="warn">
           <Sentence text={message} />

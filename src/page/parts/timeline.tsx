@@ -1,8 +1,8 @@
-import { Sentence } from './prose.tsx'
 import type { Item } from '../live.ts'
 import { momentOf } from '../time.ts'
 import { Icon } from './icon.tsx'
 import { Card, Empty, List, Loading } from './layout.tsx'
+import { Sentence } from './prose.tsx'
 
 type Events = readonly Item<'events'>[]
 
@@ -23,7 +23,11 @@ export const Timeline = ({ events, first = 50 }: { events: Events; first?: numbe
             <a href={linkOf(event)}>{event.about}</a>
             {event.count > 1 && <span class="muted">{event.count} times</span>}
           </div>
-          {event.message !== event.reason.toLowerCase() && <p class="muted"><Sentence text={event.message} /></p>}
+          {event.message !== event.reason.toLowerCase() && (
+            <p class="muted">
+              <Sentence text={event.message} />
+            </p>
+          )}
         </div>
       </>
     )}

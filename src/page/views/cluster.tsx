@@ -1,9 +1,9 @@
 import { withoutCode } from '../../api/causes.ts'
-import { Prose } from '../parts/prose.tsx'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, List, Loading, View } from '../parts/layout.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { call } from '../session.ts'
 import { ClusterNotices, headingOf } from './clusters.tsx'
@@ -61,7 +61,9 @@ function Tools({ cluster, canResume }: { cluster: ClusterItem; canResume: boolea
       ) : (
         <Action label="Freeze" dialog={<FreezeDialog cluster={cluster} />} />
       )}
-      {!cluster.operation && <Action label="Roll nodes" primary={!canResume} dialog={<RolloutDialog cluster={cluster} />} />}
+      {!cluster.operation && (
+        <Action label="Roll nodes" primary={!canResume} dialog={<RolloutDialog cluster={cluster} />} />
+      )}
     </>
   )
 }

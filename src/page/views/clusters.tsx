@@ -1,10 +1,10 @@
-import { Prose, Sentence } from '../parts/prose.tsx'
 import { plural } from '../../base/plural.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Card, Empty, Filter, List, Loading, NoMatch, Notice, View } from '../parts/layout.tsx'
+import { Prose, Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
-import { Trouble, failedOperation, mayResume, Resume } from './failed-operation.tsx'
+import { failedOperation, mayResume, Resume, Trouble } from './failed-operation.tsx'
 import { Progress } from './operation.tsx'
 
 type Cluster = Item<'clusters'>
@@ -43,7 +43,11 @@ export const ClusterNotices = ({
         {freezes.length > 0 && ` (by ${freezes.map(({ requestedBy, name }) => requestedBy ?? name).join(', ')})`}
       </Notice>
     )}
-    {lastError && !showsFailure && <Notice tone="bad">The last operation stopped: <Prose text={lastError} /></Notice>}
+    {lastError && !showsFailure && (
+      <Notice tone="bad">
+        The last operation stopped: <Prose text={lastError} />
+      </Notice>
+    )}
     {healthChecks
       .filter(({ result }) => result !== 'Passing')
       .map(({ name, message }) => (
@@ -51,7 +55,11 @@ export const ClusterNotices = ({
           The health check {name} is not passing: <Prose text={message ?? ''} />
         </Notice>
       ))}
-    {policy?.message && <Notice tone="idle"><Sentence text={policy.message} /></Notice>}
+    {policy?.message && (
+      <Notice tone="idle">
+        <Sentence text={policy.message} />
+      </Notice>
+    )}
   </>
 )
 

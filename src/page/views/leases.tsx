@@ -1,9 +1,9 @@
-import { Sentence } from '../parts/prose.tsx'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Toggle, View } from '../parts/layout.tsx'
+import { Sentence } from '../parts/prose.tsx'
 import { announceFailure } from '../parts/toast.tsx'
 import { filtered, parameter } from '../route.ts'
 import { now } from '../time.ts'
@@ -105,7 +105,11 @@ function Row({ lease }: { lease: Lease }) {
           </a>
         </p>
       )}
-      {lease.message && <p class="muted whole"><Sentence text={lease.message} /></p>}
+      {lease.message && (
+        <p class="muted whole">
+          <Sentence text={lease.message} />
+        </p>
+      )}
     </>
   )
 }

@@ -1,9 +1,9 @@
-import { Prose } from '../parts/prose.tsx'
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { beginLogin, isLoginOffered } from '../oidc-login.ts'
 import { Logo } from '../parts/icon.tsx'
 import { Notice } from '../parts/layout.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { logIn } from '../session.ts'
 
 export function Login({ why }: { why: string | undefined }) {
@@ -28,7 +28,13 @@ export function Login({ why }: { why: string | undefined }) {
         <h1 class="brand">
           <Logo /> Log in to Kobe
         </h1>
-        <div role="alert">{message && <Notice tone="warn"><Prose text={message} /></Notice>}</div>
+        <div role="alert">
+          {message && (
+            <Notice tone="warn">
+              <Prose text={message} />
+            </Notice>
+          )}
+        </div>
         {hasIssuer && (
           <p>
             <button type="button" class="primary" onClick={signOn}>

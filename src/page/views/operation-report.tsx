@@ -1,8 +1,7 @@
 /** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
 
-import { withoutCode } from '../../api/causes.ts'
-import { Sentence } from '../parts/prose.tsx'
 import type { ComponentChildren } from 'preact'
+import { withoutCode } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import {
   gapsOf,
@@ -17,9 +16,11 @@ import { usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Legend, TimeAxis } from '../parts/chart.tsx'
 import { Card, Filter, List, Loading, Notice, Remarks, View } from '../parts/layout.tsx'
+import { Sentence } from '../parts/prose.tsx'
 import { filtered } from '../route.ts'
 import { call } from '../session.ts'
 import { momentOf } from '../time.ts'
+import { stateOfOperation } from './operation.tsx'
 
 type Turn = OperationReport['nodes'][number]
 
@@ -46,18 +47,14 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, phase, refused, reason, message, remedy, cancelReason } = report.operation
+  const { type, cluster, reason, message, remedy, cancelReason } = report.operation
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}
     </>
   )
   return (
-    <View
-      title={`${type} of ${cluster}`}
-      badges={<Badge state={refused ? 'Refused' : phase === 'Running' ? 'InProgress' : phase} />}
-      about={about}
-    >
+    <View title={`${type} of ${cluster}`} badges={<Badge state={stateOfOperation(report.operation)} />} about={about}>
       {trouble}
       <Card title={report.request} about={`Requested by ${requesterOf(report)}`}>
         <div>
@@ -66,7 +63,14 @@ export function Report({ name }: { name: string }) {
             message && withoutCode(message, reason),
             remedy ? `Next: ${remedy}` : undefined,
             cancelReason && `Cancellation: ${cancelReason}`,
-          ].map((line) => line && <p key={line}><Sentence text={line} /></p>)}
+          ].map(
+            (line) =>
+              line && (
+                <p key={line}>
+                  <Sentence text={line} />
+                </p>
+              ),
+          )}
         </div>
         <Remarks lines={report.omissions} />
       </Card>
@@ -157,7 +161,11 @@ const Row = ({
     <span>{name}</span>
     <div class="track">{children}</div>
     <span class="muted">{note}</span>
-    {details && <p class="muted"><Sentence text={details} /></p>}
+    {details && (
+      <p class="muted">
+        <Sentence text={details} />
+      </p>
+    )}
   </div>
 )
 
@@ -222,7 +230,9 @@ function Waits({ report }: { report: OperationReport }) {
               </p>
             </div>
             <span>{wait.durationMs > 0 && spanLength(wait)}</span>
-            <p><Sentence text={wait.reason} /></p>
+            <p>
+              <Sentence text={wait.reason} />
+            </p>
           </>
         )}
       </List>

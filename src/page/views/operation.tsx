@@ -1,6 +1,5 @@
 /** An operation that runs or has failed: its progress, the step of each node, and what is still to come. */
 
-import { Prose } from '../parts/prose.tsx'
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -13,22 +12,28 @@ import { Action, Dialog } from '../parts/dialog.tsx'
 import { Icon } from '../parts/icon.tsx'
 import { Card, Elapsed, List, Loading, Notice, Remarks } from '../parts/layout.tsx'
 import { Batches, Moves, type Plan } from '../parts/plan.tsx'
+import { Prose } from '../parts/prose.tsx'
 import { call } from '../session.ts'
 import { now } from '../time.ts'
-import { Trouble, Resume } from './failed-operation.tsx'
+import { Resume, Trouble } from './failed-operation.tsx'
 
 type OperationItem = Item<'operations'>
 type Node = OperationItem['nodes'][number]
 
+export function stateOfOperation({ phase, refused, ended, cancelRequested }: Omit<OperationItem, 'may'>): string {
+  if (refused) return 'Refused'
+  if (cancelRequested && !ended) return 'Cancelling'
+  return phase === 'Running' ? 'InProgress' : phase
+}
+
 export function Operation({ operation, canResume }: { operation: OperationItem; canResume?: boolean }) {
-  const { name, type, phase, requestedBy, message, remedy, cancelRequested, ended, nodes, may } = operation
-  const state = cancelRequested && !ended ? 'Cancelling' : phase === 'Running' ? 'InProgress' : phase
+  const { name, type, requestedBy, message, remedy, ended, nodes, may } = operation
   const remaining = useRemaining(operation)
   const planned = remaining.plan?.batches.flatMap((batch) => batch.nodes)
   return (
     <Card
       title={type}
-      badges={<Badge state={state} />}
+      badges={<Badge state={stateOfOperation(operation)} />}
       about={
         <>
           {name}
@@ -43,7 +48,11 @@ export function Operation({ operation, canResume }: { operation: OperationItem; 
       }
     >
       <Progress operation={operation} />
-      {ended || remedy ? <Trouble operation={operation} /> : <Remarks lines={nodes.length === 0 && message ? [message] : []} />}
+      {ended || remedy ? (
+        <Trouble operation={operation} />
+      ) : (
+        <Remarks lines={nodes.length === 0 && message ? [message] : []} />
+      )}
       <List class="rows steps" items={nodes} first={10}>
         {(node) => <NodeSteps node={node} pods={planned?.find((one) => one.name === node.name)?.pods} />}
       </List>
@@ -72,7 +81,12 @@ export function Progress({ operation }: { operation: OperationItem }) {
           </span>
         )}
       </div>
-      <progress class={phase === 'Failed' ? 'bad' : 'good'} aria-label={`Progress of the ${type}`} max={total || 1} value={done} />
+      <progress
+        class={phase === 'Failed' ? 'bad' : 'good'}
+        aria-label={`Progress of the ${type}`}
+        max={total || 1}
+        value={done}
+      />
     </div>
   )
 }

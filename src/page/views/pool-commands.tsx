@@ -1,4 +1,5 @@
 /** Undo, Pause and Resume for a pool. */
+import type { Answer } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Action } from '../parts/dialog.tsx'
 import { Notice } from '../parts/layout.tsx'
@@ -31,7 +32,7 @@ export function PoolCommands({ pool, onlyRecovery }: { pool: Item<'pools'>; only
 function CommandDialog({ name, verb }: { name: string; verb: Verb }) {
   const { label, subject, preview } = COMMANDS[verb]
   const params = { name }
-  const onConfirm = async ({ digest }: { digest: string }) => {
+  const onConfirm = async ({ digest }: Answer<'previewPoolUndo'>) => {
     const input = { params, query: { planDigest: digest } }
     const { message } = await (verb === 'undo' ? call('undoPool', { ...input, body: {} }) : call(`${verb}Pool`, input))
     return sentence(message)

@@ -1,4 +1,3 @@
-import { Prose, Sentence } from '../parts/prose.tsx'
 import { plural } from '../../base/plural.ts'
 import { stalledCause } from '../../client/describe-revision.ts'
 import { type Item, type Overview, useOverview } from '../live.ts'
@@ -7,6 +6,7 @@ import { Badge } from '../parts/badge.tsx'
 import { Action } from '../parts/dialog.tsx'
 import { Card, Elapsed, Empty, Filter, List, Loading, NoMatch, Notice, Remarks, View } from '../parts/layout.tsx'
 import { isUpgrading, type Member, MemberPicture, stateOf } from '../parts/member-picture.tsx'
+import { Prose, Sentence } from '../parts/prose.tsx'
 import { RecentEvents } from '../parts/timeline.tsx'
 import { filtered } from '../route.ts'
 import { LeaseDialog, nameOf } from './lease-dialogs.tsx'
@@ -125,7 +125,9 @@ function PoolState({ pool, members, listed = [] }: { pool: PoolItem; members: Me
     <>
       <MemberPicture pool={pool} members={members} />
       {cause ? (
-        <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}><Sentence text={cause.message} /></Notice>
+        <Notice tone={stalledCause(pool) ? 'bad' : 'warn'}>
+          <Sentence text={cause.message} />
+        </Notice>
       ) : (
         <Remarks lines={whyWaiting(pool, members)} />
       )}
@@ -166,7 +168,12 @@ export function Pool({ name }: { name: string }) {
 }
 
 function MemberList({ members }: { members: Members }) {
-  const shown = filtered(members, ({ name, state, outdated, revision }) => [name, state, outdated ? 'outdated' : 'current', revision === undefined ? undefined : `revision:${revision}`])
+  const shown = filtered(members, ({ name, state, outdated, revision }) => [
+    name,
+    state,
+    outdated ? 'outdated' : 'current',
+    revision === undefined ? undefined : `revision:${revision}`,
+  ])
   return (
     <Card title="Members" tools={<Filter of="members" />}>
       {shown.length === 0 && <NoMatch />}
@@ -181,7 +188,7 @@ function MemberList({ members }: { members: Members }) {
             </span>
             <span class="muted">
               {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>}{' '}
-{member.message && <Prose text={member.message} />}
+              {member.message && <Prose text={member.message} />}
             </span>
             <span class="muted end">
               for <Elapsed at={member.since} />

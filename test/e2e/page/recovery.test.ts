@@ -56,7 +56,8 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
       .getByRole('main')
       .getByRole('button', { name: /^(?!Show more)/ })
       .allInnerTexts()
-  const operations = async () => (await stage.api.call('listOperations', {})).operations.filter(({ refused }) => !refused)
+  const operations = async () =>
+    (await stage.api.call('listOperations', {})).operations.filter(({ refused }) => !refused)
   const pool = () => stage.api.call('getPool', { params })
   const completes = (revision: number) =>
     until(`revision ${revision} is complete`, async () => {
@@ -72,7 +73,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
   /** Checks the view on a phone and on a desktop, and leaves a picture of each in .cache/pictures. */
   async function look(name: string): Promise<void> {
     expect(await tab.audit()).toEqual([])
-    expect(await tab.page.locator('body').innerText()).not.toContain('`')
+    expect(await tab.page.locator('main').textContent()).not.toContain('`')
     for (const width of [390, 1280]) {
       await tab.page.setViewportSize({ width, height: 844 })
       const path = join(ROOT, '.cache', 'pictures', `${name}-${width}.png`)
@@ -92,7 +93,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
     const { remedy } = await until('the rollout has ended', async () => (await operations()).find(({ ended }) => ended))
     await tab.see(remedy!.replaceAll('`', ''))
     expect(await tab.page.locator('.notice.bad code').allInnerTexts()).toContain('kobe node rollout demo --resume')
-    expect(await tab.page.getByRole('main').innerText()).not.toContain('--restart-id')
+    expect(await tab.page.getByRole('main').textContent()).not.toContain('--restart-id')
     await stage.kobe.cli('node', 'rollout', 'demo', '--restart', '--node', 'worker-9')
     await tab.see(/^Refused$/)
     await look('failed-rollout')

@@ -63,7 +63,8 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
       ? ready.every((one) => nodeNameOf(one) === nodeNameOf(pod))
       : floor !== undefined && floor.kind !== 'Starting' && ready.length + awaitedSuccessors <= floor.count
   const floor = setsOf(facts, pod).find(isReached)?.floor
-  if (floor !== undefined && floor.kind !== 'Refusal' && isBeingMoved(facts, workloadOfPod(facts, pod))) return undefined
+  if (floor !== undefined && floor.kind !== 'Refusal' && isBeingMoved(facts, workloadOfPod(facts, pod)))
+    return undefined
   const isEvicted = floor !== undefined && isReadyPod(facts, pod) && needsNewPlace(pod)
   return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
 }

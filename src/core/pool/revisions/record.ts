@@ -102,11 +102,15 @@ function changeSince(
   const stored = templates.read(last)
   const before = specHash.previousInputs ?? (stored.state === 'usable' ? stored.inputs : undefined)
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
-  return omitUndefined({
+  return {
     source: sources.includes('bootstraps') && !sources.includes('spec') ? 'BootstrapConfig' : 'Spec',
-    changes: before && specHash.inputs && changedPaths(before, specHash.inputs),
-    version: before && specHash.inputs && changedVersion(before, specHash.inputs),
-  })
+    ...changedFields(before, specHash.inputs),
+  }
+}
+
+function changedFields(before: KnownHash['inputs'], after: KnownHash['inputs']): Pick<Revision, 'changes' | 'version'> {
+  if (before === undefined || after === undefined) return {}
+  return omitUndefined({ changes: changedPaths(before, after), version: changedVersion(before, after) })
 }
 
 /** Returns the history to store. `outcome` is that of the current revision, or undefined while the template cannot be read. */
