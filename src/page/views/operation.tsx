@@ -93,6 +93,7 @@ export function Progress({ operation }: { operation: OperationItem }) {
 
 function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[0]['pods'] | undefined }) {
   const { name, group, step, since } = node
+  const hasStopped = step === 'Failed' || step === 'Skipped'
   const waitingFor = obstacleOf(node) ?? node.summary
   const current = Object.values(STAGES).findIndex((steps) => steps.includes(step))
   const stages = Object.keys(STAGES).map((stage, index) => (
@@ -113,7 +114,9 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
       </div>
       <div>{current === -1 ? <Badge state={step} /> : <ol class="stages">{stages}</ol>}</div>
       <p class="muted">
-        {step} for <Elapsed at={since} />
+        {step} {hasStopped ? '' : 'for '}
+        <Elapsed at={since} />
+        {hasStopped && ' ago'}
         {waitingFor && <Prose text={`: ${waitingFor}`} />}
       </p>
       {pods && current >= 0 && current <= 1 && <Moves pods={pods} />}

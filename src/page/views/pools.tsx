@@ -187,8 +187,8 @@ function MemberList({ members }: { members: Members }) {
               {member.revision && <span class="muted">revision {member.revision}</span>}
             </span>
             <span class="muted">
-              {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>}{' '}
-              {member.message && <Prose text={member.message} />}
+              {member.lease && <a href={`#/leases?q=${member.lease.name}`}>{nameOf(member.lease)}</a>}
+              {member.message && <Prose text={` ${member.message}`} />}
             </span>
             <span class="muted end">
               for <Elapsed at={member.since} />

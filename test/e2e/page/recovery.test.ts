@@ -185,7 +185,7 @@ describe.runIf(needs('chromium'))('recovery on the web page', () => {
 
     await tab.press('Undo')
     await inDialog('Pool ci is pinned to revision 2. This undoes revision 3 (spec.addons[typo] added).')
-    await inDialog('Jobs keep the 1 leased member of other revisions.')
+    await inDialog('Running jobs keep 1 outdated member.')
     await look('undo')
     await stage.patchPool('ci', { addons: [{ ...TYPO, name: 'again' }] })
     await tab.answer({}, 'Undo')
