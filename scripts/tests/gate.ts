@@ -74,8 +74,10 @@ const SLOW_FILES_BY_PURPOSE: Readonly<Record<string, readonly string[]>> = {
     'proofs/operator-crash',
   ],
   'released versions keep working': [
+    'e2e/upgrading/commands',
     'e2e/upgrading/fallback',
     'e2e/upgrading/guides',
+    'e2e/upgrading/pin-and-pause',
     'e2e/upgrading/previous-release',
     'e2e/upgrading/replaced-package',
     'e2e/upgrading/running-operation',

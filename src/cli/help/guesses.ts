@@ -45,7 +45,7 @@ const COMMANDS: Readonly<Record<string, Answers>> = {
     kubeconfig: ['wait lease <lease> --kubeconfig <path>'],
     scale: ['cluster scale'],
     apply: EDIT_POOL,
-    restore: 'see docs/guides/back-up-and-restore.md',
+    restore: 'unpack the archive of `kobe backup` with tar, and run `kobe up` in that folder',
     ...under('pool', 'undo history diff pause resume'),
     ...under('node', 'maintain retire rotate check drill freeze unfreeze cancel report'),
   },

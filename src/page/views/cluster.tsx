@@ -1,4 +1,4 @@
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { type Item, useOverview } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'
 import { Action, Dialog, Field, type Submission } from '../parts/dialog.tsx'
@@ -112,7 +112,7 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
   return (
     <Card title="Earlier operations">
       <List class="rows earlier" items={newestFirst} first={5}>
-        {({ name, type, phase, refused, reason, message, endedAt, requestedBy }) => (
+        {({ name, type, phase, refused, message, endedAt, requestedBy }) => (
           <>
             <div>
               <strong>{type}</strong>
@@ -124,7 +124,7 @@ function History({ operations }: { operations: readonly Item<'operations'>[] }) 
             <span>
               <Badge state={refused ? 'Refused' : phase} />
             </span>
-            <span class="muted">{message && <Prose text={withoutCode(message, reason)} />}</span>
+            <span class="muted">{message && <Prose text={withoutCodes(message)} />}</span>
             <span class="muted end">
               {endedAt && <Elapsed at={endedAt} />}
               {endedAt && ' ago'}

@@ -1,5 +1,5 @@
 /** The last operation of a cluster, if it has failed: how far it got, why it stopped, and the way on. */
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
 import { Action } from '../parts/dialog.tsx'
@@ -25,10 +25,10 @@ export const mayResume = ({ may }: ClusterItem, failed: OperationItem | undefine
   failed !== undefined && may.includes('rollout') && whyNotResumable(failed) === undefined
 
 /** Says why an operation has failed or is frozen. The server computes the remedy, so that the page and the commands agree. */
-export const Trouble = ({ operation: { ended, reason, message = '', remedy } }: { operation: OperationItem }) => (
+export const Trouble = ({ operation: { ended, message = '', remedy } }: { operation: OperationItem }) => (
   <Notice tone={ended ? 'bad' : 'warn'}>
     <p>
-      <Sentence text={withoutCode(message, reason)} />
+      <Sentence text={withoutCodes(message)} />
     </p>
     {remedy && (
       <p>

@@ -1,7 +1,7 @@
 /** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
 
 import type { ComponentChildren } from 'preact'
-import { withoutCode } from '../../api/causes.ts'
+import { withoutCodes } from '../../api/causes.ts'
 import { plural } from '../../base/plural.ts'
 import {
   gapsOf,
@@ -47,7 +47,7 @@ export function Report({ name }: { name: string }) {
   )
   const trouble = problem && <Notice tone="warn">{problem}</Notice>
   if (report === undefined) return <View title={name}>{trouble || <Loading what="the operation" />}</View>
-  const { type, cluster, reason, message, remedy, cancelReason } = report.operation
+  const { type, cluster, message, remedy, cancelReason } = report.operation
   const about = (
     <>
       {name} · <a href={`#/clusters/${cluster}`}>{cluster}</a> · began {momentOf(report.from)} · {spanLength(report)}
@@ -60,7 +60,7 @@ export function Report({ name }: { name: string }) {
         <div>
           {[
             ...report.changes,
-            message && withoutCode(message, reason),
+            message && withoutCodes(message),
             remedy ? `Next: ${remedy}` : undefined,
             cancelReason && `Cancellation: ${cancelReason}`,
           ].map(

@@ -23,9 +23,12 @@ import { NODE, ok, until } from '../../support/run.ts'
 
 const POOLS = ['pinned', 'paused']
 
-/** Returns the two pools, their members, and all Secrets but those of the witness. Each write changes a resource version in them. */
+/**
+ * Returns the two pools, and all Secrets but those of the witness. Members are left out, because their own checks after the restart may
+ * write to them at any time.
+ */
 async function storedObjects(host: KubeClient): Promise<object[]> {
-  const lists = await Promise.all([host.list(CLUSTER_POOLS), host.list(CLUSTER_INSTANCES), host.list(SECRETS)])
+  const lists = await Promise.all([host.list(CLUSTER_POOLS), host.list(SECRETS)])
   return lists.flatMap(({ items }): object[] => items.filter(({ metadata }) => !metadata.name.includes('witness')))
 }
 
@@ -106,12 +109,6 @@ test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST)(
         async () => ((await status('witness'))?.consecutiveFailures ?? 0) >= count,
       )
     await timeouts(1)
-    // On a busy machine, the first checks after the restart may fail, and their repetition is a write.
-    await until('every member has been checked', async () =>
-      (await host.list(CLUSTER_INSTANCES)).items.every(
-        ({ status }) => !status?.workloads?.error && !status?.healthFailures,
-      ),
-    )
     const settled = await storedObjects(host)
     // A label is no edit, but it makes the operator look at both pools again.
     await host.patch(

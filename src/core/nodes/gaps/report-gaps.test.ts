@@ -25,7 +25,11 @@ test('a result keeps a gap that goes on and the longest others, and counts the r
 
 test('a notification has the gaps even if its message is cut', () => {
   const status = { phase: 'Failed', startedAt: since, finishedAt: since, message: 'x'.repeat(4_000), gaps }
-  const operation = { metadata: { name: 'roll', uid: 'roll' }, spec: { type: 'Rollout' }, status }
+  const operation = {
+    metadata: { name: 'roll', uid: 'roll' },
+    spec: { type: 'Rollout', clusterRef: { name: 'prod' } },
+    status,
+  }
   const last = findTransitions([], [operation as never], now).notifications.at(-1)
   expect(last?.message).toContain('Without a Ready pod: Service default/s49 for 59s')
   expect([last?.message.length, last?.gaps?.items?.length, last?.gaps?.omitted]).toEqual([1_000, 5, 49])
