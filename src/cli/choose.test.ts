@@ -28,6 +28,12 @@ async function onTerminal(line: string, answer: string, variables: Record<string
   return { ...result, questions, started: bench.sent(CREATE).length + bench.sent(ROTATE).length }
 }
 
+test('a dry run says that its drain would delete pods despite their budgets', async () => {
+  bench.answers['POST /v1/clusters/demo/plan'] = FORCED
+  const { stderr } = await bench.kobe('node', 'rollout', 'demo', '--restart', '--dry-run')
+  expect(stderr).toContain('after 5m of its drain will be deleted')
+})
+
 describe.each([
   'cluster stop demo',
   'node rotate demo --force-drain-after 5m',

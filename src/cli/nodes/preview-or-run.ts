@@ -28,16 +28,16 @@ export async function previewOrRun(
 }
 
 /** The plan tells whether a drain is forced, because `drain.onTimeout` of the cluster forces it without any option. */
-export async function askBeforeForcing(
-  context: CommandContext,
-  input: CommandInput,
-  plan: { readonly cluster: string; readonly forcesDrainAfter?: string | undefined },
-): Promise<void> {
-  const { cluster, forcesDrainAfter } = plan
-  if (forcesDrainAfter === undefined) return
-  const harm = `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets.`
-  await askBeforeHarm(context, input, harm)
+export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: Forcing): Promise<void> {
+  const harm = describeForcing(plan)
+  if (harm !== undefined) await askBeforeHarm(context, input, harm)
 }
+
+type Forcing = { readonly cluster: string; readonly forcesDrainAfter?: string | undefined }
+
+const describeForcing = ({ cluster, forcesDrainAfter }: Forcing): string | undefined =>
+  forcesDrainAfter &&
+  `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets.`
 
 /** Returns the printed warnings. A refusal is reported by the operation itself, since the plan may already be out of date. */
 export function announcePlan(
@@ -54,5 +54,7 @@ export function announcePlan(
 export async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {
   const { output } = context
   await output.result(plan, () => printPlan(context, plan))
+  const harm = describeForcing(plan)
+  if (harm !== undefined) output.note(`warning: ${harm}`)
   return plan.refused === undefined ? EXIT.ok : EXIT.refused
 }
