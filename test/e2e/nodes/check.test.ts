@@ -99,7 +99,7 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
     const { phase, counts, message } = await world.operate('restart')
     expect([phase, counts?.done, [...world.touched]], message).toEqual(['Failed', 2, JSON.parse(json.stdout).workers])
     expect(message).toMatch(
-      /worker-1.*default\/db.*Without a Ready pod: Deployment default\/admin for \w+\. Ended while running: Job default\/backup\./,
+      /worker-1.*default\/db.*Without a Ready pod: Deployment default\/admin for \w+\. Ended while running: Job default\/backup(\.|$)/,
     )
   })
 })
