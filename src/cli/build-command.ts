@@ -15,10 +15,8 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   if (args.some(({ rest }) => rest === true)) wrapProgram(command, args)
   for (const option of [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS])
     command.addOption(toOption(option))
-  addSynonyms(command, options)
-  command.exitOverride((error) => {
-    throw Object.assign(error, { command })
-  })
+  addSynonyms(command)
+  throwInsteadOfExiting(command)
   command.helpInformation = () => commandHelp(pathOf(command), command.description(), definition)
   for (const entry of subcommands) {
     command.helpCommand(false)
@@ -33,6 +31,13 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   }
 }
 
+/** The error carries the command, so that its message can point to that command's own help. */
+export function throwInsteadOfExiting(command: Command): void {
+  command.exitOverride((error) => {
+    throw Object.assign(error, { command })
+  })
+}
+
 /** Each pair is a spelling that works in every command that can wait, and the option that it stands for in some of them. */
 const SYNONYMS = [
   ['--wait', '--follow'],
@@ -42,9 +47,9 @@ const SYNONYMS = [
 ] as const
 
 /** A command that waits by default accepts `--wait` too, so that a script need not know which ones do. */
-function addSynonyms(command: Command, options: readonly OptionDefinition[]): void {
+function addSynonyms(command: Command): void {
   const find = (flag: string): Option | undefined => command.options.find(({ long }) => long === flag)
-  if (options.some(({ flags }) => /^--(wait-)?timeout /.test(flags)) && !find('--wait') && !find('--follow'))
+  if ((find('--timeout') || find('--wait-timeout')) && !find('--wait') && !find('--follow'))
     command.addOption(new Option('--wait'))
   for (const [flags, meant] of SYNONYMS) {
     const [synonym, option] = [new Option(flags), find(meant)]

@@ -6,7 +6,7 @@ import type { KobeApi } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
 import { type Environment, readEnvironment } from '../config.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { fillCommand, type Invoke, toOption } from './build-command.ts'
+import { fillCommand, type Invoke, throwInsteadOfExiting, toOption } from './build-command.ts'
 import type { CliIo } from './cli-io.ts'
 import { COMMANDS } from './command-table.ts'
 import { type CommandContext, type CommandEntry, parseTypedDuration } from './define-command.ts'
@@ -58,13 +58,11 @@ function helpLast(argv: readonly string[]): string[] {
 /** Tests and generators can pass their own command table. */
 function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
   const program = new Command(io.program ?? 'kobe')
+  throwInsteadOfExiting(program)
   program
     .version(KOBE_VERSION)
     .helpCommand(false)
     .enablePositionalOptions()
-    .exitOverride((error) => {
-      throw Object.assign(error, { command: program })
-    })
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stdout.write(text),
