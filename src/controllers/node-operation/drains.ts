@@ -4,8 +4,9 @@
  */
 
 import { hasProgressed } from '../../core/drain/memory.ts'
-import type { DrainObserved, DrainPlan, EvictionAnswer, PodRef } from '../../core/drain/model.ts'
+import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
+import type { PodRef } from '../../core/drain/pod.ts'
 import { unservedClaims } from '../../core/drain/successors.ts'
 import { podsReliedOn } from '../../core/nodes/availability/index.ts'
 import { recordedAsForced } from '../../core/nodes/availability/records/forced-pods.ts'

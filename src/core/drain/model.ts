@@ -13,6 +13,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { Cause, Driver } from '../../api/causes.ts'
 import type { ForcedPod } from '../../api/v1alpha1/availability-status.ts'
+import type { PodRef } from './pod.ts'
 
 const ON_TIMEOUT = {
   /** The drain fails; the caller uncordons the node. */
@@ -199,12 +200,6 @@ export interface Blocker {
 
 export interface ExplainedCause extends Cause {
   readonly message: string
-}
-
-export interface PodRef {
-  readonly namespace: string
-  readonly name: string
-  readonly uid: string
 }
 
 export type DrainAction =

@@ -5,7 +5,12 @@ import { controllerOf } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { memoize } from '../../base/memoize.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
-import type { PodRef } from './model.ts'
+
+export interface PodRef {
+  readonly namespace: string
+  readonly name: string
+  readonly uid: string
+}
 
 const CRITICAL_CLASSES: ReadonlySet<string> = new Set(['system-cluster-critical', 'system-node-critical'])
 

@@ -4,7 +4,8 @@
  */
 
 import { someOf } from '../../base/some-of.ts'
-import type { Answer, EvictionAnswer, PodRef } from './model.ts'
+import type { Answer, EvictionAnswer } from './model.ts'
+import type { PodRef } from './pod.ts'
 import { podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'
 import { workloadOf } from './returning-pods.ts'

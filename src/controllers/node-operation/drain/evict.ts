@@ -6,7 +6,8 @@
 import { PODS } from '../../../api/builtin/pod.ts'
 import { assertNever } from '../../../base/assert-never.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
+import type { DrainAction, EvictionAnswer } from '../../../core/drain/model.ts'
+import type { PodRef } from '../../../core/drain/pod.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
 

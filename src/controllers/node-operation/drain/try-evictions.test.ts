@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { FakeClock } from '../../../../test/support/fakes/fake-clock.ts'
-import type { PodRef } from '../../../core/drain/model.ts'
+import type { PodRef } from '../../../core/drain/pod.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { createSharedTrials, tryEvictions } from './try-evictions.ts'

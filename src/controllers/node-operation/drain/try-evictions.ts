@@ -1,5 +1,6 @@
 /** Dry-run evictions: a few at a time, one per pod, and no more once the server stops answering. */
-import type { EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
+import type { EvictionAnswer } from '../../../core/drain/model.ts'
+import type { PodRef } from '../../../core/drain/pod.ts'
 import type { TrialAnswers } from '../../../core/drain/trial.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
