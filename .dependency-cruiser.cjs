@@ -157,7 +157,7 @@ module.exports = {
       '^src/api/',
       '^src/core/',
       '^src/kube/',
-      '^src/pki/',
+      '^src/(pki/|package-root)',
       '^src/(backend-parts|container-engine|control-plane|net|simulation|workload-controllers)/',
     ]),
     {

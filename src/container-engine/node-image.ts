@@ -1,5 +1,6 @@
 /** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or else by building it there. */
 
+import { PACKAGE_ROOT } from '../package-root.ts'
 import { hash } from 'node:crypto'
 import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -18,8 +19,7 @@ import type { SuitableEngine } from './suitable-engine.ts'
 
 export const NODE_IMAGE_FILE = `kobe-node-${KOBE_VERSION}-linux-amd64.tar.gz`
 
-const ROOT = join(import.meta.dirname, '..', '..')
-const RECIPE_FOLDER = join(ROOT, 'deploy', 'node-image')
+const RECIPE_FOLDER = join(PACKAGE_ROOT, 'deploy', 'node-image')
 const RECIPE = ['Dockerfile', 'start.sh']
 const FREE_SPACE = "check the free space on the engine's disk"
 const SUMS = 'SHA256SUMS'
@@ -92,7 +92,7 @@ export async function provideVersion(
 
 /** Reads a file that the install script has left beside the package. */
 function installed(name: string): string | undefined {
-  return existsSync(join(ROOT, name)) ? readFileSync(join(ROOT, name), 'utf8').trim() : undefined
+  return existsSync(join(PACKAGE_ROOT, name)) ? readFileSync(join(PACKAGE_ROOT, name), 'utf8').trim() : undefined
 }
 
 async function load(engine: Engine, source: string, folder: string, work: Work): Promise<void> {

@@ -1,4 +1,5 @@
 /** The process of a stand-in. Its arguments are those that `stand-ins.ts` writes, followed by envtest's flags. */
+import { PACKAGE_ROOT } from '../package-root.ts'
 import { appendFileSync, existsSync } from 'node:fs'
 import { enableCompileCache } from 'node:module'
 import { join } from 'node:path'
@@ -31,6 +32,6 @@ setInterval(() => {
 
 if (program === 'etcd') (await import('./etcd.ts')).serveEtcd(parseFlags(args), JSON.parse(setup), report)
 else {
-  enableCompileCache(join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'kobe'))
+  enableCompileCache(join(PACKAGE_ROOT, 'node_modules', '.cache', 'kobe'))
   await (await import('./api-server.ts')).serveApi(parseFlags(args), JSON.parse(setup), report)
 }

@@ -1,9 +1,10 @@
+import { PACKAGE_ROOT } from '../package-root.ts'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** Returns the built web page, or undefined in a clone that has not built it. */
 export async function readPage(): Promise<string | undefined> {
-  const path = join(import.meta.dirname, '..', '..', 'dist', 'page.html')
+  const path = join(PACKAGE_ROOT, 'dist', 'page.html')
   return existsSync(path) ? await readFile(path, 'utf8') : undefined
 }

@@ -1,5 +1,6 @@
 /** What `--containers` needs before Kobe starts. */
 
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -13,7 +14,6 @@ import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
 import type { CommandContext } from '../define-command.ts'
 import type { PoolChoice } from './seed.ts'
 
-const ROOT = join(import.meta.dirname, '..', '..', '..')
 
 /** @throws EngineError */
 export async function prepareContainers(
@@ -27,8 +27,8 @@ export async function prepareContainers(
   if (remote !== undefined) output.note(`kobe: ${remote}`)
   for (const { message, fix } of warnings) output.note(`kobe: warning: ${message}; ${fix}`)
   // A node gets the bundled code, also from a clone that runs its sources.
-  if (import.meta.url.endsWith('.ts') && !isBuildCurrent(ROOT))
-    await promisify(execFile)(process.execPath, [join(ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
+  if (import.meta.url.endsWith('.ts') && !isBuildCurrent(PACKAGE_ROOT))
+    await promisify(execFile)(process.execPath, [join(PACKAGE_ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
   const work = { signal, progress: output.progress }
   const image = await provideNodeImage(suitable, work).finally(output.progressDone)
   // The backend would provide it too, but under the timeouts of a lease, and after the pool has been changed.

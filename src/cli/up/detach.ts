@@ -1,5 +1,6 @@
 /** `kobe up --detach`: starts `kobe up` in the background, and returns when it is ready. */
 
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -17,7 +18,7 @@ import { printSummary, type ScreenFacts } from './screen.ts'
 import { settingsIfReadable } from './settings.ts'
 import { comparableOptions, type UpOptions } from './up-options.ts'
 
-export const LAUNCHER = join(import.meta.dirname, '..', '..', '..', 'bin', 'kobe.js')
+export const LAUNCHER = join(PACKAGE_ROOT, 'bin', 'kobe.js')
 const POLL_MS = 25
 /** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
 const START_TIMEOUT_MS = 180_000

@@ -1,11 +1,11 @@
 /** The members' compile cache: in node_modules, where setup warms it, or else in the state directory. */
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 
-const ROOT = join(import.meta.dirname, '..', '..', '..')
 
 export function compileCacheDir(stateDir: string): string {
-  const modules = join(ROOT, 'node_modules')
+  const modules = join(PACKAGE_ROOT, 'node_modules')
   return existsSync(modules) && isWritable(modules)
     ? join(modules, '.cache', 'kobe-members')
     : join(stateDir, 'compile-cache')

@@ -31,6 +31,8 @@ const COPIED = [
   'src/base',
   'src/config.ts',
   'src/container-engine',
+  'src/net',
+  'src/package-root.ts',
   'src/version.ts',
   'test/support/run.ts',
 ]

@@ -3,6 +3,7 @@
  * member's process, so observing a running member needs no call of the engine.
  */
 
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
@@ -35,11 +36,7 @@ interface RunnerOptions {
 }
 
 const LINK = join(
-  import.meta.dirname,
-  '..',
-  '..',
-  '..',
-  '..',
+  PACKAGE_ROOT,
   'dist',
   'backends',
   'embedded',

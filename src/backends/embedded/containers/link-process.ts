@@ -3,12 +3,12 @@
  * its code and settings, and forwards a loopback port to the API server. The container ends when this process does.
  */
 
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync } from 'node:fs'
 import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
-import { join } from 'node:path'
 import { Duplex, Readable, type Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
 import { commandOf, remoteAddress } from '../../../container-engine/engine.ts'
@@ -30,7 +30,6 @@ import {
 import { labelsOf, nodeOf, removeContainers, runArguments } from './node-container.ts'
 import { registryFiles } from './registry-files.ts'
 
-const ROOT = join(import.meta.dirname, '..', '..', '..', '..')
 const CHECK_EVERY_MS = 2_000
 /** A container that has not ended by then is removed by force. */
 const EXIT_GRACE_MS = 5_000
@@ -97,8 +96,8 @@ async function main(): Promise<void> {
   const record = (await ownRecord()) ?? fail("the member's folder is gone")
   announceAwaited(`${nodeOf(record).engine.name} to start the container`)
   const { stdin, stdout } = startClient(record)
-  const names = globSync(['package.json', 'dist/**/*.*'], { cwd: ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
-  const code: Buffer[] = await Readable.from(tarOf(ROOT, names)).toArray()
+  const names = globSync(['package.json', 'dist/**/*.*'], { cwd: PACKAGE_ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
+  const code: Buffer[] = await Readable.from(tarOf(PACKAGE_ROOT, names)).toArray()
   stdin.write(`${code.reduce((sum, { length }) => sum + length, 0)}\n`)
   for (const chunk of code) stdin.write(chunk)
   const session = connect('http://node', {

@@ -1,8 +1,9 @@
 /** Starts detached processes, and reports when they are ready and when they exit. */
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { readyDescriptor } from '../programs/own-process.ts'
 import { isBuildCurrent } from './clone-build.ts'
@@ -38,7 +39,6 @@ export interface DetachedProcesses {
 }
 
 const defaultPollMs = 1000
-const root = join(import.meta.dirname, '..', '..', '..', '..')
 
 export function createDetachedProcesses(options: DetachedProcessOptions = {}): DetachedProcesses {
   const children = new Map<number, ChildProcess>()
@@ -106,11 +106,11 @@ async function startChild(
 }
 
 function programFinder(options: DetachedProcessOptions): (program: Program) => Promise<string> {
-  const copy = options.packageCopies === undefined ? undefined : packageCopier(root, options.packageCopies)
+  const copy = options.packageCopies === undefined ? undefined : packageCopier(PACKAGE_ROOT, options.packageCopies)
   return async (program) => {
-    if (import.meta.url.endsWith('.ts') && !isBuildCurrent(root))
+    if (import.meta.url.endsWith('.ts') && !isBuildCurrent(PACKAGE_ROOT))
       return fileURLToPath(new URL(`../programs/${program}.ts`, import.meta.url))
-    return programIn((await copy?.()) ?? root, program)
+    return programIn((await copy?.()) ?? PACKAGE_ROOT, program)
   }
 }
 
