@@ -85,7 +85,7 @@ module.exports = {
     only(
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
-      '^src/control-plane/',
+      '^src/embedded-kubernetes/control-plane/',
       ['^src/(pki|net|api/builtin/generated)/'],
     ),
     only(
@@ -97,7 +97,7 @@ module.exports = {
     only(
       'workload-controllers',
       'these controllers drive real pods, so they know nothing of the simulation.',
-      '^src/workload-controllers/',
+      '^src/embedded-kubernetes/workload-controllers/',
       ['^src/(api|kube|pki|core/placement)/'],
     ),
     only('backend-parts', 'what backends share knows no single backend.', '^src/backend-parts/', [
@@ -107,22 +107,22 @@ module.exports = {
     only(
       'simulation',
       'the simulated world is a client like any other: api, kube and the scheduling filters, nothing else of Kobe.',
-      '^src/simulation/',
-      ['^src/api/', '^src/kube/', '^src/core/placement/', '^src/workload-controllers/'],
+      '^src/embedded-kubernetes/simulation/',
+      ['^src/api/', '^src/kube/', '^src/core/placement/', '^src/embedded-kubernetes/workload-controllers/'],
     ),
     only(
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
-      '^src/vkobe/syncer/',
+      '^src/embedded-kubernetes/vkobe/syncer/',
       ['^src/api/(?!v1alpha1/)', '^src/(core/sync|cluster-dns|kube|net)/'],
     ),
     only(
       'guest-server',
       'vkobe/server/ only wires the control plane, its controllers and the syncer into one process.',
-      '^src/vkobe/server/',
+      '^src/embedded-kubernetes/vkobe/server/',
       ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
     ),
-    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/cluster-dns/', [
+    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/embedded-kubernetes/cluster-dns/', [
       '^src/(api|kube|core/dns)/',
     ]),
     only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
@@ -133,11 +133,11 @@ module.exports = {
       '^src/(api|kube|pki|control-plane|workload-controllers|cluster-dns|backends/embedded/records)/',
       '^src/backends/embedded/git-version',
     ]),
-    only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/envtest/', [
+    only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/embedded-kubernetes/envtest/', [
       '^src/(standalone|net)/',
       TOP,
     ]),
-    only('standalone', "standalone/ only adds a member's simulation to the control plane.", '^src/standalone/', [
+    only('standalone', "standalone/ only adds a member's simulation to the control plane.", '^src/embedded-kubernetes/standalone/', [
       '^src/(control-plane|simulation|backends/embedded/programs)/',
     ]),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
@@ -170,8 +170,8 @@ module.exports = {
       name: 'one-door-to-control-plane',
       comment: 'Import control-plane/index.ts; export from there what is missing.',
       severity: 'error',
-      from: { pathNot: '^src/control-plane/' },
-      to: { path: '^src/control-plane/(?!index\\.ts$)' },
+      from: { pathNot: '^src/embedded-kubernetes/control-plane/' },
+      to: { path: '^src/embedded-kubernetes/control-plane/(?!index\\.ts$)' },
     },
     only('http', 'http/ writes objects and reads caches; it never calls a controller.', '^src/http/', [
       '^src/net/',

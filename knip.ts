@@ -9,12 +9,12 @@ const production = process.argv.includes('--production')
 export default {
   entry: [
     'bin/*.js!',
-    'src/{main,client/index,standalone/index}.ts!',
+    'src/{main,client/index,embedded-kubernetes/standalone/index}.ts!',
     // These are loaded by a computed path.
     'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
-    'src/control-plane/{yaml/yaml-worker,cel/index,admission/policy/validate}.ts!',
+    'src/embedded-kubernetes/control-plane/{yaml/yaml-worker,cel/index,admission/policy/validate}.ts!',
     'src/backends/embedded/containers/link-process.ts!',
-    'src/{envtest,container-node}/main.ts!',
+    'src/{embedded-kubernetes/envtest,container-node}/main.ts!',
     // The build bundles the web page from here.
     'src/page/main.tsx!',
     'action/main.ts!',

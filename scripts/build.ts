@@ -17,7 +17,7 @@ const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 for (const folder of [DIST, CLIENT]) rmSync(folder, { recursive: true, force: true })
 const [{ chunks, pageFiles }, [clientTypes = [], serverTypes = []]] = await Promise.all([
   buildDist(ROOT, DIST),
-  declarationsOf(ROOT, ['client/index', 'standalone/index']),
+  declarationsOf(ROOT, ['client/index', 'embedded-kubernetes/standalone/index']),
 ])
 writeFiles(DIST, [...clientTypes, ...serverTypes])
 listLibraries(DIST, manifest, [...chunks.flatMap(({ moduleIds }) => moduleIds), ...pageFiles])

@@ -9,7 +9,7 @@ import { type KubeObject, ownerReference, type ResourceType } from '../../src/ap
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { secretValue } from '../../src/backend-parts/pods/member.ts'
 import { API_PORT, serverHost } from '../../src/backends/k3s/render/input.ts'
-import { issueServingCertificate } from '../../src/control-plane/index.ts'
+import { issueServingCertificate } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { refOf } from '../../src/kube/client/request-path.ts'

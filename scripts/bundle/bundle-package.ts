@@ -1,19 +1,20 @@
 /** Bundles the programs and exports of the package. Most of them share `chunks/`, which also holds the libraries. */
 import { cpSync } from 'node:fs'
-import { dirname, extname, isAbsolute, join, posix, relative } from 'node:path'
+import { extname, isAbsolute, join, posix, relative } from 'node:path'
 import { type InputOptions, type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
+import { distPath } from './dist-path.ts'
 
-/** The sources that are started, imported by users, or loaded by a computed path. Each has the same place in `dist` as in `src`. */
+/** The sources that are started, imported by users, or loaded by a computed path. */
 const ENTRIES = [
   'main',
   'client/index',
-  'standalone/index',
+  'embedded-kubernetes/standalone/index',
   'backends/embedded/programs/shared-process',
   'backends/embedded/programs/workloads',
-  'control-plane/yaml/yaml-worker',
+  'embedded-kubernetes/control-plane/yaml/yaml-worker',
   'container-node/main',
   'backends/embedded/containers/link-process',
-  'envtest/main',
+  'embedded-kubernetes/envtest/main',
   'pki/certificates',
 ]
 
@@ -39,7 +40,7 @@ const TO_DIST = '%TO_DIST%'
 const slashed = (path: string): string => path.replaceAll('\\', '/')
 
 export async function bundlePackage(root: string, dist: string): Promise<OutputChunk[]> {
-  const sources = (names: readonly string[]) => names.map((name) => [name, join(root, 'src', `${name}.ts`)])
+  const sources = (names: readonly string[]) => names.map((name) => [distPath(name), join(root, 'src', `${name}.ts`)])
   const libraries = [...REQUIRED, ...LOADED_LATE].map((name) => [`required/${name}`, name])
   const paths = Object.fromEntries(LOADED_LATE.map((name) => [name, `../../../required/${name}.js`]))
   const chunks = await Promise.all([
@@ -51,7 +52,8 @@ export async function bundlePackage(root: string, dist: string): Promise<OutputC
     ),
   ])
   // These are read or run from beside the code.
-  cpSync(join(root, 'src', 'control-plane', 'generated'), join(dist, 'control-plane', 'generated'), { recursive: true })
+  const tables = 'embedded-kubernetes/control-plane/generated'
+  cpSync(join(root, 'src', tables), join(dist, distPath(tables)), { recursive: true })
   cpSync(join(root, 'node_modules', 'open', 'xdg-open'), join(dist, 'chunks', 'xdg-open'))
   return chunks.flat()
 }
@@ -96,7 +98,7 @@ export function chunksReachedFrom(entry: string, chunks: readonly OutputChunk[])
 function placeInDist(src: string): Place {
   return (path) => {
     if (!isAbsolute(path) || !path.startsWith(src)) return { url: 'import.meta.url', dirname: 'import.meta.dirname' }
-    const file = `${TO_DIST}/${slashed(relative(src, path)).replace(/\.ts$/, '.js')}`
+    const file = `${TO_DIST}/${distPath(slashed(relative(src, path))).replace(/\.ts$/, '.js')}`
     return {
       url: `new URL("${file}", import.meta.url).href`,
       dirname: `(import.meta.dirname + "/${posix.dirname(file)}")`,
@@ -107,7 +109,8 @@ function placeInDist(src: string): Place {
 function requiredLibraries(src: string): Plugin {
   const fileOf = (name: string, importer: string): string => {
     if (!REQUIRED.includes(name)) throw new Error(`${importer} requires ${name}: add it to REQUIRED`)
-    return `./${slashed(relative(dirname(importer), join(src, 'required', `${name}.js`)))}`
+    const folder = posix.dirname(distPath(slashed(relative(src, importer))))
+    return `./${posix.relative(folder, `required/${name}.js`)}`
   }
   return {
     name: 'required-libraries',

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { dirname, join, posix } from 'node:path'
 import { promisify } from 'node:util'
+import { distPath } from './dist-path.ts'
 
 /** Texts by their path in `dist`. */
 type Files = ReadonlyMap<string, string>
@@ -35,13 +36,21 @@ function reachedFrom(folder: string, entry: string): Files {
   const paths = new Set([entry])
   for (const path of paths) {
     const text = readFileSync(join(folder, path), 'utf8').replace(SIDE_EFFECT, '')
-    files.set(path, text)
+    files.set(distPath(path), withDistImports(path, text))
     for (const name of text.replace(COMMENT, '').match(IMPORTED) ?? []) {
       if (name.startsWith('.')) paths.add(posix.join(posix.dirname(path), name.replace(/\.[jt]s$/, '.d.ts')))
       else if (!name.startsWith('node:')) throw new Error(`${path} needs the types of ${name}, which users do not have`)
     }
   }
   return files
+}
+
+function withDistImports(path: string, text: string): string {
+  return text.replace(IMPORTED, (name) => {
+    if (!name.startsWith('.')) return name
+    const target = distPath(posix.join(posix.dirname(path), name))
+    return posix.relative(posix.dirname(distPath(path)), target).replace(/^(?!\.)/, './')
+  })
 }
 
 export function writeFiles(dist: string, files: Iterable<readonly [string, string]>): void {

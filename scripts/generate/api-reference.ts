@@ -46,19 +46,19 @@ export const apiReference: Generator = {
       withParts('docs/reference/libraries.md', {
         leaseCluster: optionsTable({ 'client/lease-cluster': 'LeaseClusterOptions' }),
         startControlPlane: optionsTable({
-          'control-plane/options': 'ControlPlaneOptions',
-          'standalone/index': 'ControlPlaneOptions',
+          'embedded-kubernetes/control-plane/options': 'ControlPlaneOptions',
+          'embedded-kubernetes/standalone/index': 'ControlPlaneOptions',
         }),
       }),
       withParts('docs/reference/retries.md', {
         options: optionsTable({ 'client/retry': 'RetryOptions', 'client/api': 'CallOptions' }),
       }),
       withParts('docs/reference/simulated-nodes.md', {
-        nodes: annotationsTable('src/simulation/annotations.ts', 'NODE_ANNOTATIONS'),
+        nodes: annotationsTable('src/embedded-kubernetes/simulation/annotations.ts', 'NODE_ANNOTATIONS'),
         machines: annotationsTable('src/providers/simulated/script.ts', 'CLOUD_ANNOTATIONS'),
       }),
       withParts('docs/reference/embedded-clusters.md', {
-        pods: annotationsTable('src/simulation/annotations.ts', 'POD_ANNOTATIONS'),
+        pods: annotationsTable('src/embedded-kubernetes/simulation/annotations.ts', 'POD_ANNOTATIONS'),
       }),
       withParts('docs/guides/libraries.md', examplePrograms('lease-cluster.mjs', 'control-plane.mjs')),
     ]),

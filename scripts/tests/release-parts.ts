@@ -8,7 +8,7 @@ import { RECORD } from './times.ts'
 
 const MEMBERS = 'src/{core,controllers}/instance/**'
 const MEMBER_PODS = 'src/backend-parts/{pods,render}/**'
-const REAL_PODS = 'src/{workload-controllers,cluster-dns,core/dns,control-plane/containers}/**'
+const REAL_PODS = 'src/{core/dns,embedded-kubernetes/{workload-controllers,cluster-dns,control-plane/containers}}/**'
 
 /** By the name of the part's folder. A change in that folder calls for the part too. */
 export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
@@ -22,7 +22,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'deploy/rbac/{nodes,reboot}.yaml',
   ],
   vkobe: [
-    'src/{vkobe,backends/vkobe,core/sync}/**',
+    'src/{embedded-kubernetes/vkobe,backends/vkobe,core/sync}/**',
     REAL_PODS,
     'src/net/etcd*',
     'deploy/rbac/vkobe*',
@@ -66,8 +66,8 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     'src/cli/{run-child,show-lease}.ts',
     'scripts/archive/**',
   ],
-  envtest: ['src/{envtest,control-plane}/**'],
-  clients: ['src/control-plane/**', 'src/http/{auth,connect,leases}/**'],
+  envtest: ['src/embedded-kubernetes/{envtest,control-plane}/**'],
+  clients: ['src/embedded-kubernetes/control-plane/**', 'src/http/{auth,connect,leases}/**'],
   recordings: ['test/integration/control-plane/{cel,rbac}-*'],
   access: ['src/http/server/**'],
 }

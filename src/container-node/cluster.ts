@@ -6,10 +6,10 @@ import { type MemberRecord, NODE_CONTAINER } from '../backends/embedded/records/
 import type { NodeStart } from '../backends/embedded/records/node-link.ts'
 import { startPollMs } from '../backends/embedded/records/node-link.ts'
 import { errorMessage } from '../base/error-message.ts'
-import { readHostDns } from '../cluster-dns/upstream.ts'
+import { readHostDns } from '../embedded-kubernetes/cluster-dns/upstream.ts'
 import { createPki, issueServingCertificate, type Pki } from '../pki/index.ts'
-import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
-import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
+import type { ManagerDeps } from '../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import type { ManagedController } from '../embedded-kubernetes/workload-controllers/engine/planned-controller.ts'
 import { reportAwaited } from './link.ts'
 import { type ServiceRange, serviceRangeWithout } from './service-range.ts'
 

@@ -1,6 +1,6 @@
 /** The users that the node's components act as. They have Kubernetes' names, because admission policies and webhooks decide by them. */
 import { randomBytes } from 'node:crypto'
-import type { WORKLOAD_CONTROLLERS } from '../workload-controllers/manager.ts'
+import type { WORKLOAD_CONTROLLERS } from '../embedded-kubernetes/workload-controllers/manager.ts'
 
 /** Kobe's controllers use other verbs than Kubernetes' roles allow, so their rights come from this group. */
 const COMPONENTS = 'kobe:components'

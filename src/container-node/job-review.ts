@@ -24,7 +24,7 @@ import { fullName } from '../base/image-name.ts'
 import { labelsMatch } from '../base/label-selector.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import { createInformer } from '../kube/cache/informer.ts'
-import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
+import type { ManagerDeps } from '../embedded-kubernetes/workload-controllers/engine/deps.ts'
 import { imagesOnNode } from './images.ts'
 import { refusalOfRules } from './programs.ts'
 

@@ -7,17 +7,17 @@ import { mkdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DEFAULT_CLASS_ANNOTATION, type PersistentVolume, VOLUME_CLAIMS } from '../api/builtin/storage.ts'
-import type { ManagerDeps } from '../workload-controllers/engine/deps.ts'
-import { NOTHING, only, type Plan } from '../workload-controllers/engine/plan.ts'
-import type { ManagedController } from '../workload-controllers/engine/planned-controller.ts'
-import { createClaimController, createVolumeController } from '../workload-controllers/volumes/controllers.ts'
-import { classOf, SELECTED_NODE } from '../workload-controllers/volumes/matching.ts'
+import type { ManagerDeps } from '../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import { NOTHING, only, type Plan } from '../embedded-kubernetes/workload-controllers/engine/plan.ts'
+import type { ManagedController } from '../embedded-kubernetes/workload-controllers/engine/planned-controller.ts'
+import { createClaimController, createVolumeController } from '../embedded-kubernetes/workload-controllers/volumes/controllers.ts'
+import { classOf, SELECTED_NODE } from '../embedded-kubernetes/workload-controllers/volumes/matching.ts'
 import {
   type ObservedClaim,
   type ObservedVolume,
   planClaim,
   planVolume,
-} from '../workload-controllers/volumes/plan-volumes.ts'
+} from '../embedded-kubernetes/workload-controllers/volumes/plan-volumes.ts'
 import type { Cluster } from './cluster.ts'
 
 const PROVISIONER = 'kobe.kunobi.ninja/host-path'

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import type { Pki } from '../../src/control-plane/index.ts'
+import type { Pki } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import { seededRandom } from '../support/fixtures/seeded-random.ts'
 import { type Reply, StormClient } from './client.ts'
 import { CONFIG_MAPS, configMap, times } from './heavy-objects.ts'

@@ -5,8 +5,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { openSqlitePersistence } from '../../src/control-plane/store/sqlite-persistence.ts'
-import { Store, type StoreListener } from '../../src/control-plane/store/store.ts'
+import { openSqlitePersistence } from '../../src/embedded-kubernetes/control-plane/store/sqlite-persistence.ts'
+import { Store, type StoreListener } from '../../src/embedded-kubernetes/control-plane/store/store.ts'
 
 export type Defect =
   /** Acknowledges a write that is committed only some milliseconds later. */

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
-import type { Pki } from '../../src/control-plane/index.ts'
+import type { Pki } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import { seededRandom } from '../support/fixtures/seeded-random.ts'
 import { eventually } from '../support/run.ts'
 import { StormClient } from './client.ts'

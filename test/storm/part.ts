@@ -1,5 +1,5 @@
 /** One part of the storm test, and its outcome. */
-import type { Pki } from '../../src/control-plane/index.ts'
+import type { Pki } from '../../src/embedded-kubernetes/control-plane/index.ts'
 
 export interface Surroundings {
   readonly seed: number

@@ -1,5 +1,5 @@
 /** The messages between an API server process and its parent. */
-import type { ControlPlaneOptions } from '../../src/control-plane/index.ts'
+import type { ControlPlaneOptions } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import type { Defect } from './defects.ts'
 
 export type Order =

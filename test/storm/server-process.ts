@@ -2,7 +2,7 @@
  * Runs an API server in a child process. The parent opens, closes and kills it. One process may open several servers in turn, and it exits
  * with its parent.
  */
-import { type ControlPlane, startControlPlane } from '../../src/control-plane/index.ts'
+import { type ControlPlane, startControlPlane } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import type { Answer, Order } from './server-orders.ts'
 
 let controlPlane: ControlPlane | undefined

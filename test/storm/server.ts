@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { COMPILE_CACHE } from '../../scripts/tests/tiers.ts'
-import type { ControlPlaneOptions, Pki } from '../../src/control-plane/index.ts'
+import type { ControlPlaneOptions, Pki } from '../../src/embedded-kubernetes/control-plane/index.ts'
 import type { Defect } from './defects.ts'
 import type { Answer, Order } from './server-orders.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Writes `src/control-plane/generated/`: what is known of the built-in kinds, taken from pinned upstream modules.
+ * Writes `src/embedded-kubernetes/control-plane/generated/`: what is known of the built-in kinds, taken from pinned upstream modules.
  *
  *   node scripts/generate/kubernetes/index.ts           writes the files
  *   node scripts/generate/kubernetes/index.ts --check   compares them, exit 1 on a difference
@@ -15,7 +15,7 @@ import { type GroupVersionRow, readResources } from './resources.ts'
 import { byPackage, type JsonObject, readDefinitions, statusOnly } from './schemas.ts'
 import { findSources, KUBERNETES_VERSION, type Sources } from './sources.ts'
 
-const OUTPUT = path.resolve(import.meta.dirname, '../../../src/control-plane/generated')
+const OUTPUT = path.resolve(import.meta.dirname, '../../../src/embedded-kubernetes/control-plane/generated')
 /** The folders that this generator owns. Other tools write files beside them. */
 const OWN_FOLDERS = ['schemas', 'protobuf']
 

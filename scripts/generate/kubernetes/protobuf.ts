@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { type GoField, readGoFields } from './go-tags.ts'
 
-/** Flags of a field, added up. The reader in src/control-plane/protobuf knows the same numbers. */
+/** Flags of a field, added up. The reader in src/embedded-kubernetes/control-plane/protobuf knows the same numbers. */
 const REPEATED = 1
 const INLINE = 2
 const KEEPS_ZERO = 4

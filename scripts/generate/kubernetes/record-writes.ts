@@ -1,5 +1,5 @@
 /**
- * Records what a real kube-apiserver makes of the writes in src/control-plane/builtin/write-cases.fixture.yaml: the stored
+ * Records what a real kube-apiserver makes of the writes in src/embedded-kubernetes/control-plane/builtin/write-cases.fixture.yaml: the stored
  * object, or the status and causes of its refusal. Needs the programs that `npm run assets -- source` builds.
  *
  *   node scripts/generate/kubernetes/record-writes.ts
@@ -8,10 +8,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import path from 'node:path'
 import { parse } from 'yaml'
-import { builtinResources } from '../../../src/control-plane/builtin/index.ts'
+import { builtinResources } from '../../../src/embedded-kubernetes/control-plane/builtin/index.ts'
 import { type RealPair, startRealPair } from '../../../test/support/harness/real-pair.ts'
 
-const FOLDER = path.resolve(import.meta.dirname, '../../../src/control-plane/builtin')
+const FOLDER = path.resolve(import.meta.dirname, '../../../src/embedded-kubernetes/control-plane/builtin')
 
 interface WriteCase {
   readonly name: string

@@ -3,7 +3,7 @@
 import { KUBERNETES_FORMS, MAX_REAL_NODES, untestedNotice } from '../../api/kubernetes-versions.ts'
 import { quantityOf } from '../../api/quantity.ts'
 import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
-import { checkLabelValue, checkQualifiedName } from '../../control-plane/index.ts'
+import { checkLabelValue, checkQualifiedName } from '../../embedded-kubernetes/control-plane/index.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION, versionNotice } from './git-version.ts'
 import { serverArgsOf, versionOf } from './member-settings.ts'

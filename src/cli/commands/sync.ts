@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { processEnv } from '../../config.ts'
-import type { SyncCommand } from '../../vkobe/syncer/main.ts'
+import type { SyncCommand } from '../../embedded-kubernetes/vkobe/syncer/main.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { requireServerRuntime } from '../listener-options.ts'
 import { UserError, usageError } from '../user-error.ts'
@@ -24,10 +24,10 @@ const SERVER_MEMORY = ['--no-turbofan', '--no-maglev', '--optimize-for-size']
 async function loadProgram(serverSettingsPath: string | undefined) {
   if (serverSettingsPath === undefined) {
     for (const flag of SMALL_MEMORY) setFlagsFromString(flag)
-    const { isExplained, runSyncCommand } = await import('../../vkobe/syncer/main.ts')
+    const { isExplained, runSyncCommand } = await import('../../embedded-kubernetes/vkobe/syncer/main.ts')
     return { isExplained, run: runSyncCommand }
   }
-  const { isExplained, runGuestServer } = await import('../../vkobe/server/main.ts')
+  const { isExplained, runGuestServer } = await import('../../embedded-kubernetes/vkobe/server/main.ts')
   // A changed flag makes V8 discard the compiled code of Node.js's own modules, so a server loads them first.
   for (const flag of SERVER_MEMORY) setFlagsFromString(flag)
   const run = (command: SyncCommand, signal: AbortSignal) => runGuestServer({ ...command, serverSettingsPath }, signal)

@@ -12,7 +12,7 @@ import type { Records } from '../../providers/simulated/cloud-state.ts'
 import type { MachineRecord } from '../../providers/simulated/machine-life.ts'
 import { CLUSTER_RECORD, dataOf, recordsOf } from '../../providers/simulated/machine-map.ts'
 import { nodeSpecOf } from '../../providers/simulated/node-power.ts'
-import type { NodeSpec } from '../../simulation/node-spec.ts'
+import type { NodeSpec } from '../../embedded-kubernetes/simulation/node-spec.ts'
 
 export const DEMO_CLUSTER = 'demo'
 export const DEMO_CONFIG_MAP = 'machines'

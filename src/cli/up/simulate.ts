@@ -2,8 +2,8 @@
 import type { KubeClient } from '../../kube/client/client.ts'
 import { systemClock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import type { NodeSpec } from '../../simulation/node-spec.ts'
-import type { SimulatedWorld, WorldControllerName } from '../../simulation/world.ts'
+import type { NodeSpec } from '../../embedded-kubernetes/simulation/node-spec.ts'
+import type { SimulatedWorld, WorldControllerName } from '../../embedded-kubernetes/simulation/world.ts'
 import type { UpOptions } from './up-options.ts'
 
 interface Simulation {
@@ -34,8 +34,8 @@ async function startWorld(
   log: Log,
   extra: readonly WorldControllerName[] = [],
 ): Promise<SimulatedWorld> {
-  const { startSimulatedWorld } = await import('../../simulation/world.ts')
-  const { missingControllers } = await import('../../simulation/missing-controllers.ts')
+  const { startSimulatedWorld } = await import('../../embedded-kubernetes/simulation/world.ts')
+  const { missingControllers } = await import('../../embedded-kubernetes/simulation/missing-controllers.ts')
   const controllers = [...(await missingControllers(client, systemClock.now())), ...extra]
   return await startSimulatedWorld({ client, nodes, controllers, log: log.child({ part: 'simulated-world' }) })
 }

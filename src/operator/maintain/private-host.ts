@@ -1,7 +1,7 @@
 /** An API server in this process, for the two objects of a run. Its credentials never leave memory. */
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import { createPki, renderKubeconfig, startControlPlane } from '../../control-plane/index.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../../embedded-kubernetes/control-plane/index.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import type { Clock } from '../../kube/clock.ts'

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, ut
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { createPki } from '../../control-plane/index.ts'
+import { createPki } from '../../embedded-kubernetes/control-plane/index.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { certificatesIn } from './authority/authority.ts'
 import { ensureServingCertificate, type SelfIssued } from './serving-certificate.ts'

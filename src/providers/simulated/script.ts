@@ -6,7 +6,7 @@
 import type { KubeObject } from '../../api/resource.ts'
 import { durationMs } from '../../base/go-duration.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { annotationOf } from '../../simulation/annotations.ts'
+import { annotationOf } from '../../embedded-kubernetes/simulation/annotations.ts'
 import type { MachineSettings } from '../provider.ts'
 import { ProviderError } from '../provider.ts'
 import { isListed, type LifeTimes, type LifeTroubles, type MachineRecord } from './machine-life.ts'

@@ -2,8 +2,8 @@
 import type { Pod } from '../../../src/api/builtin/pod.ts'
 import { isDeleting, type KubeObject } from '../../../src/api/resource.ts'
 import { isRecord } from '../../../src/base/is-record.ts'
-import { at, listAt } from '../../../src/control-plane/builtin/fields.ts'
-import { pinnedNode } from '../../../src/workload-controllers/daemon-set/daemon-pod.ts'
+import { at, listAt } from '../../../src/embedded-kubernetes/control-plane/builtin/fields.ts'
+import { pinnedNode } from '../../../src/embedded-kubernetes/workload-controllers/daemon-set/daemon-pod.ts'
 
 /** `terminatingReplicas` is newer than the Kubernetes that is compared with. */
 const UNSTABLE =

@@ -4,7 +4,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { objectPath, refOf } from '../../../src/kube/client/request-path.ts'
 import { ignoreNotFound } from '../../../src/kube/get-if-present.ts'
-import { pinnedNode } from '../../../src/workload-controllers/daemon-set/daemon-pod.ts'
+import { pinnedNode } from '../../../src/embedded-kubernetes/workload-controllers/daemon-set/daemon-pod.ts'
 import type { PodEvent } from './scenario.ts'
 
 /** No backoff and no `minReadySeconds` lasts from then until now. */

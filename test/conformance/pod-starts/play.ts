@@ -16,7 +16,7 @@ import { createInformer, type Informer } from '../../../src/kube/cache/informer.
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { conditionOf, isReady } from '../../../src/workload-controllers/objects/pods.ts'
+import { conditionOf, isReady } from '../../../src/embedded-kubernetes/workload-controllers/objects/pods.ts'
 import { eventually, WaitTimeoutError } from '../../support/run.ts'
 import { type Case, HOST_PORT, type Manifest, pod, type Workload } from './case.ts'
 

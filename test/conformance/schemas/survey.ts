@@ -1,6 +1,6 @@
 /** For each seed, creates a CRD with two versions and sends a sequence of writes by several managers. */
 import { createHash } from 'node:crypto'
-import { canonicalJson } from '../../../src/control-plane/schema/json.ts'
+import { canonicalJson } from '../../../src/embedded-kubernetes/control-plane/schema/json.ts'
 import { eventually } from '../../support/run.ts'
 import { type Outcomes, refusalOf } from '../outcomes.ts'
 import type { Answer, Transport } from '../transport.ts'

@@ -1,7 +1,7 @@
 /** Generates the single changes of an object from its schema: each field is removed and changed, and each absent scalar is set. */
 import { isRecord } from '../../../src/base/is-record.ts'
-import { publishedSchema, REF_PREFIX } from '../../../src/control-plane/builtin/schemas.ts'
-import type { Schema } from '../../../src/control-plane/schema/schema.ts'
+import { publishedSchema, REF_PREFIX } from '../../../src/embedded-kubernetes/control-plane/builtin/schemas.ts'
+import type { Schema } from '../../../src/embedded-kubernetes/control-plane/schema/schema.ts'
 import type { Mutation } from '../manifests/mutations.ts'
 
 /** The schemas list no enums. Without a second valid value, a field that is immutable would be refused for its syntax alone. */

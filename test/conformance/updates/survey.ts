@@ -1,9 +1,9 @@
 /** Stores an object of every built-in kind, and sends each single change as a dry run to the object and to its subresources. */
 import { isDeepStrictEqual } from 'node:util'
 import { isRecord } from '../../../src/base/is-record.ts'
-import { builtinResources } from '../../../src/control-plane/builtin/index.ts'
-import { REF_PREFIX } from '../../../src/control-plane/builtin/schemas.ts'
-import { apiVersionOf, type ResourceDefinition } from '../../../src/control-plane/registry/resource-definition.ts'
+import { builtinResources } from '../../../src/embedded-kubernetes/control-plane/builtin/index.ts'
+import { REF_PREFIX } from '../../../src/embedded-kubernetes/control-plane/builtin/schemas.ts'
+import { apiVersionOf, type ResourceDefinition } from '../../../src/embedded-kubernetes/control-plane/registry/resource-definition.ts'
 import { outcomeOf, readManifests } from '../manifests/survey.ts'
 import { type Answer, type Endpoint, Transport } from '../transport.ts'
 import { changesOf } from './changes.ts'

@@ -5,7 +5,7 @@ import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { RUN_OBJECT } from '../../../src/core/maintain/record.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { expectEnd, expectFinished, installCli, startMaintainWorld } from '../../support/harness/maintain-world.ts'
 import { needs } from '../../support/needs.ts'
 

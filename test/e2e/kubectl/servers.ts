@@ -2,7 +2,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { type RealPairOptions, startRealPair } from '../../support/harness/real-pair.ts'
 import { kubectl, start } from '../../support/run.ts'
 

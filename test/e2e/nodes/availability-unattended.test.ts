@@ -7,7 +7,7 @@ import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
-import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { pinnedTo, RESTART, startServicesWorld, WORKERS } from '../../support/harness/services-world.ts'
 
 const MINUTE = 60_000

@@ -1,6 +1,6 @@
 /** A rollout of the operator after which a simulated node cannot start pods, through the CLI and the stored schemas. */
 import { expect, test } from 'vitest'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { startFastDemo } from '../../support/harness/fast-demo.ts'
 
 test('a bad restart costs one node and no service, and --resume finishes it after the repair', async () => {

@@ -8,7 +8,7 @@ import type { Hook } from '../../../src/api/v1alpha1/node-jobs.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
-import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 const MOMENTS = ['BeforeOperation', 'BeforeDrain', 'AfterDrain', 'AfterNode'] as const

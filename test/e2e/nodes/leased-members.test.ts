@@ -10,7 +10,7 @@ import { withClusterPoolDefaults, withManagedClusterDefaults } from '../../../sr
 import { CLUSTER_LEASES, CLUSTER_POOLS, MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { demoCluster, demoMachines } from '../../../src/cli/up/demo-nodes.ts'
 import { dataOf } from '../../../src/providers/simulated/machine-map.ts'
-import { startSimulatedWorld } from '../../../src/simulation/world.ts'
+import { startSimulatedWorld } from '../../../src/embedded-kubernetes/simulation/world.ts'
 import { type FakeK3sHost, namespace, startFakeK3sHost } from '../../support/fakes/fake-k3s-host.ts'
 import { MACHINES, PATIENCE_MS } from '../../support/harness/fast-demo.ts'
 import { createTestKobe, type TestKobe } from '../../support/harness/kobe.ts'

@@ -10,7 +10,7 @@ import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { replicaIdentity } from '../../../src/operator/replica-identity.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { localVolume } from '../../support/fixtures/placement.ts'
 import {
   NAMESPACE,

@@ -1,7 +1,7 @@
 /** Pods that have no place, before and after their eviction. The tests share one demo, and run in order. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
-import { POD_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import {
   HOSTNAME,
   nodeNames,

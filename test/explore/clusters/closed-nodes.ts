@@ -3,7 +3,7 @@
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { parseDuration } from '../../../src/api/duration.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { isReady, type Stored } from './api-server.ts'
 import {
   type FaultContext,

@@ -2,7 +2,7 @@
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { hasLostPower, isReady, POWER_CUT, podsOfApp, type Stored } from './api-server.ts'
 import {
   type FaultContext,

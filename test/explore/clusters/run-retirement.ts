@@ -2,8 +2,8 @@
 
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { isSuspectOfRun } from '../../../src/core/maintain/node-changes.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
-import { renderNode } from '../../../src/simulation/node-spec.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { renderNode } from '../../../src/embedded-kubernetes/simulation/node-spec.ts'
 import { type RunWorld, runVirtually, type VirtualRun } from '../../support/harness/virtual-run.ts'
 import type { Stored } from './api-server.ts'
 import type { Observer, Verdict } from './observer.ts'

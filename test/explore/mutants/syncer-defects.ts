@@ -2,7 +2,7 @@
 import type { PlantedDefect } from './planted-defect.ts'
 
 const PLAN = 'src/core/sync/plan-pod.ts'
-const PASS = 'src/vkobe/syncer/pair-controller.ts'
+const PASS = 'src/embedded-kubernetes/vkobe/syncer/pair-controller.ts'
 
 export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
@@ -64,7 +64,7 @@ export const SYNCER_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an empty store is believed',
     breaks: 'S8',
-    file: 'src/vkobe/syncer/frame.ts',
+    file: 'src/embedded-kubernetes/vkobe/syncer/frame.ts',
     find: 'if (found !== storeUid) throw dataLost(storeUid, found)',
     replace: '',
     worlds: ['syncer-empty-store'],

@@ -1,7 +1,7 @@
 /** What the recorded answers cannot show of admission policies: audit annotations, other versions, and stored policies. */
 import { afterEach, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import type { ControlPlaneOptions } from '../../../src/control-plane/index.ts'
+import type { ControlPlaneOptions } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { CRDS, crd, crdVersion } from '../../conformance/scenarios/objects.ts'
 import { ADMISSION, type Json, on, paramsOf, refTo, rule } from '../../conformance/scenarios/policy-objects.ts'
 import { readFromRoot } from '../../support/harness/manual.ts'

@@ -1,7 +1,7 @@
 /** Validation rules, compared with the recorded responses of a real kube-apiserver. test/release/recordings/cel.test.ts records them. */
 import { readFile } from 'node:fs/promises'
 import { expect, it } from 'vitest'
-import { validateCrd } from '../../../src/control-plane/crd/validate-crd.ts'
+import { validateCrd } from '../../../src/embedded-kubernetes/control-plane/crd/validate-crd.ts'
 import { costDefinition } from './cel/cost-cases.ts'
 import { KNOWN_DIFFERENCES } from './cel/known-differences.ts'
 import { costMessage, recordedCosts } from './cel/recorded-costs.ts'

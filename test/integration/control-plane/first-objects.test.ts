@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { openSqlitePersistence } from '../../../src/control-plane/store/sqlite-persistence.ts'
+import { openSqlitePersistence } from '../../../src/embedded-kubernetes/control-plane/store/sqlite-persistence.ts'
 import { startTestServer, type TestServer } from './harness.ts'
 
 const DEFAULT = '/api/v1/namespaces/default'

@@ -8,7 +8,7 @@ import {
   createPki,
   type Pki,
   startControlPlane,
-} from '../../../src/control-plane/index.ts'
+} from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { scopeOfPath, WatchInvariants } from '../../support/checks/watch-invariants.ts'
 
 export const ADMIN_TOKEN = 'admin-token-for-tests'

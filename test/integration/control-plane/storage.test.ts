@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { DatabaseSync } from 'node:sqlite'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
-import { startControlPlane } from '../../../src/control-plane/index.ts'
+import { startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { CONFIGMAPS, configMap, startTestServer, testPki } from './harness.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'control-plane-'))

@@ -1,6 +1,6 @@
 /** What the recorded answers cannot show of admission webhooks: concurrent writes, the server's own controllers, and Services. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { ControlPlaneOptions } from '../../../src/control-plane/index.ts'
+import type { ControlPlaneOptions } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import {
   configuration,
   MUTATING,

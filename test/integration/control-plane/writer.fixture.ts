@@ -1,7 +1,7 @@
 /** Run as a process of its own: serves a file, writes to itself without end and prints what was acknowledged. */
 import { readFileSync } from 'node:fs'
 import { request } from 'node:https'
-import { startControlPlane } from '../../../src/control-plane/index.ts'
+import { startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 
 const [, , path = '', pkiFile = ''] = process.argv
 const pki = JSON.parse(readFileSync(pkiFile, 'utf8'))

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LEASES } from '../../../src/api/builtin/coordination.ts'
-import { createPki } from '../../../src/control-plane/index.ts'
+import { createPki } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { microTime } from '../../../src/kube/election/lease-lock.ts'
 import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
 import { createFaultyClient, type FaultyClient } from '../../support/fakes/faulty-client.ts'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { LEASES, NODE_LEASE_NAMESPACE } from '../../../src/api/builtin/coordination.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { inWorld, runScenario } from '../../explore/clusters/run-scenario.ts'
 import { generateScenario, restartOf } from '../../explore/clusters/scenario.ts'
 

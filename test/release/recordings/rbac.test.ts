@@ -8,7 +8,7 @@ import { needs } from '../../support/needs.ts'
 import { ROOT, type Running, start } from '../../support/run.ts'
 
 const RECORD = join(ROOT, 'test/integration/control-plane/rbac-answers.fixture.json')
-const DEFAULTS = join(ROOT, 'src/control-plane/generated/rbac-defaults.json')
+const DEFAULTS = join(ROOT, 'src/embedded-kubernetes/control-plane/generated/rbac-defaults.json')
 const all = async (probe: AccessProbe) => {
   const answers: Record<string, unknown> = {}
   for (const [topic, cases] of Object.entries(CASES)) answers[topic] = await probe.answers(cases)

@@ -13,7 +13,7 @@ import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 
 const CONTROL = 'node-role.kubernetes.io/control-plane'
 

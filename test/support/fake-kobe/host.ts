@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
-import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 
 const [kubeconfigPath = ''] = process.argv.slice(2)
 const pki = await createPki({ hosts: ['127.0.0.1'] })

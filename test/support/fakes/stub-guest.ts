@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { createPki, renderKubeconfig } from '../../../src/control-plane/index.ts'
+import { createPki, renderKubeconfig } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 
 export interface StubGuest {
   /** The administrator's kubeconfig. */

@@ -3,7 +3,7 @@
  * installed (real-pair.ts).
  */
 import { readFile } from 'node:fs/promises'
-import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
+import { createPki, renderKubeconfig, startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { WatchInvariants } from '../checks/watch-invariants.ts'
 import { type CuttingProxy, startCuttingProxy } from '../fakes/cutting-proxy.ts'

@@ -27,7 +27,7 @@ import { createCaches, startCaches } from '../../../src/operator/caches.ts'
 import { type ControllerDepsOptions, createControllerDeps, runControllers } from '../../../src/operator/controllers.ts'
 import { startSimulatedCloud } from '../../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
-import { startSimulatedWorld, type Timings } from '../../../src/simulation/world.ts'
+import { startSimulatedWorld, type Timings } from '../../../src/embedded-kubernetes/simulation/world.ts'
 import { eventually } from '../run.ts'
 import { EMBEDDED_HOST, type HostKind } from './host-under-test.ts'
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NODES } from '../../../src/api/builtin/node.ts'
-import { startSimulatedWorld } from '../../../src/simulation/world.ts'
+import { startSimulatedWorld } from '../../../src/embedded-kubernetes/simulation/world.ts'
 import { kubectl, NODE, ROOT, run } from '../run.ts'
 import { say } from '../say.ts'
 import { EMBEDDED_HOST } from './host-under-test.ts'

@@ -18,7 +18,7 @@ import { Engine, type EngineChecks } from '../../../src/operator/maintain/engine
 import { releaseNodes } from '../../../src/operator/maintain/node-marks.ts'
 import { RunLock } from '../../../src/operator/maintain/run-lock.ts'
 import { RunStore, readRun } from '../../../src/operator/maintain/run-store.ts'
-import { NODE_ANNOTATIONS } from '../../../src/simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
 import type { FakeClock } from '../fakes/fake-clock.ts'
 

@@ -2,8 +2,8 @@ import { once } from 'node:events'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeAll, expect, test } from 'vitest'
-import type { Pki } from '../../../control-plane/index.ts'
-import { createPki } from '../../../control-plane/index.ts'
+import type { Pki } from '../../../embedded-kubernetes/control-plane/index.ts'
+import { createPki } from '../../../embedded-kubernetes/control-plane/index.ts'
 import { createHealthProbe, type HealthProbe } from './health-probe.ts'
 
 let pki: Pki

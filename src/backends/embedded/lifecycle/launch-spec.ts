@@ -1,5 +1,5 @@
 /** The specification of a member for a launcher to start. */
-import type { TokenRecord } from '../../../control-plane/index.ts'
+import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { Isolation, NodeSettings, SimulationSettings, Storage } from '../records/member-record.ts'
 
 export interface LaunchSpec {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
 import { createKeyedQueue, type KeyedQueue } from '../../../base/keyed-queue.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { Pki } from '../../../control-plane/index.ts'
+import type { Pki } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { type MemberFolder, openMemberFolder } from '../records/member-folder.ts'
@@ -200,7 +200,7 @@ async function takePlace(control: MemberControl, folder: MemberFolder): Promise<
 
 /** Loaded on first use: X.509 is slow to load, and most starts of an operator create nothing. */
 export async function makePki(spec: LaunchSpec): Promise<Pki> {
-  const { createPki } = await import('../../../control-plane/index.ts')
+  const { createPki } = await import('../../../embedded-kubernetes/control-plane/index.ts')
   return createPki({ hosts: sansOf(spec) })
 }
 

@@ -1,6 +1,6 @@
 /** The simulated nodes of a member. */
 
-import type { NodeSpec } from '../../../simulation/node-spec.ts'
+import type { NodeSpec } from '../../../embedded-kubernetes/simulation/node-spec.ts'
 import type { SimulationSettings } from '../records/member-record.ts'
 
 export const MAX_PODS = 1000

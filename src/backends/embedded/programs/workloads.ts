@@ -14,17 +14,17 @@ import { systemClock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
-import type { CheckOptions } from '../../../simulation/checks/obstacle.ts'
-import { assumeReady } from '../../../simulation/review/assume-ready.ts'
-import type { ClusterReview } from '../../../simulation/review/review.ts'
+import type { CheckOptions } from '../../../embedded-kubernetes/simulation/checks/obstacle.ts'
+import { assumeReady } from '../../../embedded-kubernetes/simulation/review/assume-ready.ts'
+import type { ClusterReview } from '../../../embedded-kubernetes/simulation/review/review.ts'
 import {
   CLOUD_CONTROLLERS,
   NEW_CLUSTER_CONTROLLERS,
   type SimulatedWorld,
   startSimulatedWorld,
   WORLD_CONTROLLERS,
-} from '../../../simulation/world.ts'
-import { type Authority, runSigner } from '../../../workload-controllers/signer.ts'
+} from '../../../embedded-kubernetes/simulation/world.ts'
+import { type Authority, runSigner } from '../../../embedded-kubernetes/workload-controllers/signer.ts'
 import type { SimulationSettings } from '../records/member-record.ts'
 import { MAX_PODS, memberNodes } from './member-nodes.ts'
 

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdir, open, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
-import { isDamagedLog } from '../../../control-plane/index.ts'
+import { isDamagedLog } from '../../../embedded-kubernetes/control-plane/index.ts'
 import { openMemberFolder } from './member-folder.ts'
 import { memberFile } from './member-record.ts'
 

@@ -2,7 +2,7 @@
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
-import type { Pki } from '../../../control-plane/index.ts'
+import type { Pki } from '../../../embedded-kubernetes/control-plane/index.ts'
 import { readTextIfThere, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
 import {
   type FailureRecord,

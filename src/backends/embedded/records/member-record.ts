@@ -16,7 +16,7 @@
  */
 import type { Engine } from '../../../container-engine/engine.ts'
 import type { PullSettings } from '../../../container-engine/suitable-engine.ts'
-import type { TokenRecord } from '../../../control-plane/index.ts'
+import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 
 export type Isolation = 'process' | 'shared' | 'container'

@@ -3,7 +3,7 @@
 import { NODES } from '../../../api/builtin/node.ts'
 import { DEFAULT_NAMESPACE } from '../../../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import { NODE_ANNOTATIONS } from '../../../simulation/annotations.ts'
+import { NODE_ANNOTATIONS } from '../../../embedded-kubernetes/simulation/annotations.ts'
 import { EXIT } from '../../user-error.ts'
 import { DEMO_CLUSTER } from '../demo-nodes.ts'
 import type { Session } from './session.ts'

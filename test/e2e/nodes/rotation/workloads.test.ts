@@ -6,7 +6,7 @@ import { PODS } from '../../../../src/api/builtin/pod.ts'
 import { isControlNode } from '../../../../src/api/node-facts.ts'
 import { NODE_OPERATIONS } from '../../../../src/api/v1alpha1/resources.ts'
 import { DEMO_SIZE } from '../../../../src/cli/up/demo-nodes.ts'
-import { POD_ANNOTATIONS } from '../../../../src/simulation/annotations.ts'
+import { POD_ANNOTATIONS } from '../../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { NodesOperator, NodesWorld } from '../../../support/harness/nodes-world.ts'
 import { startNodesWorld } from '../../../support/harness/nodes-world.ts'
 

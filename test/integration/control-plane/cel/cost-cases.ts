@@ -2,7 +2,7 @@
  * What rules are estimated to cost, to the unit: each stands in the items of a list that may have so many of them that the
  * whole is between one and one and a half times the limit, where refusals name the factor with six digits.
  */
-import type { Schema } from '../../../../src/control-plane/schema/schema.ts'
+import type { Schema } from '../../../../src/embedded-kubernetes/control-plane/schema/schema.ts'
 import { EXPRESSIONS } from './expressions.ts'
 
 const text = (maxLength?: number): Schema => ({ type: 'string', ...(maxLength === undefined ? {} : { maxLength }) })

@@ -1,5 +1,5 @@
 /** Definitions whose rules a server has to refuse, or to accept: `schema` is that of `spec`. */
-import type { Schema, ValidationRule } from '../../../../src/control-plane/schema/schema.ts'
+import type { Schema, ValidationRule } from '../../../../src/embedded-kubernetes/control-plane/schema/schema.ts'
 
 export interface DefinitionCase {
   readonly name: string

@@ -1,9 +1,9 @@
 /** What a real server says that rules could cost, and how to ask it. */
 import { existsSync, readFileSync } from 'node:fs'
-import { DYN } from '../../../../src/control-plane/cel/cel-type.ts'
-import { compileExpression, type Parts } from '../../../../src/control-plane/cel/compile-expression.ts'
-import { declareType } from '../../../../src/control-plane/cel/declare.ts'
-import { estimateCost } from '../../../../src/control-plane/cel/estimate-cost.ts'
+import { DYN } from '../../../../src/embedded-kubernetes/control-plane/cel/cel-type.ts'
+import { compileExpression, type Parts } from '../../../../src/embedded-kubernetes/control-plane/cel/compile-expression.ts'
+import { declareType } from '../../../../src/embedded-kubernetes/control-plane/cel/declare.ts'
+import { estimateCost } from '../../../../src/embedded-kubernetes/control-plane/cel/estimate-cost.ts'
 import { COSTED, costDefinition, ITEM } from './cost-cases.ts'
 import type { Call } from './run-cases.ts'
 

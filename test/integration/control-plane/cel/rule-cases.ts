@@ -1,5 +1,5 @@
 /** Rules with values to judge by them: what any server that evaluates rules has to agree on. */
-import type { Schema, ValidationRule } from '../../../../src/control-plane/schema/schema.ts'
+import type { Schema, ValidationRule } from '../../../../src/embedded-kubernetes/control-plane/schema/schema.ts'
 
 export interface RuleCase {
   readonly name: string

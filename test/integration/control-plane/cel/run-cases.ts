@@ -1,5 +1,5 @@
 /** Asks a server about every case: any server, over HTTPS. */
-import type { Schema } from '../../../../src/control-plane/schema/schema.ts'
+import type { Schema } from '../../../../src/embedded-kubernetes/control-plane/schema/schema.ts'
 import { DEFINITION_CASES } from './definition-cases.ts'
 import { EXPRESSIONS } from './expressions.ts'
 import { RULE_CASES } from './rule-cases.ts'

@@ -10,7 +10,7 @@ import {
   type SimulatedWorldOptions,
   startSimulatedWorld,
   type Timings,
-} from '../../../../src/simulation/world.ts'
+} from '../../../../src/embedded-kubernetes/simulation/world.ts'
 import { eventually, KUBECTL, kubectl, type Result, run } from '../../run.ts'
 import type { HostUnderTest } from '../host-under-test.ts'
 

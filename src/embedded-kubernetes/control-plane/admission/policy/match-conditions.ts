@@ -1,0 +1,40 @@
+/** The `matchConditions` of webhooks and policies. */
+import { memoize } from '../../../../base/memoize.ts'
+import { joinErrors } from '../../rbac/evaluator.ts'
+import type { Match } from '../match.ts'
+import type { AdmissionHost, AdmissionRequest } from '../plugin.ts'
+import { compileConditions, type Program } from './compile.ts'
+import { Evaluation, type Inputs, inputsOf, orFailure, PolicyFailure, prepareAuthorizer } from './evaluation.ts'
+import type { NamedExpression } from './kinds.ts'
+
+/** The cost limit of all conditions of one webhook or policy `[k8s]`. */
+const BUDGET = 2_500_000
+
+/**
+ * A false condition outweighs the failures of others.
+ * @throws PolicyFailure
+ */
+export function conditionsHold(conditions: readonly Program[], inputs: Inputs): boolean {
+  if (conditions.length === 0) return true
+  const evaluation = new Evaluation(inputs, [], BUDGET)
+  const outcomes = conditions.map((condition) => evaluation.run(condition))
+  if (outcomes.includes(false)) return false
+  const failures = outcomes.filter((outcome) => outcome instanceof PolicyFailure)
+  if (failures.length > 0) throw new PolicyFailure(joinErrors(failures.map(({ message }) => message)))
+  return true
+}
+
+const programsOf = memoize((conditions: readonly NamedExpression[]) => compileConditions(conditions, false))
+
+/** Evaluates the conditions of a webhook. `request` must be in the version of `match`. */
+export async function matchConditions(
+  conditions: readonly NamedExpression[],
+  request: AdmissionRequest,
+  match: Match,
+  host: AdmissionHost,
+): Promise<{ matches: boolean } | { error: string }> {
+  const programs = programsOf(conditions)
+  await prepareAuthorizer(host, programs)
+  const outcome = orFailure(() => conditionsHold(programs, inputsOf(host, request, match)))
+  return outcome instanceof PolicyFailure ? { error: outcome.message } : { matches: outcome }
+}

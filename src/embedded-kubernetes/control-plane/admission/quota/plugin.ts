@@ -1,0 +1,81 @@
+/**
+ * The admission plugin ResourceQuota. It counts the stored objects instead of trusting `status.used`.
+ *
+ * IMPORTANT: it decides in `commit`. No other write comes between that and the store, so concurrent writes cannot exceed a quota together.
+ */
+
+import { isDeepStrictEqual } from 'node:util'
+import { quantityText } from '../../../../base/quantity.ts'
+import { at } from '../../builtin/fields.ts'
+import { forbidden } from '../../errors.ts'
+import type { WriteCore } from '../../registry/core.ts'
+import { storageName } from '../../registry/kind-traits.ts'
+import type { StoredObject } from '../../registry/resource-definition.ts'
+import type { AdmissionHost, Change, Plugin } from '../plugin.ts'
+import { type ResourceList, wholeQuantity } from '../resource-list.ts'
+import { chargeOf } from './charge.ts'
+import type { Charge } from './pod-charge.ts'
+import { unspecified } from './pod-charge.ts'
+import { covers, QUOTAS, type Quota, quotaOf, usageOf } from './usage.ts'
+
+export function createQuotaPlugin({ core }: AdmissionHost): Plugin {
+  return {
+    commit(change) {
+      const { definition, object, subresource } = change
+      if (object === undefined || !definition.namespaced || (subresource !== '' && subresource !== 'resize')) return
+      const why = whyRefused(core, change, object)
+      if (why !== undefined) throw forbidden(definition, object.metadata.name, why)
+    },
+  }
+}
+
+function whyRefused(
+  core: WriteCore,
+  { definition, namespace, oldObject }: Change,
+  object: StoredObject,
+): string | undefined {
+  const resource = storageName(definition)
+  const entries = [...core.store.collection(QUOTAS).entries(`${namespace}/`)]
+  // kube-apiserver enforces a quota once it has a status. Without controllers, only a client can give it one.
+  const enforced = entries.filter((entry) => core.controllers !== false || at(entry.object, 'status.hard'))
+  const limiting = enforced.map(quotaOf).filter(({ limits }) => limits.has(resource))
+  if (limiting.length === 0) return undefined
+  const [next, old] = [chargeOf(resource, object), oldObject && chargeOf(resource, oldObject)]
+  // An object that is older than its quota can still be labelled and finalized.
+  if (isDeepStrictEqual(next, old)) return undefined
+  const quotas = limiting.filter((quota) => covers(quota, next))
+  return [
+    ...(resource === 'pods' ? quotas.map((quota) => whyIncomplete(quota, object)) : []),
+    ...quotas.map((quota) =>
+      whyExceeded(core, quota, resource, growth(next, old && covers(quota, old) ? old : undefined)),
+    ),
+  ].find((why) => why !== undefined)
+}
+
+function whyIncomplete({ name, limits }: Quota, pod: StoredObject): string | undefined {
+  const missing = unspecified(pod, [...(limits.get('pods')?.keys() ?? [])])
+  return missing.length === 0 ? undefined : `failed quota: ${name}: must specify ${missing.join('; ')}`
+}
+
+/** Returns only the amounts that grow, so that a namespace over its quota can shrink. */
+function growth(next: Charge, old: Charge | undefined): ResourceList {
+  const grown: ResourceList = new Map()
+  for (const [name, quantity] of next.amounts) {
+    const amount = quantity.amount - (old?.amounts.get(name)?.amount ?? 0n)
+    if (amount > 0n) grown.set(name, { ...quantity, amount })
+  }
+  return grown
+}
+
+function whyExceeded(core: WriteCore, quota: Quota, resource: string, requested: ResourceList): string | undefined {
+  const limits: ResourceList = quota.limits.get(resource) ?? new Map()
+  const { used } = usageOf(core, quota, resource)
+  const of = (list: ResourceList, name: string) => list.get(name) ?? wholeQuantity(0)
+  const exceeded = [...limits.keys()].filter(
+    (name) => requested.has(name) && of(used, name).amount + of(requested, name).amount > of(limits, name).amount,
+  )
+  if (exceeded.length === 0) return undefined
+  const print = (list: ResourceList): string =>
+    exceeded.map((name) => `${name}=${quantityText(of(list, name))}`).join(',')
+  return `exceeded quota: ${quota.name}, requested: ${print(requested)}, used: ${print(used)}, limited: ${print(limits)}`
+}

@@ -1,0 +1,269 @@
+/**
+ * Calls webhooks. A name is resolved once for each call, and the connection goes to the very address that the guard has checked.
+ * Neither redirects nor proxies are followed, and no credential is sent.
+ */
+
+import { lookup } from 'node:dns/promises'
+import type { IncomingMessage } from 'node:http'
+import { Agent, type RequestOptions, request } from 'node:https'
+import { isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { errorMessage } from '../../../../base/error-message.ts'
+import { unbracketed } from '../../../../base/unbracketed.ts'
+import { at, listAt } from '../../builtin/fields.ts'
+import { ApiError } from '../../errors.ts'
+import type { WriteCore } from '../../registry/core.ts'
+import { parseExactJson } from '../../schema/exact-integer.ts'
+import { isDeeperThan, isObject, type JsonObject, MAX_DEPTH } from '../../schema/json.ts'
+import { keyOf } from '../../store/entry.ts'
+import type { Store } from '../../store/store.ts'
+import type { ClientConfig, Endpoint, ServiceReference, WebhookAccess } from './access.ts'
+import { ANYWHERE, isAllowed } from './address-guard.ts'
+import { CallError, statusError, transportError } from './call-error.ts'
+
+interface Network {
+  lookup(host: string): Promise<readonly string[]>
+  /** Default: a TLS connection. */
+  connect?(options: RequestOptions): Duplex
+}
+
+const SYSTEM: Network = { lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address) }
+
+const IDLE_MS = 30_000
+/** An answer may be this long, or four times as long as the request. A patch in base64 for the largest object fits. */
+const ANSWER_BYTES = 8 * 1024 * 1024
+
+/** Where a webhook is served. `isOwn` means that pods of the cluster answer there. */
+type Route = Endpoint & { readonly isOwn?: true }
+
+interface Call {
+  readonly url: URL
+  readonly ca: string | undefined
+  readonly body: string
+  readonly signal: AbortSignal
+}
+
+const noEndpoints = (name: string): string => `no endpoints available for service "${name}"`
+
+const clients = new WeakMap<Store, WebhookClient>()
+
+export function clientOf({ store, webhooks }: WriteCore): WebhookClient {
+  const client = clients.get(store) ?? new WebhookClient(store, webhooks)
+  clients.set(store, client)
+  return client
+}
+
+export class WebhookClient {
+  readonly #store: Pick<Store, 'get'>
+  readonly #access: WebhookAccess
+  readonly #network: Network
+  readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS, maxFreeSockets: 25 })
+
+  constructor(
+    store: Pick<Store, 'get'>,
+    access: WebhookAccess = { options: {}, closed: new AbortController().signal },
+    network = SYSTEM,
+  ) {
+    this.#store = store
+    this.#access = access
+    this.#network = network
+    if (network.connect !== undefined) this.#agent.createConnection = network.connect
+    access.closed.addEventListener('abort', () => this.#agent.destroy())
+  }
+
+  get isStrict(): boolean {
+    return this.#access.options.unserved === 'fail'
+  }
+
+  /** Returns the reason if the webhook is not to be called, because no running pod serves its Service. */
+  async whySkipped({ service }: ClientConfig): Promise<string | undefined> {
+    if (service === undefined || this.isStrict) return undefined
+    const reference = { ...service, port: service.port ?? 443 }
+    if (this.#access.options.maySkip?.(reference) === false) return undefined
+    return await this.#routeToService(reference).then(
+      () => undefined,
+      (error: unknown) => {
+        if (!(error instanceof CallError) || error.code !== 'Unserved') return undefined
+        // The Service may well have endpoints, which lead to simulated pods.
+        const runsNoPods =
+          this.#access.options.reachService === undefined && error.message === noEndpoints(service.name)
+        return runsNoPods ? 'this cluster runs no containers' : error.message
+      },
+    )
+  }
+
+  /** @throws CallError; ApiError 503 once the server closes */
+  async post(config: ClientConfig, review: JsonObject, timeoutSeconds: number): Promise<JsonObject> {
+    const url = urlOf(config)
+    const query = `?timeout=${timeoutSeconds}s`
+    const { closed } = this.#access
+    const timeout = new AbortController()
+    const timer = setTimeout(() => timeout.abort(), timeoutSeconds * 1000)
+    const { signal } = timeout
+    const expiry = new Promise<never>((_, reject) => {
+      signal.addEventListener('abort', () => reject(new CallError('Failed', 'context deadline exceeded')))
+    })
+    let answer: Answer
+    try {
+      answer = await Promise.race([expiry, this.#send(config, url + query, JSON.stringify(review), signal)])
+    } catch (error) {
+      // A failure policy must not let a write through because the server has ended the call itself.
+      if (closed.aborted) throw new ApiError(503, 'ServiceUnavailable', 'the API server is shutting down')
+      throw new CallError(
+        error instanceof CallError ? error.code : 'Failed',
+        `Post "${url}${query}": ${errorMessage(error)}`,
+      )
+    } finally {
+      clearTimeout(timer)
+    }
+    return parseAnswer(answer)
+  }
+
+  async #send(config: ClientConfig, address: string, body: string, signal: AbortSignal): Promise<Answer> {
+    const url = new URL(address)
+    const route = await this.#route(config)
+    let failure: CallError | undefined
+    for (const host of await this.#allowedAddresses(route)) {
+      const endpoint = { host, port: route.port }
+      try {
+        return await this.#exchange(endpoint, { url, ca: trustOf(config), body, signal })
+      } catch (error) {
+        const failed = transportError(error, endpoint)
+        if (failed.code !== 'Unreached') throw failed
+        failure ??= failed
+      }
+    }
+    throw failure ?? this.#forbidden(route)
+  }
+
+  async #route({ url = '', service }: ClientConfig): Promise<Route> {
+    if (service !== undefined) return await this.#routeToService({ ...service, port: service.port ?? 443 })
+    const { protocol, hostname, port } = new URL(url)
+    if (protocol !== 'https:') throw new CallError('Failed', "'https' is the only allowed URL scheme")
+    return { host: unbracketed(hostname), port: Number(port || 443) }
+  }
+
+  async #routeToService({ namespace, name, port }: ServiceReference): Promise<Route> {
+    const service = this.#store.get('services', keyOf(namespace, name))?.object
+    if (service === undefined) throw new CallError('Unserved', `service "${name}" not found`)
+    if (at(service, 'spec.type') === 'ExternalName') return { host: String(at(service, 'spec.externalName')), port }
+    if (!listAt(service, 'spec.ports').some((one) => at(one, 'port') === port))
+      throw new CallError('Unserved', `no service port ${port} found for service "${name}"`)
+    const endpoint = await this.#access.options.reachService?.({ namespace, name, port }, service)
+    if (endpoint === undefined) throw new CallError('Unserved', noEndpoints(name))
+    return { ...endpoint, isOwn: true }
+  }
+
+  async #allowedAddresses({ host, isOwn }: Route): Promise<string[]> {
+    const allow = [...(this.#access.options.allow ?? []), ...(isOwn ? ANYWHERE : [])]
+    if (allow.length === 0) return []
+    const addresses = isIP(host) === 0 ? await this.#lookup(host) : [host]
+    return addresses.filter((address) => isAllowed(address, allow))
+  }
+
+  #lookup(host: string): Promise<readonly string[]> {
+    return this.#network.lookup(host).catch(() => {
+      throw new CallError('Unreached', `dial tcp: lookup ${host}: no such host`)
+    })
+  }
+
+  /** It does not say what a name resolves to, which the caller may have no other way to learn. */
+  #forbidden({ host }: Route): CallError {
+    const { advice } = this.#access.options
+    return new CallError('Forbidden', `this API server is not allowed to call ${host}${advice ? `; ${advice}` : ''}`)
+  }
+
+  #exchange(endpoint: Endpoint, call: Call): Promise<Answer> {
+    const { url, ca, body, signal } = call
+    this.#access.closed.throwIfAborted()
+    signal.throwIfAborted()
+    const name = unbracketed(url.hostname)
+    const headers = {
+      host: url.host,
+      'content-type': 'application/json',
+      accept: 'application/json, */*',
+      'user-agent': 'kube-apiserver-admission',
+    }
+    // Go trusts each certificate of a bundle, also one that is not a root. envtest puts the serving certificate there.
+    const tls = { ca, allowPartialTrustChain: true, servername: isIP(name) === 0 ? name : '', rejectUnauthorized: true }
+    return new Promise((resolve, reject) => {
+      const options = {
+        ...endpoint,
+        ...tls,
+        method: 'POST',
+        path: url.pathname + url.search,
+        headers,
+        signal,
+        agent: this.#agent,
+      }
+      let isAnswered = false
+      const sent = request(options, (response) => {
+        isAnswered = true
+        resolve(readAnswer(response, Math.max(ANSWER_BYTES, 4 * body.length)))
+      })
+      sent.on('error', (error: NodeJS.ErrnoException) => {
+        // The webhook closed an idle connection just as it was used again.
+        const isStale = sent.reusedSocket && error.code === 'ECONNRESET' && !isAnswered && !this.#access.closed.aborted
+        if (isStale && !signal.aborted) resolve(this.#exchange(endpoint, call))
+        else reject(error)
+      })
+      sent.end(body)
+    })
+  }
+}
+
+/** The path loses repeated and final slashes, as in Go's client. envtest writes `//` into its URLs. */
+function urlOf({ url = '', service }: ClientConfig): string {
+  const [, origin = url, path = ''] = /^(\w+:\/\/[^/]*)(.*)$/.exec(url) ?? []
+  const host = service && `https://${service.name}.${service.namespace}.svc:${service.port ?? 443}`
+  const segments = (service?.path ?? path).split('/').filter((segment) => segment !== '')
+  return `${host ?? origin}/${segments.join('/')}`
+}
+
+/** Without a bundle, the roots that Node.js trusts apply. */
+export function trustOf({ caBundle }: ClientConfig): string | undefined {
+  if (!caBundle) return undefined
+  const pem = Buffer.from(caBundle, 'base64').toString('utf8')
+  if (pem.includes('-----BEGIN CERTIFICATE-----')) return pem
+  throw new CallError(
+    'Failed',
+    'could not get REST client: unable to load root certificates: unable to parse bytes as PEM block',
+  )
+}
+
+interface Answer {
+  readonly status: number
+  readonly contentType: string
+  readonly text: string
+}
+
+async function readAnswer(response: IncomingMessage, limit: number): Promise<Answer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length
+    if (size > limit) throw new CallError('Failed', `the response is longer than ${limit} bytes`)
+    chunks.push(chunk)
+  }
+  const { statusCode: status = 0, headers } = response
+  return { status, contentType: headers['content-type'] ?? '', text: Buffer.concat(chunks).toString('utf8') }
+}
+
+function parseAnswer({ status, contentType, text }: Answer): JsonObject {
+  if (status < 200 || status > 206) throw statusError(status, contentType, text)
+  if (text === '')
+    throw new CallError('Failed', `0-length response with status code: ${status} and content type: ${contentType}`)
+  const value = parseBounded(text)
+  if (!isObject(value)) throw new CallError('Failed', "couldn't get version/kind; the response is not a JSON object")
+  return value
+}
+
+/** Returns undefined if the text is not JSON, or is nested deeper than any object may be. */
+export function parseBounded(text: string): unknown {
+  try {
+    const value = parseExactJson(text)
+    return isDeeperThan(value, MAX_DEPTH) ? undefined : value
+  } catch {
+    return undefined
+  }
+}

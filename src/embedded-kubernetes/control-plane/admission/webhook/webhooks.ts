@@ -1,0 +1,144 @@
+/** The plugins for admission webhooks. Mutating ones are called one by one, ordered by the names of their configurations; validating ones all at once. */
+
+import { errorMessage } from '../../../../base/error-message.ts'
+import { quoteGo } from '../../../../base/quote-go.ts'
+import { ApiError, badRequest, forbidden, internalError } from '../../errors.ts'
+import { applyJsonPatch } from '../../patch/json-patch.ts'
+import { cannotBeHandled } from '../../registry/decode-object.ts'
+import { cloneJson } from '../../schema/json.ts'
+import { isExempt, matchRequest } from '../match.ts'
+import type { AdmissionHost, AdmissionRequest, Mutation, Plugin } from '../plugin.ts'
+import { inVersion, replaceFrom } from '../versions.ts'
+import { type Invocation, review, type Webhook } from './admission-review.ts'
+import { CallError } from './call-error.ts'
+import { clientOf } from './client.ts'
+
+interface Configured {
+  readonly configuration: string
+  readonly webhook: Webhook
+}
+
+export function mutatingWebhooks(host: AdmissionHost, resource: string): Plugin {
+  async function mutateAll(request: Mutation, webhooks: readonly Configured[]): Promise<void> {
+    for (const { configuration, webhook } of webhooks) {
+      const invocation = await select(host, request, webhook)
+      if (invocation === undefined) continue
+      await request.invoke(`webhook/${configuration}/${webhook.name}`, webhook.reinvocationPolicy, () =>
+        mutate(host, request, invocation),
+      )
+    }
+  }
+  return {
+    mutate(request) {
+      const webhooks = concerned(host, resource, request)
+      return webhooks.length === 0 ? undefined : mutateAll(request, webhooks)
+    },
+  }
+}
+
+export function validatingWebhooks(host: AdmissionHost, resource: string): Plugin {
+  async function validateAll(request: AdmissionRequest, webhooks: readonly Configured[]): Promise<void> {
+    const selected = await Promise.all(webhooks.map(({ webhook }) => select(host, request, webhook)))
+    // The client gets the warnings of all, and the refusal that came first.
+    const refusals: unknown[] = []
+    await Promise.all(
+      selected.map(
+        (invocation) => invocation && call(host, invocation, false).catch((error: unknown) => refusals.push(error)),
+      ),
+    )
+    if (refusals.length > 0) throw refusals[0]
+  }
+  return {
+    validate(request) {
+      const webhooks = concerned(host, resource, request)
+      return webhooks.length === 0 ? undefined : validateAll(request, webhooks)
+    },
+  }
+}
+
+/** Returns the webhooks from the first one that matches. Later ones may match only after it has changed the object. */
+function concerned(host: AdmissionHost, resource: string, request: AdmissionRequest): Configured[] {
+  const found: Configured[] = []
+  if (isExempt(request)) return found
+  for (const { key, object } of host.core.store.collection(resource).entries()) {
+    for (const webhook of (object['webhooks'] ?? []) as readonly Webhook[]) {
+      if (found.length > 0 || matchRequest(host, request, webhook) !== undefined)
+        found.push({ configuration: key, webhook })
+    }
+  }
+  return found
+}
+
+/** Returns undefined if the webhook is not to be called. @throws ApiError */
+async function select(
+  host: AdmissionHost,
+  request: AdmissionRequest,
+  webhook: Webhook,
+): Promise<Invocation | undefined> {
+  const match = matchRequest(host, request, webhook)
+  if (match === undefined) return undefined
+  const why = await clientOf(host.core).whySkipped(webhook.clientConfig)
+  const isSkipped = why !== undefined
+  try {
+    const invocation = { webhook, match, request: await inVersion(host, request, match) }
+    if (!(await meetsConditions(host, invocation))) return undefined
+    if (!isSkipped) return invocation
+  } catch (error) {
+    // A webhook that is passed over refuses nothing, even if the object cannot be converted for it.
+    if (!isSkipped || !(error instanceof ApiError)) throw error
+  }
+  reportSkip(request, webhook, why)
+  host.core.webhooks?.options.onSkip?.(webhook.name)
+  return undefined
+}
+
+/** Nobody reads the warnings that controllers get, so the audit log has the skip too. */
+function reportSkip(request: AdmissionRequest, webhook: Webhook, why: string | undefined): void {
+  const { namespace, name } = webhook.clientConfig.service ?? {}
+  const text = `no running pod serves its Service ${namespace}/${name} (${why})`
+  request.warn(`admission webhook ${quoteGo(webhook.name)} was not called: ${text}`)
+  request.annotate(`skipped.webhook.admission.k8s.io/${webhook.name}`, text)
+}
+
+async function meetsConditions(host: AdmissionHost, { webhook, match, request }: Invocation): Promise<boolean> {
+  if (!webhook.matchConditions?.length) return true
+  const { matchConditions } = await import('../policy/match-conditions.ts')
+  const outcome = await matchConditions(webhook.matchConditions, request, match, host)
+  if ('matches' in outcome) return outcome.matches
+  if (webhook.failurePolicy === 'Ignore') return false
+  throw forbidden(request.definition, request.name, outcome.error)
+}
+
+/** Returns the webhook's patch. @throws ApiError */
+async function call(host: AdmissionHost, invocation: Invocation, mayMutate: boolean): Promise<unknown[]> {
+  const { webhook, request } = invocation
+  if (request.dryRun && !webhook.sideEffects?.startsWith('None'))
+    throw badRequest(`admission webhook ${quoteGo(webhook.name)} does not support dry run`)
+  try {
+    return await review(clientOf(host.core), invocation, mayMutate)
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    if (webhook.failurePolicy !== 'Ignore')
+      throw internalError(`failed calling webhook ${quoteGo(webhook.name)}: ${error.message}`)
+    request.annotate(`failed-open.webhook.admission.k8s.io/${webhook.name}`, error.message)
+    // In a real cluster this webhook might have answered, so the client should know.
+    if (error.code === 'Forbidden')
+      request.warn(`admission webhook ${quoteGo(webhook.name)} was ignored: ${error.message}`)
+    return []
+  }
+}
+
+async function mutate(host: AdmissionHost, request: Mutation, invocation: Invocation): Promise<void> {
+  const { webhook, match, request: shown } = invocation
+  const patch = await call(host, invocation, true)
+  if (patch.length === 0) return
+  if (shown.object === undefined)
+    throw internalError(
+      `admission webhook ${quoteGo(webhook.name)} attempted to modify the object, which is not supported for this operation`,
+    )
+  try {
+    await replaceFrom(host, request, match, applyJsonPatch(cloneJson(shown.object), patch))
+  } catch (error) {
+    throw internalError(errorMessage(error).replace(cannotBeHandled(request.definition), ''), error)
+  }
+}

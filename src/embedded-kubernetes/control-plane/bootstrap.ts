@@ -1,0 +1,133 @@
+/** The initial objects of a new control plane. */
+
+import { randomUUID } from 'node:crypto'
+import { atOnce } from '../../base/steps.ts'
+import { namespaceStrategy } from './builtin/kinds/namespace.ts'
+import { SYSTEM_PRIORITIES } from './builtin/priority-classes.ts'
+import { apiServerAddress, DEFAULT_RANGE } from './builtin/service-addresses.ts'
+import { type Core, formatTime } from './registry/core.ts'
+import { createObject } from './registry/create-object.ts'
+import { FieldFindings } from './registry/field-findings.ts'
+import { storageName } from './registry/kind-traits.ts'
+import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
+import type { ResourceDefinition, StoredObject } from './registry/resource-definition.ts'
+import { PRIORITY_CLASSES, serviceAddresses } from './registry/store-lookups.ts'
+import { equalJson } from './schema/json.ts'
+import { keyOf } from './store/entry.ts'
+
+const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
+
+/** Creates the missing initial objects and leaves existing ones unchanged. */
+export function bootstrap(core: Core): void {
+  for (const name of SYSTEM_NAMESPACES) {
+    if (core.store.get('namespaces', name) === undefined) putNamespace(core, name)
+  }
+}
+
+interface SystemObject {
+  readonly metadata: { readonly name: string; readonly namespace?: string }
+  readonly [field: string]: unknown
+}
+
+const SYSTEM_OBJECTS = new Map<string, (core: Core, clientCa: string) => SystemObject[]>([
+  ['services', apiService],
+  ['configmaps', (_core, clientCa) => [{ metadata: AUTHORITIES, data: { 'client-ca-file': clientCa } }]],
+  [PRIORITY_CLASSES, () => Object.entries(SYSTEM_PRIORITIES).map(([name, value]) => ({ metadata: { name }, value }))],
+  ['servicecidrs.networking.k8s.io', serviceCidr],
+])
+
+/**
+ * Creates the objects of this resource that kube-apiserver maintains. That happens before a request about them instead of at the start,
+ * which it would make slower. A failure, as on a full disk, must not fail reads.
+ */
+export function ensureSystemObjects(core: Core, definition: ResourceDefinition, clientCa: string): void {
+  const resource = storageName(definition)
+  for (const body of SYSTEM_OBJECTS.get(resource)?.(core, clientCa) ?? []) {
+    const { namespace, name } = body.metadata
+    if (core.store.get(resource, keyOf(namespace, name)) !== undefined) continue
+    try {
+      const request = { definition, namespace, findings: new FieldFindings('Ignore'), dryRun: false }
+      atOnce(createObject(core, request, structuredClone(body)))
+    } catch (error) {
+      core.onError(error, `creation of the ${definition.kind} ${keyOf(namespace, name)}`)
+    }
+  }
+}
+
+/** Where pods really run, Services have the addresses of the host, and whoever starts the server gives its range. */
+function serviceCidr({ containers, serviceRange = DEFAULT_RANGE }: Core): SystemObject[] {
+  return containers ? [] : [{ metadata: { name: 'kubernetes' }, spec: { cidrs: [serviceRange.cidr] } }]
+}
+
+/** Charts and operators learn the Service range from `default/kubernetes`. */
+function apiService({ store, serviceRange }: Core): SystemObject[] {
+  const metadata = {
+    namespace: 'default',
+    name: 'kubernetes',
+    labels: { component: 'apiserver', provider: 'kubernetes' },
+  }
+  if (store.get('services', keyOf(metadata.namespace, metadata.name)) !== undefined) return []
+  const address = apiServerAddress(serviceRange)
+  // In a store of an earlier release, a user's Service may have the address.
+  const clusterIP = serviceAddresses(store)(metadata).isClusterIpTaken(address) ? '' : address
+  return [{ metadata, spec: { clusterIP, ports: [{ name: 'https', port: 443, targetPort: 6443 }] } }]
+}
+
+/** Maintains the root CA ConfigMap and the default ServiceAccount in every namespace. Pods and their clients expect both. */
+export class NamespaceFurniture {
+  readonly #core: Core
+  readonly #rootCa: string
+
+  constructor(core: Core, rootCa: string) {
+    this.#core = core
+    this.#rootCa = rootCa
+  }
+
+  /** Populates existing and new namespaces, and restores these objects in an active namespace. */
+  start(): void {
+    const { store } = this.#core
+    for (const entry of [...store.collection('namespaces').entries()]) this.#furnish(entry.key)
+    store.onEvent(({ type, resource, entry }) => {
+      if (resource === 'namespaces' && type === 'ADDED') this.#furnish(entry.key)
+      else if (type !== 'ADDED' && isFurniture(resource, entry.key)) this.#furnish(entry.key.split('/')[0] ?? '')
+    })
+  }
+
+  #furnish(namespace: string): void {
+    const { store } = this.#core
+    const owner = store.get('namespaces', namespace)
+    if (owner === undefined || owner.object.metadata.deletionTimestamp !== undefined) return
+    const [found, data] = [store.get('configmaps', keyOf(namespace, ROOT_CA)), { 'ca.crt': this.#rootCa }]
+    if (!equalJson(found?.object['data'], data)) {
+      const object = found?.object ?? newObject(this.#core, 'ConfigMap', { name: ROOT_CA, namespace })
+      store.put('configmaps', keyOf(namespace, ROOT_CA), { ...object, metadata: { ...object.metadata }, data }, found)
+    }
+    if (store.get('serviceaccounts', keyOf(namespace, 'default')) === undefined) {
+      const object = newObject(this.#core, 'ServiceAccount', { name: 'default', namespace })
+      store.put('serviceaccounts', keyOf(namespace, 'default'), object, undefined)
+    }
+  }
+}
+
+function isFurniture(resource: string, key: string): boolean {
+  return (
+    (resource === 'configmaps' && key.endsWith(`/${ROOT_CA}`)) ||
+    (resource === 'serviceaccounts' && key.endsWith('/default'))
+  )
+}
+
+/** These objects skip decoding and validation, because loading the schemas would take a fifth of the startup time. */
+export function newObject(core: Core, kind: string, names: { name: string; namespace?: string }): StoredObject {
+  return {
+    apiVersion: 'v1',
+    kind,
+    metadata: { ...names, uid: randomUUID(), resourceVersion: '', creationTimestamp: formatTime(core.now()) },
+  }
+}
+
+function putNamespace(core: Core, name: string): void {
+  const object = newObject(core, 'Namespace', { name })
+  namespaceStrategy.defaults?.(object)
+  namespaceStrategy.prepareForCreate?.(object)
+  core.store.put('namespaces', name, object, undefined)
+}

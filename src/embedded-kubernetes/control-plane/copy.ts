@@ -1,0 +1,76 @@
+/**
+ * Copies of a control plane's objects. A copy has no identity: the key that signs tokens, the tokens in Secrets, the root CA
+ * and issued certificates are left out, and the server that loads it makes its own.
+ */
+import { randomUUID } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import { isRecord } from '../../base/is-record.ts'
+import { parseJson } from '../../base/parse-json.ts'
+import { badRequest, internalError, methodNotAllowed } from './errors.ts'
+import type { Answer } from './handlers/api-request.ts'
+import { readBody } from './handlers/read-body.ts'
+import { AUTHORITIES, ROOT_CA } from './registry/names.ts'
+import { formatCopy, parseCopy } from './store/copy-format.ts'
+import type { Entry } from './store/entry.ts'
+import { objectText } from './store/object-text.ts'
+import type { StoreContent } from './store/persistence.ts'
+import type { Store } from './store/store.ts'
+import { SIGNING_KEYS } from './tokens/signing-key.ts'
+import { isTokenSecret } from './tokens/token-secret.ts'
+
+/** Answers `POST /copy`. With `{"secrets": ["namespace/name"]}`, all other Secrets are left out. */
+export async function answerCopy(store: Store, http: IncomingMessage): Promise<Answer> {
+  if (http.method !== 'POST') throw methodNotAllowed()
+  const body = parseJson((await readBody(http)).toString())
+  const secrets = isRecord(body) ? body['secrets'] : null
+  if (secrets !== undefined && !Array.isArray(secrets))
+    throw badRequest('the body must be an object, and its optional field secrets a list')
+  return { status: 200, contentType: 'text/plain', body: formatCopy(contentOf(store, secrets && new Set(secrets))) }
+}
+
+/** It is synchronous, so the copy has exactly the writes up to one revision. */
+export function contentOf(store: Store, secrets?: ReadonlySet<unknown>): StoreContent {
+  const [damaged] = store.damaged.list()
+  if (damaged !== undefined)
+    throw internalError(`${damaged.resource} ${damaged.key} is damaged and cannot be copied; recreate or delete it`)
+  const isLeftOut = (resource: string, key: string): boolean =>
+    resource === SIGNING_KEYS ||
+    (resource === 'configmaps' &&
+      (key.endsWith(`/${ROOT_CA}`) || key === `${AUTHORITIES.namespace}/${AUTHORITIES.name}`)) ||
+    (resource === 'secrets' && secrets?.has(key) === false)
+  const rows = [...store.resources()]
+    .sort()
+    .flatMap((resource) =>
+      [...store.collection(resource).entries()]
+        .filter(({ key }) => !isLeftOut(resource, key))
+        .map((entry) => ({ resource, key: entry.key, revision: entry.revision, text: anonymous(resource, entry) })),
+    )
+  return { rows, revision: store.revision }
+}
+
+function anonymous(resource: string, entry: Entry): string {
+  if (resource === 'secrets' && isTokenSecret(entry)) return without(entry, 'data', ['token', 'ca.crt'])
+  const isRequest = resource === 'certificatesigningrequests.certificates.k8s.io'
+  return isRequest ? without(entry, 'status', ['certificate']) : entry.text
+}
+
+function without(entry: Entry, field: string, keys: readonly string[]): string {
+  const object = entry.copy()
+  const part = object[field]
+  if (isRecord(part)) for (const key of keys) delete part[key]
+  // kubectl repeats in this annotation what it has applied, which may be an export of the object.
+  const { annotations }: { annotations?: Record<string, string> } = object.metadata
+  delete annotations?.['kubectl.kubernetes.io/last-applied-configuration']
+  return objectText(object)
+}
+
+/** @throws StoreError `Corrupt` */
+export const loadCopy = (copy: Buffer): StoreContent => withNewId(parseCopy(copy))
+
+/** Tools take the UID of `kube-system` for the cluster's ID, so it is new, also in references to it. All other UIDs stay. */
+export function withNewId({ rows, revision }: StoreContent): StoreContent {
+  const system = rows.find(({ resource, key }) => resource === 'namespaces' && key === 'kube-system')
+  if (system === undefined) return { rows, revision }
+  const [before, after] = [`"uid":"${JSON.parse(system.text).metadata.uid}"`, `"uid":"${randomUUID()}"`]
+  return { rows: rows.map((row) => ({ ...row, text: row.text.replaceAll(before, after) })), revision }
+}

@@ -1,0 +1,151 @@
+/** Reads and decodes request bodies: JSON, YAML, protobuf. */
+
+import type { IncomingMessage } from 'node:http'
+import { errorMessage } from '../../../base/error-message.ts'
+import { type Steps, step } from '../../../base/steps.ts'
+import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
+import type { FieldFindings } from '../registry/field-findings.ts'
+import { parseExactJson } from '../schema/exact-integer.ts'
+import { isObject } from '../schema/json.ts'
+import { inTurns } from '../turns.ts'
+import { convertYaml } from '../yaml/convert-yaml.ts'
+import { scanJson } from './scan-json.ts'
+import { notAnObject, unrecognised } from './unrecognised.ts'
+
+/** The limit of kube-apiserver `[k8s MaxRequestBodyBytes]`. */
+export const BODY_LIMIT_BYTES = 3 * 1024 * 1024
+/** An oversized body is drained up to this multiple of the limit, because a client that is still sending would miss the response. */
+const DRAIN_FACTOR = 4
+
+const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
+
+/** Bodies are cached, because a write that restarts reads its body again. */
+const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
+
+/** @throws ApiError 413, 400 (the client went away) */
+export function readBody(http: IncomingMessage, limit = BODY_LIMIT_BYTES): Promise<Buffer> {
+  const body = bodies.get(http) ?? receive(http, limit)
+  bodies.set(http, body)
+  return body
+}
+
+function receive(http: IncomingMessage, limit: number): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  return new Promise((resolve, reject) => {
+    http.on('data', (chunk: Buffer) => {
+      size += chunk.length
+      if (size <= limit) chunks.push(chunk)
+      else if (size > DRAIN_FACTOR * limit) reject(tooLarge(limit))
+    })
+    http.on('end', () => {
+      if (size > limit) reject(tooLarge(limit))
+      else resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks))
+    })
+    // `close` fires for every request. Create the error only for an incomplete body, because its stack trace is expensive.
+    http.on('close', () => {
+      if (!http.readableEnded) reject(badRequest('the connection was closed before the body was complete'))
+    })
+    http.on('error', reject)
+  })
+}
+
+/** `Content-Type` without its parameters, in lower case. */
+export function contentTypeOf(http: IncomingMessage): string {
+  return (http.headers['content-type'] ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
+}
+
+const replaced = new WeakMap<IncomingMessage, unknown>()
+
+/** Makes `readObject` return what admission made of the body. */
+export function replaceObject(http: IncomingMessage, object: unknown): void {
+  replaced.set(http, object)
+}
+
+/**
+ * Returns the body as plain data.
+ * @param kind the expected kind; if omitted, any kind is accepted
+ * @throws ApiError 400, 413, 415
+ */
+export async function readObject(http: IncomingMessage, findings?: FieldFindings, kind = ''): Promise<unknown> {
+  const contentType = contentTypeOf(http)
+  const body = await readBody(http)
+  if (kind === '') return replaced.get(http) ?? (await parseBody(contentType, body, findings))
+  const value = await parseBody(contentType, body, findings).catch((error: unknown) => {
+    throw error instanceof SyntaxProblem ? unrecognised(kind, error.why, body, error) : error
+  })
+  if (!isObject(value)) throw unrecognised(kind, notAnObject(value), body)
+  return value
+}
+
+async function parseBody(contentType: string, body: Buffer, findings?: FieldFindings): Promise<unknown> {
+  switch (contentType) {
+    case '':
+    case 'application/json':
+      return await parseJson(body.toString('utf8'), findings)
+    case 'application/yaml':
+    case 'application/x-yaml':
+    case 'text/yaml':
+      return await parseYaml(body.toString('utf8'))
+    case 'application/vnd.kubernetes.protobuf':
+      return await parseProtobuf(body)
+    default:
+      throw unsupportedMediaType(OBJECT_TYPES)
+  }
+}
+
+/** @throws ApiError 400 */
+export function parseJson(text: string, findings?: FieldFindings): Promise<unknown> {
+  return inTurns(jsonSteps(text, findings))
+}
+
+export function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
+  const { duplicates, truncated } = yield* scanJson(text)
+  for (const [path, follows] of duplicates) findings?.duplicate(path, follows)
+  try {
+    return yield* step(parseExactJson(text))
+  } catch (error) {
+    const problem = truncated ? 'unexpected end of JSON input' : errorMessage(error)
+    throw new SyntaxProblem('JSON', problem, `couldn't get version/kind; json parse error: ${problem}`, error)
+  }
+}
+
+/** @throws ApiError 400 */
+export async function parseYaml(text: string): Promise<unknown> {
+  const json = await convertYaml('toJson', text).catch((error: unknown) => {
+    throw new SyntaxProblem('YAML', errorMessage(error), `yaml: ${errorMessage(error)}`, error)
+  })
+  // Aliases and quotes make the JSON longer than the text that was sent.
+  if (json.length > 2 * BODY_LIMIT_BYTES) throw tooLarge(BODY_LIMIT_BYTES)
+  return await parseJson(json)
+}
+
+async function parseProtobuf(body: Buffer): Promise<unknown> {
+  const { decodeProtobuf } = await import('../protobuf/decode.ts')
+  try {
+    return decodeProtobuf(body)
+  } catch (error) {
+    if (error instanceof ApiError) throw error
+    throw new SyntaxProblem('protobuf', errorMessage(error), protobufProblem(body, error), error)
+  }
+}
+
+/** A body that cannot be parsed. `why` is the wording of kube-apiserver. */
+export class SyntaxProblem extends ApiError {
+  readonly problem: string
+  readonly why: string
+
+  constructor(format: string, problem: string, why: string, cause: unknown) {
+    super(400, 'BadRequest', `the body of the request is not valid ${format}: ${problem}`, { cause })
+    this.problem = problem
+    this.why = why
+  }
+}
+
+const PROTOBUF_PREFIX = Buffer.from('k8s\0')
+
+function protobufProblem(body: Buffer, error: unknown): string {
+  if (body.subarray(0, PROTOBUF_PREFIX.length).equals(PROTOBUF_PREFIX)) return errorMessage(error)
+  const prefix = [...PROTOBUF_PREFIX].join(' ')
+  return `provided data does not appear to be a protobuf message, expected prefix [${prefix}]`
+}

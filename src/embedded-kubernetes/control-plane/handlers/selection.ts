@@ -1,0 +1,81 @@
+/** Combines the label and field selectors of a list or watch into one predicate. */
+
+import type { Steps } from '../../../base/steps.ts'
+import { badRequest } from '../errors.ts'
+import type { WriteCore } from '../registry/core.ts'
+import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { viewOf } from '../registry/view.ts'
+import { prepareViews } from '../registry/webhook-conversion.ts'
+import { fieldSelectorMatches, fieldValue, parseFieldSelector } from '../selectors/field-selector.ts'
+import { parseLabelSelector } from '../selectors/label-selector.ts'
+import { SelectorError } from '../selectors/selector-error.ts'
+import type { Collection, Page, PageRequest } from '../store/collection.ts'
+import type { Entry } from '../store/entry.ts'
+
+export type Matches = (object: StoredObject) => boolean
+
+/**
+ * Returns undefined if every object is selected.
+ * @throws ApiError 400
+ */
+export function selectionOf(definition: ResourceDefinition, query: URLSearchParams): Matches | undefined {
+  const labelText = query.get('labelSelector') ?? ''
+  const fieldText = query.get('fieldSelector') ?? ''
+  const labels = labelText === '' ? undefined : parsed(() => parseLabelSelector(labelText))
+  const fields = fieldText === '' ? [] : parsed(() => parseFieldSelector(fieldText))
+  for (const { path } of fields) requireSelectable(definition, path)
+  if (labels === undefined && fields.length === 0) return undefined
+  const read = (object: StoredObject, path: string): string =>
+    definition.selectableValue?.(path)?.(object) ?? fieldValue(object, path)
+  return (object) =>
+    (labels === undefined || labels.matches(object.metadata.labels ?? {})) && fieldSelectorMatches(fields, object, read)
+}
+
+/** The filter throws for an entry that this version cannot show, so that a list fails before any of it is sent or deleted. */
+export function entryFilter(definition: ResourceDefinition, matches: Matches | undefined): (entry: Entry) => boolean {
+  return (entry) => {
+    const view = viewOf(definition, entry)
+    return matches === undefined || matches(view.object)
+  }
+}
+
+interface Listing extends Omit<PageRequest, 'matches'> {
+  readonly revision: number
+  readonly matches: Matches | undefined
+}
+
+/** Returns a page of the selected entries, which `viewOf` can then show. */
+export function* selectPage(
+  core: WriteCore,
+  definition: ResourceDefinition,
+  collection: Collection,
+  listing: Listing,
+): Steps<Page> {
+  const { revision, matches, ...range } = listing
+  // The state is captured here, because the collection may forget this revision while the webhook is asked.
+  const selecting = collection.pageAt(revision, { ...range, matches: entryFilter(definition, matches) })
+  if (definition.conversionWebhook !== undefined) {
+    // The filter also looks at the entry after the page.
+    const limit = matches === undefined && range.limit > 0 ? range.limit + 1 : 0
+    yield* prepareViews(core, definition, (yield* collection.pageAt(revision, { ...range, limit })).entries)
+  }
+  return yield* selecting
+}
+
+function parsed<T>(parse: () => T): T {
+  try {
+    return parse()
+  } catch (error) {
+    throw error instanceof SelectorError ? badRequest(error.message, error) : error
+  }
+}
+
+function requireSelectable(definition: ResourceDefinition, path: string): void {
+  const metadata = path === 'metadata.name' || (path === 'metadata.namespace' && definition.namespaced)
+  if (metadata || definition.selectableFields.includes(path)) return
+  const plain = definition.origin === 'builtin' && definition.selectableFields.length === 0
+  const scope = definition.namespaced ? '"metadata.name", "metadata.namespace"' : '"metadata.name"'
+  throw badRequest(
+    plain ? `"${path}" is not a known field selector: only ${scope}` : `field label not supported: ${path}`,
+  )
+}

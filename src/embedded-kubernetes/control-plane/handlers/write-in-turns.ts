@@ -1,0 +1,88 @@
+/**
+ * A write pauses between its steps if it is slow, and while it waits for a webhook, so that other clients are served. If one of them
+ * changes something that the write has read, it starts again from its body. Later attempts pause only to wait, so a write that calls no
+ * webhook always ends.
+ */
+
+import type { Steps } from '../../../base/steps.ts'
+import { ApiError, badRequest } from '../errors.ts'
+import { CRD_RESOURCE } from '../registry/crd-conditions.ts'
+import { dependsOnSiblings, storageName } from '../registry/kind-traits.ts'
+import { type Entry, keyOf } from '../store/entry.ts'
+import { StaleEntryError } from '../store/store.ts'
+import { inTurns, startTurn } from '../turns.ts'
+import type { Answer, ApiRequest } from './api-request.ts'
+
+const PAUSING_ATTEMPTS = 2
+/** No attempt starts later than this after the first conflict `[k8s requestTimeoutUpperBound]`. */
+const RETRY_MS = 34_000
+
+/** IMPORTANT: nothing may be awaited between a read of the store and this call, and the steps may not yield after writing. */
+export type RunWrite = <T>(steps: Steps<T>) => Promise<T>
+
+const endlessTurn = () => (): boolean => false
+
+type Write = (request: ApiRequest, run: RunWrite) => Promise<Answer>
+
+export function writeInTurns(write: Write): (request: ApiRequest) => Promise<Answer> {
+  return (request) => attempt(write, request, 1)
+}
+
+async function attempt(write: Write, request: ApiRequest, count: number, deadline?: number): Promise<Answer> {
+  const start = count <= PAUSING_ATTEMPTS ? startTurn : endlessTurn
+  try {
+    return await write(request, (steps) => inTurns(steps, guardInputs(request), start))
+  } catch (error) {
+    if (!(error instanceof StaleEntryError)) throw error
+  }
+  if (count > PAUSING_ATTEMPTS && performance.now() > (deadline ?? 0)) throw timedOut()
+  return await attempt(write, request, count + 1, deadline ?? performance.now() + RETRY_MS)
+}
+
+function timedOut(): ApiError {
+  const why = 'the object was changed again each time that this request waited for a webhook'
+  return new ApiError(504, 'Timeout', `Timeout: request did not complete within requested timeout - ${why}`, {
+    details: {},
+  })
+}
+
+/** A client that gave up takes its write to have failed, so it must not be stored later. @throws ApiError */
+export function requireClient({ http }: ApiRequest): void {
+  if (http.socket.destroyed) throw badRequest('the connection was closed before the request was admitted')
+}
+
+function guardInputs(request: ApiRequest): (hasWaited: boolean) => void {
+  const before = inputsOf(request)
+  return (hasWaited) => {
+    if (hasWaited) requireClient(request)
+    const now = inputsOf(request)
+    // A write that has waited checks its siblings again itself. Otherwise, concurrent creates would each call their webhooks many times.
+    if (hasWaited) before.siblings = now.siblings
+    const isSame = now.object === before.object && now.crd === before.crd && now.siblings === before.siblings
+    if (!isSame || !isSameNamespace(now.namespace, before.namespace))
+      throw new StaleEntryError('another write came in between')
+  }
+}
+
+function isSameNamespace(now: Entry | undefined, before: Entry | undefined): boolean {
+  if (now === before) return true
+  const [one, other] = [now?.object.metadata, before?.object.metadata]
+  return one?.uid === other?.uid && one?.deletionTimestamp === other?.deletionTimestamp
+}
+
+interface Inputs {
+  readonly object: Entry | undefined
+  readonly namespace: Entry | undefined
+  readonly crd: Entry | undefined
+  siblings: number
+}
+
+function inputsOf({ core: { store }, definition, namespace, name }: ApiRequest): Inputs {
+  const resource = storageName(definition)
+  return {
+    object: name === undefined ? undefined : store.get(resource, keyOf(namespace, name)),
+    namespace: namespace === undefined ? undefined : store.get('namespaces', namespace),
+    crd: store.get(CRD_RESOURCE, resource),
+    siblings: dependsOnSiblings(definition) ? store.collection(resource).revision : 0,
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * An embedded Kubernetes API server: storage, discovery, validation and watches, without nodes, containers or schedulers. It does not
+ * depend on the code that uses it.
+ */
+import type { ControlPlane, ControlPlaneOptions } from './options.ts'
+
+export { createPki, issueClientCertificate, issueServingCertificate, type Pki, renderKubeconfig } from '../../pki/index.ts'
+export { servedRelease } from './builtin/tables.ts'
+export type { ControlPlane, ControlPlaneOptions, DamagedObject, TokenRecord } from './options.ts'
+export { ADMISSION_PLUGINS } from './options.ts'
+export { checkLabelValue, checkQualifiedName } from './registry/names.ts'
+export { StoreError, type StoreErrorCode } from './store/store-error.ts'
+
+/**
+ * Starts a control plane, which serves requests once the promise resolves.
+ * @throws StoreError if the storage file cannot be used; the error of `listen` if the address cannot be bound
+ */
+export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
+  // Loaded on demand, so that callers who only need certificates or kubeconfigs do not pay for the server.
+  const server = await import('./start.ts')
+  return await server.startControlPlane(options)
+}
+
+/**
+ * Converts one YAML document to JSON, as the server does with the body of a request.
+ * @throws Error that says what is wrong, and in which line
+ */
+export async function yamlToJson(text: string): Promise<string> {
+  return await (await import('./yaml/yaml-json.ts')).convert('toJson', text)
+}
+
+/** Whether a start would lose committed writes, because this write-ahead log is damaged. */
+export async function isDamagedLog(log: Buffer): Promise<boolean> {
+  return (await import('./store/sqlite-log.ts')).dropsCommits(log)
+}

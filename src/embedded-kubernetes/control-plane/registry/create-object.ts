@@ -1,0 +1,254 @@
+/**
+ * Creates an object: decode, set the namespace, default, mutate, validate, admit, store. Errors are found in the same order as in kube-apiserver.
+ */
+
+import { randomUUID } from 'node:crypto'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { type Steps, step } from '../../../base/steps.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
+import { validateRules } from '../cel/load.ts'
+import { ApiError, alreadyExists, forbidden, invalid, noSuchPath } from '../errors.ts'
+import { conforms } from '../schema/conforms.ts'
+import type { FieldError } from '../schema/schema.ts'
+import { validateInSteps } from '../schema/validate.ts'
+import { validateStatusUpdate, validateUpdate } from '../schema/validate-update.ts'
+import { keyOf } from '../store/entry.ts'
+import { formatTime, type WriteCore } from './core.ts'
+import { CRD_RESOURCE } from './crd-conditions.ts'
+import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'
+import { isNewEvent } from './event-versions.ts'
+import { FieldFindings } from './field-findings.ts'
+import { sentOwners, setOwners } from './field-owners.ts'
+import { countsGenerations, keepsStatusOnCreate, storageName } from './kind-traits.ts'
+import { refuseOtherPrecision } from './micro-times.ts'
+import { generateName } from './names.ts'
+import { admitToNamespace } from './namespace-admission.ts'
+import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
+import { apiVersionOf } from './resource-definition.ts'
+import { prepareToStore } from './storable-size.ts'
+import { validateDeletionFinalizers, validateEmbeddedMetadata, validateMetadata } from './validate-metadata.ts'
+import { markWritten, writtenView } from './view.ts'
+import { toStoredForm } from './webhook-conversion.ts'
+import { admitValid, changeOf, orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
+
+const NAME_ATTEMPTS = 8
+
+/** @throws ApiError 400, 403, 404, 405, 409, 422; StoreError */
+export function* createObject(core: WriteCore, request: WriteRequest, body: unknown): Steps<Written> {
+  const { definition, findings } = request
+  const sent = yield* decodeObject(definition, body, findings)
+  refuseOtherPrecision(definition, sent.fields)
+  findings.refuse(cannotBeHandled(definition))
+  const namespace = placeInNamespace(request, sent.meta)
+  if (namespace !== undefined) admitToNamespace(core, definition, namespace, sent.meta.name ?? '')
+  refuseWhileTerminating(core, definition, sent.meta.name)
+  const { draft, object } = yield* prepareObject(core, request, { draft: sent, body, namespace })
+  const errors = [
+    ...(yield* step(validateMetadata(definition, object.metadata))),
+    ...validateDeletionFinalizers(object),
+    ...withDecodingErrors(draft, yield* validateObject(definition, object)),
+    ...errorsOf(definition.strategy?.validateCreate, object),
+  ]
+  if (errors.length > 0)
+    throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
+  // In kube-apiserver the storage layer rejects this, so a dry run succeeds.
+  if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
+    throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
+  }
+  const commit = yield* admitValid(core, request, object)
+  const stored = yield* toStoredForm(core, definition, object)
+  if (!request.dryRun) yield* prepareToStore(definition, stored)
+  commit()
+  return storeNew(core, request, object, stored)
+}
+
+/** If both the schema and the strategy report the same field, the strategy's message is the better one. */
+export function withDecodingErrors(draft: Draft, errors: readonly FieldError[]): FieldError[] {
+  const named = new Set(errors.map(({ field }) => field))
+  return [...draft.errors.filter(({ field }) => !named.has(field)), ...errors]
+}
+
+/** Instances of a CRD that is being deleted cannot be created any more. */
+function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition, name = ''): void {
+  if (definition.origin !== 'custom') return
+  const crd = core.store.get(CRD_RESOURCE, storageName(definition))
+  if (crd === undefined) throw noSuchPath()
+  if (crd.object.metadata.deletionTimestamp !== undefined) {
+    throw forbidden(definition, name, 'create not allowed while custom resource definition is terminating')
+  }
+}
+
+interface NewObject {
+  readonly draft: Draft
+  readonly body: unknown
+  readonly namespace: string | undefined
+}
+
+export interface Prepared {
+  readonly draft: Draft
+  readonly object: StoredObject
+}
+
+function* prepareObject(
+  core: WriteCore,
+  request: WriteRequest,
+  { draft, body, namespace }: NewObject,
+): Steps<Prepared> {
+  const { definition, owners } = request
+  const first = defaulted(core, definition, draft, namespace)
+  yield
+  if (owners !== undefined) setOwners(first, yield* owners({ next: first, sent: sentOwners(body) }))
+  const prepared = yield* mutate(core, request, { draft, object: first })
+  // The client owns defaulted fields; fields that admission or the server adds have no owner.
+  if (definition.strategy?.prepareForCreate === undefined) return prepared
+  definition.strategy.prepareForCreate(prepared.object)
+  fillDefaults(definition, prepared.object)
+  return prepared
+}
+
+function defaulted(
+  core: WriteCore,
+  definition: ResourceDefinition,
+  draft: Draft,
+  namespace: string | undefined,
+): StoredObject {
+  const object: StoredObject = {
+    apiVersion: apiVersionOf(definition.group, definition.version),
+    kind: definition.kind,
+    metadata: newMeta(core, definition, draft, namespace),
+    ...draft.fields,
+  }
+  if (definition.subresources.status === true && !keepsStatusOnCreate(definition)) {
+    if (definition.origin === 'custom') delete object['status']
+    else object['status'] = {}
+  }
+  fillDefaults(definition, object)
+  return object
+}
+
+function* mutate(core: WriteCore, request: WriteRequest, prepared: Prepared): Steps<Prepared> {
+  const { definition, caller } = request
+  if (!caller?.chain.concerns(changeOf(definition, caller, prepared.object), 'mutate')) return prepared
+  definition.strategy?.prepareForAdmission?.(prepared.object)
+  fillDefaults(definition, prepared.object)
+  const shown = asSent(prepared)
+  const mutated = yield* caller.chain.mutate(caller, changeOf(definition, caller, shown))
+  if (mutated === shown) return prepared
+  const draft = yield* decodeObject(definition, mutated, new FieldFindings('Ignore'))
+  const object = defaulted(core, definition, draft, placeInNamespace(request, draft.meta))
+  setOwners(object, prepared.object.metadata.managedFields)
+  return { draft, object }
+}
+
+/** Mutating admission sees the status that was sent, and none of the metadata that the server fills in. */
+function asSent({ draft, object }: Prepared): StoredObject {
+  const {
+    name: _name,
+    uid: _uid,
+    resourceVersion: _version,
+    generation: _generation,
+    creationTimestamp: _time,
+    ...meta
+  } = object.metadata
+  const { name, resourceVersion, generation } = draft.meta
+  const { status } = draft.fields
+  const metadata = {
+    ...omitUndefined<Partial<StoredMeta>>({ name, resourceVersion, generation }),
+    ...meta,
+  } as StoredMeta
+  return { ...object, metadata, ...(status === undefined ? {} : { status }) }
+}
+
+function newMeta(
+  core: WriteCore,
+  definition: ResourceDefinition,
+  draft: Draft,
+  namespace: string | undefined,
+): StoredMeta {
+  const { deletionTimestamp: _gone, deletionGracePeriodSeconds: _grace, namespace: _other, ...meta } = draft.meta
+  return orderMeta({
+    ...meta,
+    name: meta.name ?? nameFrom(meta.generateName),
+    ...(namespace === undefined ? {} : { namespace }),
+    uid: randomUUID(),
+    resourceVersion: '',
+    ...generationOnCreate(definition),
+    creationTimestamp: formatTime(core.now()),
+  })
+}
+
+function generationOnCreate(definition: ResourceDefinition): { generation?: number } {
+  return countsGenerations(definition) ? { generation: 1 } : {}
+}
+
+function nameFrom(prefix: string | undefined): string {
+  return prefix === undefined ? '' : generateName(prefix)
+}
+
+interface Validation {
+  /** The object that an update replaces. Existing errors in unchanged fields are tolerated. */
+  readonly old?: StoredObject | undefined
+  readonly isStatus?: boolean
+  /** Errors in fields that defaulting has removed since. */
+  readonly found?: readonly FieldError[]
+}
+
+export function* validateObject(
+  definition: ResourceDefinition,
+  object: StoredObject,
+  validation: Validation = {},
+): Steps<FieldError[]> {
+  const custom = yield* validateCustom(definition, object, validation)
+  return yield* step([...custom, ...errorsOf(definition.strategy?.validate, object)])
+}
+
+/** Built-in kinds were checked against their schema when they were decoded. */
+function* validateCustom(
+  definition: ResourceDefinition,
+  object: StoredObject,
+  { old, isStatus, found = [] }: Validation,
+): Steps<FieldError[]> {
+  const { origin, schema, resolve } = definition
+  if (origin === 'builtin') return []
+  if (yield* step(conforms(schema(), object, old)))
+    return [...found, ...(yield* validateRules(schema(), object, found, old))]
+  const own =
+    old === undefined
+      ? yield* validateInSteps(schema(), object, resolve)
+      : (isStatus ? validateStatusUpdate : validateUpdate)(schema(), object, old, resolve)
+  yield
+  const named = new Set(found.map(({ field }) => field))
+  const errors = [...found, ...own.filter(({ field }) => !named.has(field))]
+  const embedded = validateEmbeddedMetadata(definition, object, old)
+  return [...errors, ...embedded, ...(yield* validateRules(schema(), object, errors, old))]
+}
+
+function storeNew(core: WriteCore, request: WriteRequest, object: StoredObject, stored: StoredObject): Written {
+  const { definition, dryRun } = request
+  const storage = storageName(definition)
+  const key = freeKey(core, storage, definition, object.metadata)
+  if (dryRun) return { object, changed: true }
+  stored.metadata.name = object.metadata.name
+  markWritten(definition, object)
+  const entry = core.store.putWithinLimit(storage, key, stored, undefined)
+  return { object: writtenView(definition, entry, object), entry, changed: true }
+}
+
+function taken(definition: ResourceDefinition, { name, deletionTimestamp }: StoredMeta): ApiError {
+  const error = alreadyExists(definition, name)
+  if (deletionTimestamp === undefined) return error
+  const details = error.details === undefined ? {} : { details: error.details }
+  return new ApiError(409, 'AlreadyExists', `object is being deleted: ${error.message}`, details)
+}
+
+/** Returns a free storage key. A generated name that is taken is generated again. */
+function freeKey(core: WriteCore, storage: string, definition: ResourceDefinition, meta: StoredMeta): string {
+  const generated = meta.generateName !== undefined && meta.name.length === meta.generateName.length + 5
+  for (let attempt = 1; ; attempt += 1) {
+    const key = keyOf(meta.namespace, meta.name)
+    const holder = core.store.get(storage, key)
+    if (holder === undefined) return key
+    if (!generated || attempt >= NAME_ATTEMPTS) throw taken(definition, holder.object.metadata)
+    meta.name = generateName(meta.generateName ?? '')
+  }
+}

@@ -1,0 +1,74 @@
+/** Update validation for each endpoint that can update an object. */
+
+import type { Steps } from '../../../base/steps.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
+import { invalidError } from '../schema/field-error.ts'
+import { equalJson } from '../schema/json.ts'
+import type { FieldError } from '../schema/schema.ts'
+import { validateObject, withDecodingErrors } from './create-object.ts'
+import type { Draft } from './decode-object.ts'
+import type { ResourceDefinition, SpecPart, StoredObject, Strategy } from './resource-definition.ts'
+import { validateDeletionFinalizers, validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
+
+export type UpdateTarget = 'object' | 'status' | 'finalize' | SpecPart
+
+interface Change {
+  readonly target: UpdateTarget
+  readonly subresource?: string
+  readonly draft: Draft
+  readonly object: StoredObject
+  readonly old: StoredObject
+}
+
+export function* validateChange(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
+  const [meta, old] = [change.object.metadata, change.old.metadata]
+  const updated = [
+    ...(meta.uid === old.uid ? [] : [invalidError('metadata.uid', meta.uid, 'field is immutable')]),
+    ...validateMetadataUpdate(meta, old),
+  ]
+  const keepsMeta = equalJson({ ...meta, managedFields: null }, { ...old, managedFields: null })
+  return [
+    ...updated,
+    ...(keepsMeta ? [] : newErrors(change, ({ metadata }) => validateMetadata(definition, metadata))),
+    ...newErrors(change, validateDeletionFinalizers),
+    // Reported twice, as in kube-apiserver: by the generic validation and again by that of the kind `[k8s]`.
+    ...updated,
+    ...(yield* validateFields(definition, change)),
+  ]
+}
+
+function* validateFields(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
+  const { target, draft, object, old } = change
+  const { strategy = {} } = definition
+  yield
+  if (definition.origin === 'custom')
+    return yield* validateObject(definition, object, { old, isStatus: target === 'status' })
+  // A status or finalize write is not rejected for errors in the rest of the object.
+  if (target === 'status' || target === 'finalize') return validateStatus(strategy, change)
+  // Nor does it matter what is wrong with a spec that was ignored.
+  const relevant = draft.errors.filter(
+    ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
+  )
+  const errors = newErrors(change, (one) => errorsOf(strategy.validate, one))
+  const { validateUpdate } = target === 'object' ? strategy : target
+  return [
+    ...withDecodingErrors({ ...draft, errors: relevant }, errors),
+    ...errorsOf((next) => validateUpdate?.(next, next.with(old)), object),
+  ]
+}
+
+function validateStatus(strategy: Strategy, change: Change): FieldError[] {
+  const { object, old, subresource = '' } = change
+  return [
+    ...newErrors(change, (one) => errorsOf(strategy.validateStatus, one)),
+    ...errorsOf((next) => strategy.validateStatusUpdate?.(next, next.with(old), subresource), object),
+  ]
+}
+
+/** Earlier releases checked less. What they stored can still be changed and finalized, as long as no error is added. */
+function newErrors({ object, old }: Change, validate: (object: StoredObject) => FieldError[]): FieldError[] {
+  const errors = validate(object)
+  if (errors.length === 0) return errors
+  const known = new Set(validate(old).map((error) => JSON.stringify(error)))
+  return errors.filter((error) => !known.has(JSON.stringify(error)))
+}

@@ -1,0 +1,98 @@
+/** The parts shared by create, update and delete requests. */
+
+import type { Steps } from '../../../base/steps.ts'
+import type { Caller } from '../admission/chain.ts'
+import type { Change } from '../admission/plugin.ts'
+import { errorsOf } from '../builtin/validation/field.ts'
+import { badRequest } from '../errors.ts'
+import type { Entry } from '../store/entry.ts'
+import { StaleEntryError } from '../store/store.ts'
+import type { WriteCore } from './core.ts'
+import type { FieldFindings } from './field-findings.ts'
+import type { FieldOwners } from './field-owners.ts'
+import { dependsOnSiblings, storageName } from './kind-traits.ts'
+import type { DraftMeta } from './object-meta.ts'
+import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
+
+export interface WriteRequest {
+  readonly definition: ResourceDefinition
+  /** From the URL; absent for cluster-scoped kinds. */
+  readonly namespace?: string | undefined
+  readonly findings: FieldFindings
+  /** Runs every step except the write itself. */
+  readonly dryRun: boolean
+  /** Set for a client's write. If unset, `managedFields` is left unchanged. */
+  readonly owners?: FieldOwners
+  /** If unset, the write does not pass admission. */
+  readonly caller?: Caller
+}
+
+export interface Written {
+  readonly object: StoredObject
+  /** As stored; absent for a dry run. */
+  readonly entry?: Entry
+  /** False when nothing had to change. */
+  readonly changed: boolean
+}
+
+/** Describes a write of one object to admission. */
+export function changeOf(
+  definition: ResourceDefinition,
+  { subresource }: Caller,
+  object: StoredObject | undefined,
+  oldObject?: StoredObject,
+): Change {
+  const { name = '', namespace = '' } = (oldObject ?? object)?.metadata ?? {}
+  const operation = object === undefined ? 'DELETE' : oldObject === undefined ? 'CREATE' : 'UPDATE'
+  const isNamespace = definition.plural === 'namespaces' && definition.group === ''
+  return { operation, definition, subresource, namespace: isNamespace ? name : namespace, name, object, oldObject }
+}
+
+/**
+ * Runs validating admission. Returns the function to call right before the write.
+ * @throws ApiError; from the returned function also StaleEntryError
+ */
+export function* admitValid(
+  { store }: WriteCore,
+  { definition, caller }: WriteRequest,
+  object: StoredObject,
+  old?: StoredObject,
+): Steps<() => void> {
+  const siblings = dependsOnSiblings(definition) ? store.collection(storageName(definition)) : undefined
+  const revision = siblings?.revision
+  const commit = caller && (yield* caller.chain.validate(caller, changeOf(definition, caller, object, old)))
+  return () => {
+    // Another Service may have taken an address of this one while it waited.
+    if (siblings?.revision !== revision && errorsOf(definition.strategy?.validate, object).length > 0)
+      throw new StaleEntryError('an address was taken')
+    commit?.()
+  }
+}
+
+/**
+ * Returns the namespace from the URL, or undefined for a cluster-scoped kind, whatever the body says.
+ * @throws ApiError 400 if the body names another namespace
+ */
+export function placeInNamespace(request: WriteRequest, meta: DraftMeta): string | undefined {
+  const { definition, namespace } = request
+  if (!definition.namespaced) return undefined
+  if (meta.namespace !== undefined && meta.namespace !== namespace) {
+    throw badRequest(`the namespace of the provided object does not match the namespace sent on the request`)
+  }
+  return namespace
+}
+
+/** Metadata in the order in which it is shown, without absent fields. */
+export function orderMeta(meta: StoredMeta): StoredMeta {
+  const { name, generateName, namespace, uid, resourceVersion, generation, creationTimestamp, ...rest } = meta
+  return {
+    name,
+    ...(generateName === undefined ? {} : { generateName }),
+    ...(namespace === undefined ? {} : { namespace }),
+    uid,
+    resourceVersion,
+    ...(generation === undefined ? {} : { generation }),
+    creationTimestamp,
+    ...rest,
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * A copy of a store as text: two lines for each object (its name and revision, then its JSON), and a last line with the
+ * format, the store's revision and a checksum of everything before it. A copy that is cut off has no such line.
+ */
+import { crc32 } from 'node:zlib'
+import { isRecord } from '../../../base/is-record.ts'
+import { parseJson } from '../../../base/parse-json.ts'
+import type { PersistedRow, StoreContent } from './persistence.ts'
+import { StoreError } from './store-error.ts'
+
+const FORMAT = 1
+const NEWLINE = 0x0a
+const PART_LENGTH = 256 * 1024
+
+export function* formatCopy({ rows, revision }: StoreContent): Generator<string> {
+  let checksum = 0
+  let part = ''
+  for (const row of rows) {
+    const lines = `${JSON.stringify([row.resource, row.key, row.revision])}\n${row.text}\n`
+    checksum = crc32(lines, checksum)
+    part += lines
+    if (part.length < PART_LENGTH) continue
+    yield part
+    part = ''
+  }
+  yield part + JSON.stringify({ format: FORMAT, revision, checksum: crc32(String(revision), checksum) })
+}
+
+/** @throws StoreError `Corrupt` */
+export function parseCopy(copy: Buffer): StoreContent {
+  const { rows, revision } = readCopy(copy)
+  return { rows: [...rows], revision }
+}
+
+const corrupt = () =>
+  new StoreError('Corrupt', 'The copy of the store is damaged, incomplete or of another version. Make a new one.')
+
+/** Each row is parsed when it is taken. @throws StoreError `Corrupt` */
+export function readCopy(copy: Buffer): { readonly rows: Iterable<PersistedRow>; readonly revision: number } {
+  const end = copy.lastIndexOf(NEWLINE) + 1
+  const last = parseJson(copy.toString('utf8', end, end + PART_LENGTH))
+  const { format, revision, checksum } = isRecord(last) ? last : {}
+  const isWhole = checksum === crc32(String(revision), crc32(copy.subarray(0, end)))
+  if (format !== FORMAT || typeof revision !== 'number' || !isWhole) throw corrupt()
+  return { rows: rowsOf(copy.subarray(0, end)), revision }
+}
+
+function* rowsOf(lines: Buffer): Generator<PersistedRow> {
+  for (let at = 0; at < lines.length; ) {
+    const nameEnd = lines.indexOf(NEWLINE, at)
+    const textEnd = lines.indexOf(NEWLINE, nameEnd + 1)
+    const name = nameEnd - at > PART_LENGTH ? undefined : parseJson(lines.toString('utf8', at, nameEnd))
+    if (textEnd < 0 || !Array.isArray(name)) throw corrupt()
+    yield {
+      resource: String(name[0]),
+      key: String(name[1]),
+      revision: Number(name[2]),
+      text: lines.toString('utf8', nameEnd + 1, textEnd),
+    }
+    at = textEnd + 1
+  }
+}

@@ -1,0 +1,37 @@
+/** The process of a stand-in. Its arguments are those that `stand-ins.ts` writes, followed by envtest's flags. */
+import { PACKAGE_ROOT } from '../../package-root.ts'
+import { appendFileSync, existsSync } from 'node:fs'
+import { enableCompileCache } from 'node:module'
+import { join } from 'node:path'
+import { errorMessage } from '../../base/error-message.ts'
+import { parseFlags } from './flags.ts'
+import { LOG_FILE, type Report, Unsupported } from './setup.ts'
+
+const WATCH_MS = 100
+
+const [program, folder = '', setup = '', parent, ...args] = process.argv.slice(2)
+
+const report: Report = (kind, message) => {
+  const line = `${kind}: ${message.replaceAll('\n', ' ')}\n`
+  appendFileSync(join(folder, LOG_FILE), line)
+  process.stderr.write(line)
+}
+
+const isAbandoned = () => process.ppid !== Number(parent) || !existsSync(folder)
+
+// Every acknowledged write is stored already, so there is nothing to wait for.
+process.on('SIGTERM', () => process.exit(0))
+process.on('uncaughtException', (error) => {
+  if (!isAbandoned()) report(error instanceof Unsupported ? 'refused' : 'failed', errorMessage(error))
+  process.exit(1)
+})
+// envtest gives each server a process group of its own, so neither Ctrl-C nor the end of a test reaches it.
+setInterval(() => {
+  if (isAbandoned()) process.exit(0)
+}, WATCH_MS)
+
+if (program === 'etcd') (await import('./etcd.ts')).serveEtcd(parseFlags(args), JSON.parse(setup), report)
+else {
+  enableCompileCache(join(PACKAGE_ROOT, 'node_modules', '.cache', 'kobe'))
+  await (await import('./api-server.ts')).serveApi(parseFlags(args), JSON.parse(setup), report)
+}

@@ -1,0 +1,142 @@
+/** What the kubelet requires of one container, in its order: the image's name, variables, mounts, the user, hooks and probes. */
+import type { Container, Pod } from '../../../api/builtin/pod.ts'
+import { imageNameProblem } from './image-name.ts'
+import { containersOf, type Missing, type Obstacle } from './obstacle.ts'
+import {
+  environmentReferences,
+  importReferences,
+  type Reference,
+  type SourceOf,
+  unmet,
+  variableReferences,
+} from './sources.ts'
+
+interface Problem {
+  readonly message: string
+  readonly missing?: Missing
+}
+
+export function containerObstacles(pod: Pod, container: Container, sourceOf: SourceOf): Obstacle[] {
+  const holds = { effect: 'holds', container: container.name } as const
+  const { image = '' } = container
+  const badName = imageNameProblem(image)
+  const unparsed = `Failed to apply default image tag "${image}": couldn't parse image name "${image}": ${badName}`
+  const unread = unreadVariables(pod, container, sourceOf)
+  // The values of a missing object are unknown, so a path that may use them cannot be judged.
+  const config: Problem[] = [
+    ...unread,
+    ...(unread.length > 0 ? [] : badSubPaths(pod, container, sourceOf)),
+    ...rootUser(pod, container),
+  ]
+  const hookPort = unknownPort(container, container.lifecycle?.postStart?.httpGet?.port)
+  return [
+    ...(badName ? [{ ...holds, reason: 'InspectFailed', waiting: 'InvalidImageName', message: unparsed }] : []),
+    ...config.map((problem) => ({ ...holds, reason: 'Failed', waiting: 'CreateContainerConfigError', ...problem })),
+    ...(hookPort
+      ? [
+          {
+            ...holds,
+            reason: 'FailedPostStartHook',
+            waiting: 'PostStartHookError',
+            message: `PostStartHook failed: ${hookPort}`,
+          },
+        ]
+      : []),
+    ...probeObstacles(pod, container),
+  ]
+}
+
+function unreadVariables(pod: Pod, container: Container, sourceOf: SourceOf): Problem[] {
+  const references = environmentReferences(container).flatMap((reference) =>
+    unmet(reference, sourceOf(reference), {
+      readsBinary: false,
+      noKey: (key) => `couldn't find key ${key} in ${reference.kind} ${pod.metadata.namespace}/${reference.name}`,
+    }),
+  )
+  const resources = (container.env ?? []).flatMap(({ valueFrom }) =>
+    unknownContainer(pod, valueFrom?.resourceFieldRef?.containerName),
+  )
+  return [...references, ...resources]
+}
+
+export const unknownContainer = (pod: Pod, name: string | undefined): Problem[] =>
+  !name || containersOf(pod).some((one) => one.name === name) ? [] : [{ message: `container ${name} not found` }]
+
+/** `$$` escapes a dollar sign. */
+const PLACEHOLDER = /\$\$|\$\(([^)]*)\)/g
+/** The kubelet adds variables of these forms for Services. */
+const SERVICE_VARIABLE = /^[A-Z0-9_]+_(SERVICE_HOST|SERVICE_PORT|PORT)(_[A-Z0-9_]+)?$/
+
+function badSubPaths(pod: Pod, container: Container, sourceOf: SourceOf): Problem[] {
+  const expressions = (container.volumeMounts ?? []).flatMap(({ subPathExpr }) => subPathExpr || [])
+  if (expressions.length === 0) return []
+  const values = variablesOf(pod, container, sourceOf)
+  return expressions.flatMap((expression) => {
+    const unset = new Set<string>()
+    const path = expression.replace(PLACEHOLDER, (_all, name: string | undefined) => {
+      if (name === undefined) return '$'
+      const value = values.get(name) ?? (SERVICE_VARIABLE.test(name) ? name : '')
+      if (value === '') unset.add(name)
+      return value
+    })
+    if (unset.size > 0) return { message: `missing value for ${[...unset].sort().join(', ')}` }
+    if (path.startsWith('/')) return { message: `error SubPath \`${path}\` must not be an absolute path` }
+    const goesUp = path.split('/').includes('..')
+    return goesUp ? { message: `unable to provision SubPath \`${path}\`: must not contain '..'` } : []
+  })
+}
+
+/** A value that only the node knows, such as the pod's address, is represented by the variable's name. */
+function variablesOf(pod: Pod, { envFrom = [], env = [] }: Container, sourceOf: SourceOf): Map<string, string> {
+  const entriesOf = (reference: Reference): [string, string][] =>
+    Object.entries(sourceOf(reference)?.data ?? {})
+      .filter(([key]) => reference.keys.length === 0 || reference.keys.includes(key))
+      .map(([key, value]) => [key, reference.kind === 'Secret' ? atob(value) : value])
+  const values = new Map(
+    envFrom.flatMap((from) =>
+      importReferences(from)
+        .flatMap(entriesOf)
+        .map(([key, value]) => [`${from.prefix ?? ''}${key}`, value]),
+    ),
+  )
+  const resolve = (variable: (typeof env)[number]): string | undefined => {
+    const { name, value = '', valueFrom } = variable
+    if (valueFrom === undefined) return value.replace(PLACEHOLDER, (all, other) => values.get(other) ?? all)
+    const [reference] = variableReferences(variable)
+    return reference ? entriesOf(reference)[0]?.[1] : (metadataValue(pod, valueFrom.fieldRef?.fieldPath) ?? name)
+  }
+  for (const variable of env) values.set(variable.name, resolve(variable) ?? values.get(variable.name) ?? '')
+  return values
+}
+
+function metadataValue({ metadata }: Pod, fieldPath = ''): string | undefined {
+  const [, map, key = ''] = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(fieldPath) ?? []
+  return map === undefined ? undefined : ((map === 'labels' ? metadata.labels : metadata.annotations)?.[key] ?? '')
+}
+
+/** Without `runAsUser`, the image decides. */
+function rootUser({ metadata, spec }: Pod, { name, securityContext }: Container): Problem[] {
+  const { runAsNonRoot, runAsUser } = { ...spec.securityContext, ...securityContext }
+  if (!runAsNonRoot || runAsUser !== 0) return []
+  const pod = `${metadata.name}_${metadata.namespace}(${metadata.uid})`
+  return [{ message: `container's runAsUser breaks non-root policy (pod: "${pod}", container: ${name})` }]
+}
+
+/** A name counts only among the container's own ports. */
+export function unknownPort({ ports = [] }: Container, port: string | number | undefined): string | undefined {
+  const isKnown = typeof port !== 'string' || ports.some(({ name }) => name === port)
+  return isKnown ? undefined : `strconv.Atoi: parsing "${port}": invalid syntax`
+}
+
+/** A probe that cannot be made has no result. A liveness probe therefore does no harm, and the others never succeed. */
+export function probeObstacles({ spec }: Pod, container: Container): Obstacle[] {
+  const probes = { Startup: container.startupProbe, Readiness: container.readinessProbe }
+  return Object.entries(probes).flatMap(([kind, probe]): Obstacle[] => {
+    const problem = unknownPort(container, (probe?.httpGet ?? probe?.tcpSocket)?.port)
+    // What follows a sidecar waits for its start. A pod that runs to its end need not be Ready.
+    const holds = kind === 'Startup' && !spec.containers.includes(container)
+    if (problem === undefined || !(holds || (spec.restartPolicy ?? 'Always') === 'Always')) return []
+    const message = `${kind} probe errored and resulted in unknown state: ${problem}`
+    return [{ effect: holds ? 'holds' : 'unready', reason: 'Unhealthy', message, container: container.name }]
+  })
+}

@@ -1,0 +1,27 @@
+/** Keeps one object in the guest as it is wanted, whatever the guest's administrator does to it. */
+import type { DraftObject, ResourceType } from '../../../api/resource.ts'
+import { ensure } from '../../../core/sync/services/ensure.ts'
+import { type Controller, ReconcileLoop } from '../../../kube/controller/reconcile-loop.ts'
+import { enqueueOnChange } from '../../../kube/controller/sources.ts'
+import { keyOf, objectKey } from '../../../kube/object-key.ts'
+import { execute } from './execute.ts'
+import type { Frame } from './frame.ts'
+
+/** Its first pass waits for `after`. */
+export function keepInGuest(frame: Frame, type: ResourceType, wanted: DraftObject, after?: Promise<void>): Controller {
+  const { namespace, name = '' } = wanted.metadata
+  const [cache, key] = [frame.guest.cache(type), keyOf(namespace, name)]
+  const controller = new ReconcileLoop({
+    name: `${type.plural}/${name}`,
+    clock: frame.clock,
+    log: frame.log,
+    maxDelayMs: 10_000,
+    sources: (loop) => [enqueueOnChange(cache, loop, (object) => (objectKey(object) === key ? [key] : []))],
+    async reconcile() {
+      await after
+      await execute(frame, ensure({ side: 'guest', type }, wanted, cache.get(namespace, name)))
+    },
+  })
+  controller.enqueue(key)
+  return controller
+}

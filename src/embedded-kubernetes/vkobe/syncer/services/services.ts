@@ -1,0 +1,72 @@
+/** The part of the syncer that gives the guest's Services addresses that the host routes. */
+import { readFileSync } from 'node:fs'
+import { ENDPOINTS, SERVICES } from '../../../../api/builtin/core.ts'
+import { MUTATING_WEBHOOKS } from '../../../../api/builtin/extensions.ts'
+import { ENDPOINT_SLICES } from '../../../../api/builtin/networking.ts'
+import type { KubeObject } from '../../../../api/resource.ts'
+import type { Action } from '../../../../core/sync/plan.ts'
+import { WEBHOOK_NAME, webhookConfiguration } from '../../../../core/sync/services/admission.ts'
+import { BUILT_IN, isBuiltIn, planBuiltIn } from '../../../../core/sync/services/built-in.ts'
+import { ensure } from '../../../../core/sync/services/ensure.ts'
+import type { Informer } from '../../../../kube/cache/informer.ts'
+import { type Controller, ReconcileLoop } from '../../../../kube/controller/reconcile-loop.ts'
+import { enqueueOnChange } from '../../../../kube/controller/sources.ts'
+import { execute } from '../execute.ts'
+import type { Frame, Part } from '../frame.ts'
+import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
+import { reportNotCopied } from './not-copied.ts'
+import { createServiceController, createSliceController } from './twins.ts'
+import { serveReview } from './webhook.ts'
+
+const KEY = 'built-in'
+
+export function createServicesPart(frame: Frame): Part {
+  const server = createLoopbackServer(frame.settings)
+  server.on('request', (incoming, outgoing) => serveReview(frame, incoming, outgoing))
+  reportNotCopied(frame)
+  const complete = Promise.withResolvers<void>()
+  return {
+    controllers: [
+      createServiceController(frame),
+      createSliceController(frame),
+      createBuiltInController(frame, complete.resolve),
+    ],
+    async start(signal) {
+      signal.addEventListener('abort', () => complete.resolve())
+      await listenOnLoopback(server, frame.settings.ports.webhook, signal)
+      await complete.promise
+    },
+  }
+}
+
+/** Keeps the webhook and the built-in Services in place, whatever the guest's administrator does to them. */
+function createBuiltInController(frame: Frame, onComplete: () => void): Controller {
+  const { guest, settings, clock, log } = frame
+  const webhooks = guest.cache(MUTATING_WEBHOOKS)
+  const [services, endpoints, slices] = [guest.cache(SERVICES), guest.cache(ENDPOINTS), guest.cache(ENDPOINT_SLICES)]
+  const url = `https://${settings.syncerHost}:${settings.ports.webhook}/services`
+  const webhook = webhookConfiguration(url, readFileSync(settings.tls.caFile, 'base64'))
+  const plan = (): Action[] => [
+    ...BUILT_IN.flatMap((builtIn) => {
+      const ref = [builtIn.namespace, builtIn.name] as const
+      const stored = { service: services.get(...ref), endpoints: endpoints.get(...ref), slice: slices.get(...ref) }
+      return planBuiltIn(builtIn, stored, frame).actions
+    }),
+    ...ensure({ side: 'guest', type: MUTATING_WEBHOOKS }, webhook, webhooks.get(undefined, WEBHOOK_NAME)),
+  ]
+  const keysOf = ({ metadata }: KubeObject): string[] =>
+    isBuiltIn(metadata) || metadata.name === WEBHOOK_NAME ? [KEY] : []
+  const caches = [webhooks, services, endpoints, slices] as Informer<KubeObject>[]
+  const controller = new ReconcileLoop({
+    name: KEY,
+    clock,
+    log,
+    sources: (loop) => caches.map((cache) => enqueueOnChange(cache, loop, keysOf)),
+    async reconcile() {
+      await execute(frame, plan())
+      if (plan().length === 0) onComplete()
+    },
+  })
+  controller.enqueue(KEY)
+  return controller
+}

@@ -1,0 +1,65 @@
+/** The controllers that keep the twins of Services, and those of EndpointSlices that users write. */
+
+import { SERVICES, type Service } from '../../../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, serviceNameOf } from '../../../../api/builtin/networking.ts'
+import type { Draft } from '../../../../api/resource.ts'
+import type { Action } from '../../../../core/sync/plan.ts'
+import { planService } from '../../../../core/sync/services/plan-service.ts'
+import { planSlice } from '../../../../core/sync/services/plan-slice.ts'
+import type { Controller } from '../../../../kube/controller/controller.ts'
+import { enqueueOnChange } from '../../../../kube/controller/sources.ts'
+import { isKubeError, KubeError } from '../../../../kube/errors.ts'
+import { keyOf, objectKey } from '../../../../kube/object-key.ts'
+import { execute } from '../execute.ts'
+import type { Frame } from '../frame.ts'
+import { createPairController } from '../pair-controller.ts'
+
+/** The host reports a deleted Service a moment before it frees the address. */
+const ADDRESS_RELEASE_MS = 1000
+
+export function createServiceController(frame: Frame): Controller {
+  const refusedAt = new Map<string, number>()
+
+  /** If the host keeps refusing the guest's cluster IP, the twin takes any, and the next pass gives that to the guest. */
+  async function createTwin(create: Extract<Action, { kind: 'Create' }>): Promise<void> {
+    const { name = '' } = create.object.metadata
+    const since = refusedAt.get(name) ?? frame.clock.monotonic()
+    refusedAt.delete(name)
+    try {
+      await execute(frame, [create])
+    } catch (error) {
+      if (!isAddressRefused(error)) throw error
+      if (frame.clock.monotonic() - since < ADDRESS_RELEASE_MS) {
+        refusedAt.set(name, since)
+        throw new KubeError('Conflict', error.message, error.details, error)
+      }
+      await execute(frame, [{ ...create, object: withAnyAddress(create.object) }])
+    }
+  }
+
+  return createPairController(frame, {
+    type: SERVICES,
+    plan: (pair) => planService(pair, frame, frame.clock.now()),
+    execute: (actions) => (actions[0]?.kind === 'Create' ? createTwin(actions[0]) : execute(frame, actions)),
+  })
+}
+
+const isAddressRefused = (error: unknown): error is KubeError =>
+  isKubeError(error, 'Invalid') && (error.details.causes ?? []).some(({ field }) => field?.startsWith('spec.clusterIP'))
+
+function withAnyAddress({ spec: { clusterIP: _, ...spec } = {}, ...twin }: Draft<Service>): Draft<Service> {
+  return { ...twin, spec }
+}
+
+export function createSliceController(frame: Frame): Controller {
+  const [slices, services] = [frame.guest.cache(ENDPOINT_SLICES), frame.guest.cache(SERVICES)]
+  slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
+  return createPairController(frame, {
+    type: ENDPOINT_SLICES,
+    plan: (pair, { namespace }) =>
+      planSlice(pair, pair.guest && services.get(namespace, serviceNameOf(pair.guest)), frame.place),
+    sources: (controller) => [
+      enqueueOnChange(services, controller, (service) => slices.byIndex('service', objectKey(service)).map(objectKey)),
+    ],
+  })
+}

@@ -1,0 +1,134 @@
+/** How far a Job has come, and whether that decides its end. */
+import type { Job } from '../../../api/builtin/batch.ts'
+import type { CoreCondition } from '../../../api/builtin/common.ts'
+import type { Pod } from '../../../api/builtin/pod.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import { isActive, isFinished } from '../objects/pods.ts'
+import { attemptOf, containerStatusesOf, failsItsIndex, hasFailed, hasSucceeded, ruleFor } from './failures.ts'
+import {
+  countIndexes,
+  formatRanges,
+  hasIndex,
+  indexOf,
+  isIndexed,
+  isInRange,
+  type Ranges,
+  rangesOf,
+} from './indexes.ts'
+import { isTracked, tally, trueCondition } from './tracking.ts'
+
+export interface Progress {
+  readonly job: Job
+  readonly pods: readonly Pod[]
+  readonly active: readonly Pod[]
+  readonly succeeded: number
+  readonly completedIndexes: Ranges
+  readonly failedIndexes: Ranges
+  /** By index, the failed pods that keep their finalizer until a successor has taken over their count of failures. */
+  readonly toReplace: ReadonlyMap<number, Pod>
+  readonly now: number
+}
+
+export function progressOf(job: Job, pods: readonly Pod[], now: number): Progress {
+  const { spec, status } = job
+  const active = pods.filter(isActive)
+  const givenUp = rangesOf(job, status?.failedIndexes)
+  // A deleted pod may still succeed after it has failed its index, and no index may be in both lists.
+  const done = pods.filter(
+    (pod) => hasSucceeded(pod) && !hasIndex(givenUp, indexOf(pod)) && (isTracked(pod) || !isDeleting(pod)),
+  )
+  const completedIndexes = isIndexed(job) ? rangesOf(job, status?.completedIndexes, done) : []
+  const failed = (spec.backoffLimitPerIndex === undefined || trueCondition(job, 'FailureTarget') ? [] : pods)
+    .filter((pod) => isTracked(pod) && hasFailed(job, pod) && isInRange(job, pod))
+    .filter((pod) => !hasIndex(completedIndexes, indexOf(pod)))
+  const failedIndexes = rangesOf(
+    job,
+    status?.failedIndexes,
+    failed.filter((pod) => failsItsIndex(job, pod)),
+  )
+  const running = new Set(active.map(indexOf))
+  const waiting = failed
+    .filter((pod) => !running.has(indexOf(pod)) && !hasIndex(failedIndexes, indexOf(pod)))
+    .sort((a, b) => attemptOf(a) - attemptOf(b))
+  const succeeded = isIndexed(job) ? countIndexes(completedIndexes) : tally(job, pods, 'succeeded').total
+  const toReplace = new Map(waiting.map((pod) => [indexOf(pod), pod]))
+  return { job, pods, active, succeeded, completedIndexes, failedIndexes, toReplace, now }
+}
+
+type Verdict = CoreCondition | undefined
+
+const failure = (reason: string, message: string): Verdict => ({
+  type: 'FailureTarget',
+  status: 'True',
+  reason,
+  message,
+})
+const success = (reason: string, message: string): Verdict => ({
+  type: 'SuccessCriteriaMet',
+  status: 'True',
+  reason,
+  message,
+})
+
+/** The condition that announces the end of the Job. */
+export const verdictOf = (progress: Progress): Verdict =>
+  byFailurePolicy(progress) ??
+  byLimits(progress) ??
+  byFailedIndexes(progress) ??
+  bySuccessPolicy(progress) ??
+  byCompletions(progress)
+
+function byFailurePolicy({ job, pods }: Progress): Verdict {
+  const rules = pods.filter((pod) => hasFailed(job, pod)).map((pod) => ruleFor(job, pod))
+  const fatal = rules.find((rule) => rule?.action === 'FailJob')
+  return fatal && failure('PodFailurePolicy', fatal.message)
+}
+
+function byLimits({ job, pods, now }: Progress): Verdict {
+  const { backoffLimit = 6, template } = job.spec
+  // With OnFailure the pod never fails: its restarts count instead.
+  const restarting = template.spec.restartPolicy === 'OnFailure' ? pods.filter((pod) => !isFinished(pod)) : []
+  const restarts = restarting.flatMap(containerStatusesOf).reduce((sum, { restartCount }) => sum + restartCount, 0)
+  if (tally(job, pods, 'failed').total > backoffLimit || restarts >= Math.max(1, backoffLimit)) {
+    return failure('BackoffLimitExceeded', 'Job has reached the specified backoff limit')
+  }
+  const isLate = (deadlineInMs(job, now) ?? 1) <= 0
+  return isLate ? failure('DeadlineExceeded', 'Job was active longer than specified deadline') : undefined
+}
+
+export function deadlineInMs({ spec, status }: Job, now: number): number | undefined {
+  const startedAt = parseTimestamp(status?.startTime)
+  if (spec.activeDeadlineSeconds === undefined || startedAt === undefined || spec.suspend) return undefined
+  return startedAt + spec.activeDeadlineSeconds * 1000 - now
+}
+
+function byFailedIndexes({ job: { spec }, failedIndexes, succeeded }: Progress): Verdict {
+  const failed = countIndexes(failedIndexes)
+  if (failed > (spec.maxFailedIndexes ?? failed)) {
+    return failure('MaxFailedIndexesExceeded', 'Job has exceeded the specified maximal number of failed indexes')
+  }
+  return failed > 0 && failed + succeeded >= (spec.completions ?? 0)
+    ? failure('FailedIndexes', 'Job has failed indexes')
+    : undefined
+}
+
+function bySuccessPolicy({ job, completedIndexes, succeeded }: Progress): Verdict {
+  const size = (text: string): number => countIndexes(rangesOf(job, text))
+  const index = (job.spec.successPolicy?.rules ?? []).findIndex(
+    ({ succeededIndexes: named = `0-${job.spec.completions}`, succeededCount }) => {
+      const inBoth = size(named) + succeeded - size(`${named},${formatRanges(completedIndexes)}`)
+      return inBoth > 0 && inBoth >= (succeededCount ?? size(named))
+    },
+  )
+  return index < 0 ? undefined : success('SuccessPolicy', `Matched rules at index ${index}`)
+}
+
+/** Without `completions`: one success, and then no pod is left at work. */
+function byCompletions({ job: { spec }, active, succeeded }: Progress): Verdict {
+  const isDone =
+    spec.completions === undefined
+      ? succeeded > 0 && (active.length === 0 || spec.suspend)
+      : succeeded >= spec.completions
+  return isDone ? success('CompletionsReached', 'Reached expected number of succeeded pods') : undefined
+}

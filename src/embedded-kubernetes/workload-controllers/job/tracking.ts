@@ -1,0 +1,60 @@
+/**
+ * Counts each pod of a Job once, also one that is deleted [k8s job tracking]. A finalizer keeps the pod until its UID is in
+ * `status.uncountedTerminatedPods`. Once the finalizer is off, the UID turns into a count.
+ */
+import type { Job } from '../../../api/builtin/batch.ts'
+import { PODS, type Pod } from '../../../api/builtin/pod.ts'
+import { isDeleting } from '../../../api/resource.ts'
+import type { Action } from '../engine/plan.ts'
+import { hasFailed, hasSucceeded, isIgnored } from './failures.ts'
+import { isInRange } from './indexes.ts'
+
+export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
+
+type Outcome = 'succeeded' | 'failed'
+
+interface Tally {
+  /** Includes the uncounted pods. */
+  readonly total: number
+  readonly uncounted: readonly string[]
+}
+
+export const isTracked = ({ metadata }: Pod): boolean => metadata.finalizers?.includes(TRACKING_FINALIZER) === true
+
+export function untrack(pod: Pod): Action[] {
+  const finalizers = pod.metadata.finalizers?.filter((name) => name !== TRACKING_FINALIZER)
+  return finalizers && isTracked(pod) ? [{ kind: 'Patch', type: PODS, object: pod, metadata: { finalizers } }] : []
+}
+
+/** Once the Job is bound to fail, so has each pod that it stops. */
+function outcomeOf(job: Job, pod: Pod): Outcome | 'ignored' | undefined {
+  const isStopped = isDeleting(pod) && trueCondition(job, 'FailureTarget') !== undefined
+  if (!hasSucceeded(pod) && !hasFailed(job, pod) && !isStopped) return undefined
+  if (!isInRange(job, pod)) return 'ignored'
+  if (hasSucceeded(pod)) return 'succeeded'
+  return isIgnored(job, pod) ? 'ignored' : 'failed'
+}
+
+export const trueCondition = ({ status }: Job, ...types: string[]) =>
+  status?.conditions?.find((condition) => types.includes(condition.type) && condition.status === 'True')
+
+const listed = ({ status }: Job): Set<string> => new Set(Object.values(status?.uncountedTerminatedPods ?? {}).flat())
+
+export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
+  const [known, own] = [listed(job), new Set(job.status?.uncountedTerminatedPods?.[outcome])]
+  const tracked = pods.filter(isTracked)
+  const pending = tracked.filter(({ metadata }) => own.has(metadata.uid))
+  const fresh = tracked.filter((pod) => !known.has(pod.metadata.uid) && outcomeOf(job, pod) === outcome)
+  // Pods of an earlier release have no finalizer, and count for as long as they exist.
+  const present = pods.filter((pod) => !isDeleting(pod) && outcomeOf(job, pod) === outcome).length
+  return {
+    total: Math.max((job.status?.[outcome] ?? 0) + own.size + fresh.length, present),
+    uncounted: [...pending, ...fresh].map(({ metadata }) => metadata.uid),
+  }
+}
+
+/** Lets go of the pods that the stored status already lists, and of those that it never will. */
+export function untrackListed(job: Job, pods: readonly Pod[]): Action[] {
+  const known = listed(job)
+  return pods.filter((pod) => known.has(pod.metadata.uid) || outcomeOf(job, pod) === 'ignored').flatMap(untrack)
+}

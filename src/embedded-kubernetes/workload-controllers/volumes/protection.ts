@@ -1,0 +1,33 @@
+/** Removes the finalizers that keep claims and volumes while they are in use. */
+import type { Pod } from '../../../api/builtin/pod.ts'
+import {
+  PERSISTENT_VOLUMES,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  VOLUME_CLAIMS,
+} from '../../../api/builtin/storage.ts'
+import type { KubeObject, ResourceType } from '../../../api/resource.ts'
+import { NOTHING, only, type Plan } from '../engine/plan.ts'
+import { isFinished } from '../objects/pods.ts'
+import { claimNamesOf } from './pod-claims.ts'
+
+export interface ClaimWithPods {
+  readonly claim: PersistentVolumeClaim
+  readonly pods: readonly Pod[]
+}
+
+/** Lets the claim go once none of these pods uses it. */
+export function planDeletedClaim({ claim, pods }: ClaimWithPods): Plan {
+  const isUsed = pods.some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(claim.metadata.name))
+  return isUsed ? NOTHING : unprotect(VOLUME_CLAIMS, claim, 'kubernetes.io/pvc-protection')
+}
+
+export const unprotectVolume = (volume: PersistentVolume): Plan =>
+  unprotect(PERSISTENT_VOLUMES, volume, 'kubernetes.io/pv-protection')
+
+/** The server adds these finalizers only where pods really run, but manifests that were exported from a cluster contain them. */
+function unprotect(type: ResourceType, object: KubeObject, finalizer: string): Plan {
+  const { finalizers = [] } = object.metadata
+  if (!finalizers.includes(finalizer)) return NOTHING
+  return only({ kind: 'Patch', type, object, metadata: { finalizers: finalizers.filter((one) => one !== finalizer) } })
+}
