@@ -100,7 +100,7 @@ module.exports = {
       '^src/embedded-kubernetes/workload-controllers/',
       ['^src/(api|kube|pki|core/placement)/'],
     ),
-    only('backend-parts', 'what backends share knows no single backend.', '^src/backend-parts/', [
+    only('backend-parts', 'what backends share knows no single backend.', '^src/backends/parts/', [
       '^src/(api|core|kube|net|pki)/',
       '^src/backends/[^/]+$',
     ]),
@@ -125,11 +125,11 @@ module.exports = {
     only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/embedded-kubernetes/cluster-dns/', [
       '^src/(api|kube|core/dns)/',
     ]),
-    only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/container-engine/', [
+    only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/backends/embedded/container-engine/', [
       '^src/(net/|api/kubernetes-versions)',
       TOP,
     ]),
-    only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/container-node/', [
+    only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/backends/embedded/container-node/', [
       '^src/(api|kube|pki|control-plane|workload-controllers|cluster-dns|backends/embedded/records)/',
       '^src/backends/embedded/git-version',
     ]),

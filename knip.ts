@@ -14,7 +14,7 @@ export default {
     'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
     'src/embedded-kubernetes/control-plane/{yaml/yaml-worker,cel/index,admission/policy/validate}.ts!',
     'src/backends/embedded/containers/link-process.ts!',
-    'src/{embedded-kubernetes/envtest,container-node}/main.ts!',
+    'src/{embedded-kubernetes/envtest,backends/embedded/container-node}/main.ts!',
     // The build bundles the web page from here.
     'src/page/main.tsx!',
     'action/main.ts!',

@@ -9,7 +9,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { clusterDir, endCluster, kubeconfigOf } from '../scripts/cluster/clusters.ts'
-import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
+import { NODE_IMAGE_FILE } from '../src/backends/embedded/container-engine/node-image.ts'
 import { startEngineWorld, UP } from '../test/support/harness/engine-world.ts'
 import type { Running } from '../test/support/run.ts'
 import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'

@@ -15,7 +15,7 @@ import {
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { errorMessage } from '../src/base/error-message.ts'
-import { NODE_IMAGE_FILE } from '../src/container-engine/node-image.ts'
+import { NODE_IMAGE_FILE } from '../src/backends/embedded/container-engine/node-image.ts'
 import { archiveName, buildArchive, INSTALL_SCRIPT, PLATFORMS, runtimeComponent } from './archive/build-archive.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { BOM_FILE, type Component, renderBom } from './bundle/libraries.ts'

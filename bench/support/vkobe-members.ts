@@ -1,7 +1,7 @@
 /** The start and the memory of vkobe members, as their host sees them. */
 import { readFileSync } from 'node:fs'
 import { PODS, type Pod } from '../../src/api/builtin/pod.ts'
-import { isReady } from '../../src/backend-parts/pods/causes.ts'
+import { isReady } from '../../src/backends/parts/pods/causes.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
 import { processesOf } from '../../test/contract/pod-servers.ts'
 import { CONTROL_NODE, type ControlPlane, NAMESPACE, type VkobeWorld } from '../../test/support/harness/vkobe/world.ts'

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
-import type { EngineName } from '../../src/container-engine/engine.ts'
+import type { EngineName } from '../../src/backends/embedded/container-engine/engine.ts'
 import { ensureRuntime } from '../archive/build-archive.ts'
 import { GIVEN_CLUSTER, packsImages, whyNoCluster, whyNoClusterNow, whyNotOnGivenCluster } from '../cluster/clusters.ts'
 import { ensureEngine, hasEngine, whyNoEngine } from '../engine/engines.ts'

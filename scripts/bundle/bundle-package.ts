@@ -12,7 +12,7 @@ const ENTRIES = [
   'backends/embedded/programs/shared-process',
   'backends/embedded/programs/workloads',
   'embedded-kubernetes/control-plane/yaml/yaml-worker',
-  'container-node/main',
+  'backends/embedded/container-node/main',
   'backends/embedded/containers/link-process',
   'embedded-kubernetes/envtest/main',
   'pki/certificates',

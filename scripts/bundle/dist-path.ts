@@ -3,6 +3,7 @@
  * `kobe envtest` has written name these paths, so they stay when a source moves.
  */
 const FOLDERS_IN_DIST: Readonly<Record<string, string>> = {
+  'backends/embedded/container-node/': 'container-node/',
   'embedded-kubernetes/control-plane/': 'control-plane/',
   'embedded-kubernetes/envtest/': 'envtest/',
   'embedded-kubernetes/standalone/': 'standalone/',

@@ -1,6 +1,6 @@
 /** `npm run engine -- docker|podman [COMMAND...]`: a shell in a machine with that engine and the built package. It ends with the shell. */
 import { spawnSync } from 'node:child_process'
-import { isEngineName } from '../../src/container-engine/engine.ts'
+import { isEngineName } from '../../src/backends/embedded/container-engine/engine.ts'
 import { ensureEngine, startEngineMachine } from './engines.ts'
 
 const [engine = '', ...command] = process.argv.slice(2)

@@ -14,7 +14,7 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { DEFAULT_KUBERNETES } from '../../src/api/kubernetes-versions.ts'
-import { KUBERNETES_PROGRAMS, releasePath } from '../../src/container-engine/kubernetes-programs.ts'
+import { KUBERNETES_PROGRAMS, releasePath } from '../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import { ensureRuntime } from '../archive/build-archive.ts'
 import { sharedCache } from '../assets/cache.ts'
 import { moveOnce } from '../assets/conda.ts'

@@ -7,7 +7,7 @@ import { isInSuite, ROOT } from './tiers.ts'
 import { RECORD } from './times.ts'
 
 const MEMBERS = 'src/{core,controllers}/instance/**'
-const MEMBER_PODS = 'src/backend-parts/{pods,render}/**'
+const MEMBER_PODS = 'src/backends/parts/{pods,render}/**'
 const REAL_PODS = 'src/{core/dns,embedded-kubernetes/{workload-controllers,cluster-dns,control-plane/containers}}/**'
 
 /** By the name of the part's folder. A change in that folder calls for the part too. */
@@ -36,7 +36,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
   ],
   k3s: ['src/backends/k3s/**', 'src/client/load-images.ts', 'deploy/rbac/members.yaml', MEMBERS, MEMBER_PODS],
   containers: [
-    'src/{container-engine,container-node,backends/embedded/containers}/**',
+    'src/backends/embedded/{container-engine,container-node,containers}/**',
     REAL_PODS,
     'src/{client/load-images,net/tar}.ts',
     'src/{core,cli/operator}/drill/**',
@@ -46,7 +46,7 @@ export const RELEASE_PARTS: Readonly<Record<string, readonly string[]>> = {
     '{Dockerfile,.dockerignore}',
   ],
   capi: ['src/{backends,providers}/capi/**', 'src/core/nodes/replace/**', 'deploy/rbac/cluster-api*', MEMBERS],
-  velero: ['src/{backend-parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
+  velero: ['src/{backends/parts/velero,core/pool/snapshots}/**', 'deploy/rbac/velero.yaml'],
   cloudstack: ['src/{providers,http}/cloudstack/**'],
   install: [
     '{Dockerfile,package.json,scripts/{build,release}.ts}',

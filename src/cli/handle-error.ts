@@ -2,7 +2,7 @@
 
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
-import { EngineError } from '../container-engine/engine.ts'
+import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
 import { renderNote } from './output.ts'

@@ -5,9 +5,9 @@
 
 import type { BackendType } from '../api/v1alpha1/backend.ts'
 import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
-import type { OwnPod } from '../backend-parts/pods/host-backend.ts'
-import type { VeleroSettings } from '../backend-parts/velero/model.ts'
-import { withVelero } from '../backend-parts/velero/with-velero.ts'
+import type { OwnPod } from '../backends/parts/pods/host-backend.ts'
+import type { VeleroSettings } from '../backends/parts/velero/model.ts'
+import { withVelero } from '../backends/parts/velero/with-velero.ts'
 import type { Backend } from '../backends/backend.ts'
 import { createCapiBackend } from '../backends/capi/capi-backend.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'

@@ -2,7 +2,7 @@
 import { SECRETS } from '../../api/builtin/core.ts'
 import { CLUSTER_NAME_LABEL, type ClusterApiKinds } from '../../api/cluster-api.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
-import type { HostDeps } from '../../backend-parts/pods/host-namespace.ts'
+import type { HostDeps } from '../parts/pods/host-namespace.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
 import { instanceOfKubeconfig } from './render.ts'
 

@@ -3,8 +3,8 @@ import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { SERVICES } from '../../api/builtin/core.ts'
 import { NETWORK_POLICIES } from '../../api/builtin/networking.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { failed } from '../../backend-parts/pods/causes.ts'
-import { findOwn, type HostMember, MemberProblemError, secretValue } from '../../backend-parts/pods/member.ts'
+import { failed } from '../parts/pods/causes.ts'
+import { findOwn, type HostMember, MemberProblemError, secretValue } from '../parts/pods/member.ts'
 import {
   applyIfMissing,
   applyPolicies,
@@ -12,8 +12,8 @@ import {
   ensureSecret,
   requireOwnClaims,
   updateBudget,
-} from '../../backend-parts/pods/provision.ts'
-import { claimNames } from '../../backend-parts/render/claim.ts'
+} from '../parts/pods/provision.ts'
+import { claimNames } from '../parts/render/claim.ts'
 import { inRange } from '../../net/in-range.ts'
 import { newAuthorities, newTokens } from './credentials.ts'
 import { createDatabase, newConnection } from './datastore.ts'

@@ -5,9 +5,9 @@ import type { Service } from '../../api/builtin/core.ts'
 import { SERVICE_CIDRS } from '../../api/builtin/networking.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { held } from '../../backend-parts/pods/causes.ts'
-import { typeOf } from '../../backend-parts/pods/kinds.ts'
-import { findOwn, type HostMember, MemberProblemError } from '../../backend-parts/pods/member.ts'
+import { held } from '../parts/pods/causes.ts'
+import { typeOf } from '../parts/pods/kinds.ts'
+import { findOwn, type HostMember, MemberProblemError } from '../parts/pods/member.ts'
 import {
   applyIfMissing,
   applyPolicies,
@@ -15,8 +15,8 @@ import {
   ensureSecret,
   requireOwnClaims,
   updateBudget,
-} from '../../backend-parts/pods/provision.ts'
-import { claimNames } from '../../backend-parts/render/claim.ts'
+} from '../parts/pods/provision.ts'
+import { claimNames } from '../parts/render/claim.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { hostHas } from '../../kube/host-traits.ts'
 import { newAuthorities } from './credentials.ts'

@@ -49,7 +49,7 @@ export const doctorCommand = defineCommand({
 
 async function examine(context: CommandContext, input: CommandInput): Promise<Report> {
   if (input.options['containers'] === true)
-    return { findings: await (await import('../../container-engine/examine-engine.ts')).examineEngine() }
+    return { findings: await (await import('../../backends/embedded/container-engine/examine-engine.ts')).examineEngine() }
   const [kubeconfig, namespace] = [stringOption(input, 'kubeconfig'), stringOption(input, 'namespace')]
   if (kubeconfig !== undefined) {
     requireCurrentNode('doctor --kubeconfig')

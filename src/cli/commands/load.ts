@@ -1,6 +1,6 @@
 import { plural } from '../../base/plural.ts'
 import { openImageArchive } from '../../client/image-archive.ts'
-import { engineArchives } from '../../container-engine/save-image.ts'
+import { engineArchives } from '../../backends/embedded/container-engine/save-image.ts'
 import { defineCommand, listOption } from '../define-command.ts'
 import { boundLease, findLease } from '../find-lease.ts'
 import { openLoader } from '../load-into-lease.ts'

@@ -6,8 +6,8 @@ import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { leaseWith } from '../../client/lease-cluster.ts'
 import type { LeasedCluster } from '../../client/leased-cluster.ts'
 import { countDown } from '../../client/retry.ts'
-import { engineArchives } from '../../container-engine/save-image.ts'
-import { findSuitableEngine } from '../../container-engine/suitable-engine.ts'
+import { engineArchives } from '../../backends/embedded/container-engine/save-image.ts'
+import { findSuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
 import { choosePool } from '../choose-pool.ts'
 import {
   type CommandContext,

@@ -9,7 +9,7 @@ import { describeRunningContainers, removeContainersOf } from '../../backends/em
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { writePrivate } from '../../client/save-file.ts'
 import { processEnv, readChartSettings } from '../../config.ts'
-import { examineEngine } from '../../container-engine/examine-engine.ts'
+import { examineEngine } from '../../backends/embedded/container-engine/examine-engine.ts'
 import { createLoginLinks } from '../../http/page/login-links.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import { systemClock } from '../../kube/clock.ts'

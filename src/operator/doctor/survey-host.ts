@@ -1,8 +1,8 @@
 /** Finds out what kind of cluster the host is. */
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
-import { isPublic } from '../../backend-parts/render/network-rules.ts'
-import { ARCH_LABEL, LINUX } from '../../backend-parts/render/placement.ts'
+import { isPublic } from '../../backends/parts/render/network-rules.ts'
+import { ARCH_LABEL, LINUX } from '../../backends/parts/render/placement.ts'
 import type { HostSurvey } from '../../core/doctor/host.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'

@@ -2,7 +2,7 @@
 import { getServers } from 'node:dns'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import type { OwnPod } from '../../backend-parts/pods/host-backend.ts'
+import type { OwnPod } from '../../backends/parts/pods/host-backend.ts'
 
 export function readOwnPod(): OwnPod {
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])

@@ -1,5 +1,5 @@
 /** The settings of Velero from the environment. */
-import type { VeleroSettings } from '../../backend-parts/velero/model.ts'
+import type { VeleroSettings } from '../../backends/parts/velero/model.ts'
 import type { Variables } from '../../config.ts'
 
 /**

@@ -30,7 +30,7 @@ const COPIED = [
   'src/api',
   'src/base',
   'src/config.ts',
-  'src/container-engine',
+  'src/backends/embedded/container-engine',
   'src/net',
   'src/package-root.ts',
   'src/version.ts',

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { olderKubernetesMirror } from '../../../scripts/assets/older-kubernetes.ts'
 import { TESTED_KUBERNETES } from '../../../src/api/kubernetes-versions.ts'
-import { KUBERNETES_PROGRAMS } from '../../../src/container-engine/kubernetes-programs.ts'
+import { KUBERNETES_PROGRAMS } from '../../../src/backends/embedded/container-engine/kubernetes-programs.ts'
 import type { EngineWorld } from '../../support/harness/engine-world.ts'
 import { startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'

@@ -1,6 +1,6 @@
 /** A node follows the settings of its engine, and a job's log names what the cluster has ignored. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { nodeImageName } from '../../../src/container-engine/node-image.ts'
+import { nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { ENGINES, type EngineWorld, startEngineWorld } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
 

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { buildInputs, NODE_BASE } from '../../../scripts/node-image/build-inputs.ts'
-import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/container-engine/node-image.ts'
+import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { ENGINES, type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'
 import { ROOT, until } from '../../support/run.ts'

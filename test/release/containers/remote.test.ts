@@ -1,7 +1,7 @@
 /** Kobe in a container of its own, as in a CI job: the engine sees neither its files nor its loopback. The tests build on each other. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openBaseline } from '../../../bench/support/baseline.ts'
-import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/container-engine/node-image.ts'
+import { NODE_IMAGE_FILE, nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { createPki } from '../../../src/pki/index.ts'
 import { type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { nodeImageName } from '../../../src/container-engine/node-image.ts'
+import { nodeImageName } from '../../../src/backends/embedded/container-engine/node-image.ts'
 import { createPki } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { ENGINES, type EngineWorld, startEngineWorld, UP } from '../../support/harness/engine-world.ts'
 import { needs } from '../../support/needs.ts'

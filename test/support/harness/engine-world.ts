@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startEngineMachine } from '../../../scripts/engine/engines.ts'
-import type { EngineName } from '../../../src/container-engine/engine.ts'
+import type { EngineName } from '../../../src/backends/embedded/container-engine/engine.ts'
 import { ok, run, until } from '../run.ts'
 import { followGuide } from './follow-guide.ts'
 import { blocksOf } from './manual.ts'

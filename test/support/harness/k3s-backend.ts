@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { NAMESPACES } from '../../../src/api/builtin/core.ts'
 import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
-import { MEMBER_KINDS } from '../../../src/backend-parts/pods/kinds.ts'
+import { MEMBER_KINDS } from '../../../src/backends/parts/pods/kinds.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'

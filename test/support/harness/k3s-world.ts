@@ -5,7 +5,7 @@ import { GIVEN_CLUSTER, IS_SHARED_CLUSTER } from '../../../scripts/cluster/clust
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
-import { MEMBER_KINDS } from '../../../src/backend-parts/pods/kinds.ts'
+import { MEMBER_KINDS } from '../../../src/backends/parts/pods/kinds.ts'
 import { createInformer, type Informer } from '../../../src/kube/cache/informer.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { untilTrue } from '../../contract/until.ts'

@@ -2,7 +2,7 @@
 
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
-import { isEngineName } from '../../../container-engine/engine.ts'
+import { isEngineName } from '../container-engine/engine.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {

@@ -1,6 +1,6 @@
 /** The agents of a k3s member, if it has any. */
-import { disruptionBudget, type Manifest } from '../../../backend-parts/render/manifest.ts'
-import { agentPlacement } from '../../../backend-parts/render/placement.ts'
+import { disruptionBudget, type Manifest } from '../../parts/render/manifest.ts'
+import { agentPlacement } from '../../parts/render/placement.ts'
 import { API_PORT, K3S_ROLES, type K3sInput, serverFqdn } from './input.ts'
 import { nodeStatefulSet } from './node.ts'
 

@@ -1,8 +1,8 @@
 /** What a k3s member is rendered from. */
 import { K3S_DEFAULTS } from '../../../api/v1alpha1/backend-k3s.ts'
 import type { Backend, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
-import { usesClaim } from '../../../backend-parts/render/claim.ts'
-import type { PodInput, RenderTarget } from '../../../backend-parts/render/manifest.ts'
+import { usesClaim } from '../../parts/render/claim.ts'
+import type { PodInput, RenderTarget } from '../../parts/render/manifest.ts'
 
 export interface K3sInput extends PodInput {
   readonly backend: Backend

@@ -1,6 +1,6 @@
 /** What the k3s backend applies for one member besides its Secrets, in the order in which it is applied. */
 import { stringify } from 'yaml'
-import { type Manifest, metadataOf } from '../../../backend-parts/render/manifest.ts'
+import { type Manifest, metadataOf } from '../../parts/render/manifest.ts'
 import { agentDisruptionBudget, agentStatefulSet } from './agents.ts'
 import { hasMirrors, hasRegistries, type K3sInput, mirrorsOf } from './input.ts'
 import { networkPolicy } from './network-policy.ts'

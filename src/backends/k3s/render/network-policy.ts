@@ -1,7 +1,7 @@
 /** A member may reach its own pods, DNS, public addresses and what its pool names. Others may reach only its API port. */
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import { type Manifest, metadataOf } from '../../../backend-parts/render/manifest.ts'
-import { ruleFor, toAllowed, toHostDns, toPublic } from '../../../backend-parts/render/network-rules.ts'
+import { type Manifest, metadataOf } from '../../parts/render/manifest.ts'
+import { ruleFor, toAllowed, toHostDns, toPublic } from '../../parts/render/network-rules.ts'
 import { API_PORT, type K3sInput, settingsOf } from './input.ts'
 
 export function networkPolicy(input: K3sInput): Manifest | undefined {

@@ -1,7 +1,7 @@
 /** What servers and agents share: each is a node of the guest, in a pod of a StatefulSet so that it keeps its name. */
 import { quantityOf } from '../../../api/quantity.ts'
 import { K3S_DEFAULTS } from '../../../api/v1alpha1/backend-k3s.ts'
-import { type Block, labelsOf, type Manifest, metadataOf, selectorOf } from '../../../backend-parts/render/manifest.ts'
+import { type Block, labelsOf, type Manifest, metadataOf, selectorOf } from '../../parts/render/manifest.ts'
 import { isEphemeral, isUpstreamImage, type K3sInput, type K3sRole, settingsOf } from './input.ts'
 import { startScript } from './start-script.ts'
 import { podVolumes, TOKEN_DIR } from './volumes.ts'

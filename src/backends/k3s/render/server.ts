@@ -1,14 +1,14 @@
 /** The servers of a k3s member: StatefulSet, Service, disruption budget. */
 
-import { dataClaim, usesClaim } from '../../../backend-parts/render/claim.ts'
+import { dataClaim, usesClaim } from '../../parts/render/claim.ts'
 import {
   type Block,
   disruptionBudget,
   type Manifest,
   metadataOf,
   selectorOf,
-} from '../../../backend-parts/render/manifest.ts'
-import { serverPlacement } from '../../../backend-parts/render/placement.ts'
+} from '../../parts/render/manifest.ts'
+import { serverPlacement } from '../../parts/render/placement.ts'
 import {
   API_PORT,
   disablesPodCgroups,

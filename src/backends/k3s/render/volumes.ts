@@ -1,6 +1,6 @@
 /** Volumes of the pods of a k3s member, each with where it is mounted. */
-import { usesClaim } from '../../../backend-parts/render/claim.ts'
-import type { Block } from '../../../backend-parts/render/manifest.ts'
+import { usesClaim } from '../../parts/render/claim.ts'
+import type { Block } from '../../parts/render/manifest.ts'
 import { hasMirrors, hasRegistries, type K3sInput, type K3sRole, settingsOf } from './input.ts'
 
 interface Mounted {

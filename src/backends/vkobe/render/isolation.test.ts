@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { wrongFlows } from '../../../../test/contract/vkobe-flows.ts'
 import { isAllowed, isAllowedBy, type Party, PLUGINS } from '../../../../test/support/checks/network-flows.ts'
 import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
-import { selectorOf } from '../../../backend-parts/render/manifest.ts'
+import { selectorOf } from '../../parts/render/manifest.ts'
 import { PLACEHOLDER_FACTS, type VkobeInput } from './input.ts'
 import { guestIsolation, networkPolicies, servicePolicyOf } from './isolation.ts'
 

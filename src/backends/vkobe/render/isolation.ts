@@ -14,7 +14,7 @@ import {
   metadataOf,
   SERVER_ROLE,
   selectorOf,
-} from '../../../backend-parts/render/manifest.ts'
+} from '../../parts/render/manifest.ts'
 import {
   DNS,
   namespaceNamed,
@@ -23,7 +23,7 @@ import {
   toAllowed,
   toHostDns,
   toPublic,
-} from '../../../backend-parts/render/network-rules.ts'
+} from '../../parts/render/network-rules.ts'
 import type { SyncPolicy } from '../../../core/sync/settings.ts'
 import { ingressController } from './features.ts'
 import { settingsOf, type VkobeInput } from './input.ts'

@@ -8,7 +8,7 @@ import {
   metadataOf,
   SERVER_ROLE,
   selectorOf,
-} from '../../../backend-parts/render/manifest.ts'
+} from '../../parts/render/manifest.ts'
 import { metricsBindingOf } from './features.ts'
 import { isEphemeral, PORTS, settingsOf, type VkobeInput } from './input.ts'
 import { guestIsolation, memberPolicy } from './isolation.ts'

@@ -3,8 +3,8 @@
  * would exit if it had to wait for them. The embedded control plane runs in the syncer's process.
  */
 import { quantityOf } from '../../../api/quantity.ts'
-import { CONTROL_PLANE_CONTAINER } from '../../../backend-parts/pods/observe.ts'
-import { dataClaim, usesClaim } from '../../../backend-parts/render/claim.ts'
+import { CONTROL_PLANE_CONTAINER } from '../../parts/pods/observe.ts'
+import { dataClaim, usesClaim } from '../../parts/render/claim.ts'
 import {
   type Block,
   labelsOf,
@@ -12,8 +12,8 @@ import {
   metadataOf,
   SERVER_ROLE,
   selectorOf,
-} from '../../../backend-parts/render/manifest.ts'
-import { ARCH_LABEL, serverPlacement } from '../../../backend-parts/render/placement.ts'
+} from '../../parts/render/manifest.ts'
+import { ARCH_LABEL, serverPlacement } from '../../parts/render/placement.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import { SERVER_FILES, type ServerSettings } from '../../../core/sync/server-settings.ts'
 import type { SyncerSettings } from '../../../core/sync/settings.ts'

@@ -1,0 +1,136 @@
+/** Docker or Podman, through its own command. */
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { pipeline } from 'node:stream/promises'
+import { stripVTControlCharacters } from 'node:util'
+import { codeOf } from '../../../base/error-code.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { ConfigError, processEnv } from '../../../config.ts'
+
+const ENGINE_NAMES = ['docker', 'podman'] as const
+export type EngineName = (typeof ENGINE_NAMES)[number]
+
+export interface Engine {
+  readonly name: EngineName
+  /** Its socket or address. It is recorded, so that a later command finds the containers under any context. */
+  readonly host?: string
+  /** The folder with Docker's `ca.pem`, `cert.pem` and `key.pem`, if it is reached with TLS. */
+  readonly certPath?: string
+}
+
+export class EngineError extends Error {
+  override readonly name = 'EngineError'
+  readonly fix: string
+
+  constructor(message: string, fix: string, options?: ErrorOptions) {
+    super(message, options)
+    this.fix = fix
+  }
+}
+
+interface CallOptions {
+  /** Default: a minute. */
+  readonly timeoutMs?: number
+  readonly signal?: AbortSignal
+  /** The advice if the command fails. */
+  readonly fix?: string
+}
+
+export const isEngineName = (name: string): name is EngineName => ENGINE_NAMES.some((known) => known === name)
+
+/** An engine may come from a file, which must not be able to name another program. */
+export function commandOf({ name, host, certPath }: Engine, args: readonly string[]): [EngineName, string[]] {
+  if (name === 'podman') return ['podman', [...(host === undefined ? [] : [`--url=${host}`]), ...args]]
+  const tls =
+    certPath === undefined
+      ? []
+      : [
+          '--tlsverify',
+          `--tlscacert=${certPath}/ca.pem`,
+          `--tlscert=${certPath}/cert.pem`,
+          `--tlskey=${certPath}/key.pem`,
+        ]
+  return ['docker', [...(host === undefined ? [] : [`--host=${host}`]), ...tls, ...args]]
+}
+
+/** The address of an engine that is reached over the network, without a password. */
+export const remoteAddress = ({ host }: Engine): string | undefined =>
+  host === undefined || host.startsWith('unix://') ? undefined : host.replace(/(\/\/[^:/@]*):[^/]*@/, '$1@')
+
+/** Returns the last line of an engine's errors that is not a warning or a pointer to its help. */
+export const causeIn = (errors: string): string | undefined =>
+  errors.split('\n').findLast((line) => !/^\s*$|^WARN|^time=\S+ level=warning|--help'/.test(line))
+
+/** Returns the standard output. @throws EngineError */
+export function callEngine(engine: Engine, args: readonly string[], options: CallOptions = {}): Promise<string> {
+  const { timeoutMs = 60_000, signal, fix = `check that \`${engine.name} info\` works for this user` } = options
+  return new Promise((resolve, reject) => {
+    execFile(...commandOf(engine, args), { timeout: timeoutMs, killSignal: 'SIGKILL', signal }, (cause, out, err) => {
+      if (cause === null) return resolve(out.trim())
+      const why = cause.killed ? `no answer within ${timeoutMs / 1000} s` : (causeIn(err) ?? cause.message)
+      reject(signal?.reason ?? new EngineError(`\`${engine.name} ${args[0]}\` failed: ${why}`, fix, { cause }))
+    })
+  })
+}
+
+export interface Work {
+  readonly signal: AbortSignal
+  progress(text: string): void
+}
+
+const KEPT_LINES = 8
+/** After the output of a failed step, BuildKit quotes the Dockerfile between rules, which would displace the cause. */
+const NO_CAUSE = /^$|^-+$|^Dockerfile:\d+$|^\d+ \|/
+
+/** Runs a long command that reads `input`, so that the engine need not see Kobe's files. @throws EngineError */
+export async function feedEngine(
+  engine: Engine,
+  args: readonly string[],
+  input: AsyncIterable<Buffer>,
+  { signal, fix, onLine }: { signal: AbortSignal; fix: string; onLine?: (line: string) => void },
+): Promise<void> {
+  const child = spawn(...commandOf(engine, args), { signal })
+  let lines: string[] = []
+  for (const output of [child.stdout, child.stderr])
+    createInterface({ input: output }).on('line', (line) => {
+      const plain = stripVTControlCharacters(line).trim()
+      if (!NO_CAUSE.test(plain)) lines = [...lines, plain.slice(0, 300)].slice(-KEPT_LINES)
+      onLine?.(line)
+    })
+  // A command that fails stops reading, and its own output has the cause.
+  const [[code], unsent] = await Promise.all([
+    once(child, 'close'),
+    pipeline(withReadErrors(input), child.stdin).catch((error: unknown) => error),
+  ])
+  if (unsent instanceof EngineError) throw unsent
+  if (code !== 0) throw new EngineError(`\`${engine.name} ${args[0]}\` failed: ${lines.join(' | ')}`, fix)
+}
+
+/** Tells a failure to read the input from a failure to send it. */
+async function* withReadErrors(input: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  try {
+    yield* input
+  } catch (cause) {
+    const message = `a file for the engine cannot be read: ${errorMessage(cause)}`
+    throw new EngineError(message, 'remove that cause, and try again', { cause })
+  }
+}
+
+/** Returns the engine of `KOBE_CONTAINER_ENGINE`, or else the first that is installed. It contacts no daemon. */
+export async function findEngine(): Promise<Engine> {
+  const chosen = processEnv()['KOBE_CONTAINER_ENGINE']
+  const names = ENGINE_NAMES.filter((name) => !chosen || name === chosen)
+  if (names.length === 0)
+    throw new ConfigError(`KOBE_CONTAINER_ENGINE=${chosen} is not an engine; use docker or podman`)
+  for (const name of names) {
+    try {
+      // Some systems install Podman under the name docker. Docker itself writes its name with a capital.
+      return { name: /^(podman|docker) version/.test(await callEngine({ name }, ['--version'])) ? 'podman' : name }
+    } catch (error) {
+      if (!(error instanceof EngineError) || codeOf(error.cause) !== 'ENOENT') throw error
+    }
+  }
+  throw new EngineError(`there is no ${names.join(' or ')} on the PATH`, 'install Docker or Podman')
+}

@@ -1,0 +1,46 @@
+/** Kubernetes' programs for the node image, from the layout of its official releases. */
+import { existsSync } from 'node:fs'
+import { chmod, mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import { dirname, join, resolve } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { processEnv } from '../../../config.ts'
+import type { Work } from './engine.ts'
+import { fetchChecked, readRemote } from './fetch-file.ts'
+
+export const CONTROL_PROGRAMS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const
+export const KUBERNETES_PROGRAMS = ['kubelet', 'kube-proxy', ...CONTROL_PROGRAMS] as const
+
+export type Build = Readonly<Record<'version' | 'architecture', string>>
+
+const OFFICIAL_RELEASES = 'https://dl.k8s.io/release'
+
+export const releasePath = (program: string, { version, architecture }: Build): string =>
+  `${version}/bin/linux/${architecture}/${program}`
+
+/** Links all programs into the folder of a build. @throws EngineError */
+export async function providePrograms(folder: string, build: Build, work: Work): Promise<void> {
+  for (const program of KUBERNETES_PROGRAMS)
+    await symlink(await provideProgram(program, build, work), join(folder, program))
+}
+
+/** Returns the program's path in the user's cache. @throws EngineError */
+async function provideProgram(program: string, build: Build, work: Work): Promise<string> {
+  const { KOBE_KUBERNETES_MIRROR, XDG_CACHE_HOME } = processEnv()
+  const name = releasePath(program, build)
+  const cached = resolve(XDG_CACHE_HOME || join(homedir(), '.cache'), 'kobe', 'kubernetes', name)
+  if (existsSync(cached)) return cached
+  const fix = `check that Kubernetes ${build.version} exists, or set KOBE_KUBERNETES_MIRROR to a folder or base URL that has ${name} and its .sha256`
+  const file = { source: KOBE_KUBERNETES_MIRROR || OFFICIAL_RELEASES, name, fix }
+  const sha256 = (await text(readRemote({ ...file, name: `${name}.sha256` }, work.signal))).trim().slice(0, 64)
+  await mkdir(dirname(cached), { recursive: true })
+  const partial = join(await mkdtemp(`${cached}-`), program)
+  try {
+    await fetchChecked({ ...file, sha256, title: `${program} ${build.version}` }, partial, work)
+    await chmod(partial, 0o755)
+    await rename(partial, cached)
+  } finally {
+    await rm(dirname(partial), { recursive: true, force: true })
+  }
+  return cached
+}

@@ -1,0 +1,177 @@
+/**
+ * Names what a job has used and nothing in this cluster acts on, because a test may pass or fail for that reason alone. It reaches the
+ * job's log as the report of a simulated cluster does.
+ */
+
+import { AUTOSCALERS } from '../../../api/builtin/apps.ts'
+import { findCondition } from '../../../api/builtin/common.ts'
+import type { Service } from '../../../api/builtin/core.ts'
+import { NETWORK_POLICIES } from '../../../api/builtin/networking.ts'
+import type { Pod } from '../../../api/builtin/pod.ts'
+import { CSI_DRIVERS } from '../../../api/builtin/storage.ts'
+import { untestedNotice } from '../../../api/kubernetes-versions.ts'
+import type { KubeObject } from '../../../api/resource.ts'
+import {
+  BROKEN_REFERENCE,
+  type Finding,
+  MOST_FINDINGS,
+  NO_FINDINGS,
+  type SimulationReport,
+} from '../../../api/simulation-report.ts'
+import { EMBEDDED_VERSION, versionNotice } from '../git-version.ts'
+import type { NodeStart } from '../records/node-link.ts'
+import { fullName } from '../../../base/image-name.ts'
+import { labelsMatch } from '../../../base/label-selector.ts'
+import type { Informer } from '../../../kube/cache/informer.ts'
+import { createInformer } from '../../../kube/cache/informer.ts'
+import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import { imagesOnNode } from './images.ts'
+import { refusalOfRules } from './programs.ts'
+
+const NO_EFFECT = 'NoEffect'
+const USE_UPSTREAM =
+  "to run Kubernetes' own control plane, pass --kubernetes VERSION (in a pool: backend.embedded.controlPlane: upstream)"
+
+const subjectOf = (kind: string, { metadata: { namespace, name } }: Pick<KubeObject, 'metadata'>): string =>
+  `${kind} ${[namespace, name].filter(Boolean).join('/')}`
+
+export class JobReview {
+  readonly #start: NodeStart
+  /** A test deletes its objects before it ends, so each is noted when it is seen. */
+  readonly #noted = new Map<string, Finding>()
+  readonly #isUpstream: boolean
+  /** The job has used something that only Kubernetes' own control plane does. */
+  #missesUpstream = false
+  #caches: ManagerDeps['caches'] | undefined
+
+  constructor(start: NodeStart) {
+    this.#start = start
+    this.#isUpstream = start.record.node?.upstream !== undefined
+  }
+
+  /** The manager's caches must be running. */
+  async follow({ client, caches, log }: ManagerDeps, signal: AbortSignal): Promise<void> {
+    this.#caches = caches
+    const policies = createInformer(client, NETWORK_POLICIES, { log })
+    const autoscalers = createInformer(client, AUTOSCALERS, { log })
+    const drivers = createInformer(client, CSI_DRIVERS, { log })
+    this.#watch(policies, () => ['nothing enforces NetworkPolicies here, so all traffic was allowed'])
+    this.#watch(autoscalers, () => [this.#unlessUpstream('no autoscaler runs here, so no workload was scaled')])
+    this.#watch(drivers, ({ spec }) => [
+      spec?.attachRequired !== false && this.#unlessUpstream('nothing creates VolumeAttachments here'),
+    ])
+    this.#watch(caches.pods, (pod) => this.#unsupportedIn(pod))
+    await Promise.all([policies, autoscalers, drivers].map((informer) => informer.start(signal)))
+  }
+
+  noteCrash({ caches, recorder }: ManagerDeps, worker: string, cause: string): void {
+    const message = `${worker} has crashed: ${cause}; \`kobe node power start ${worker}\` boots it again`
+    const reason = 'WorkerCrashed'
+    this.#noted.set(message, { subject: `Node ${worker}`, reason, message })
+    const node = caches.nodes.get(undefined, worker)
+    if (node) recorder('kobe').record(node, { type: 'Warning', reason, message })
+  }
+
+  noteWebSocketInput(pod: string): void {
+    this.#missesUpstream = true
+    this.#note(
+      `Pod ${pod}`,
+      'exec over a WebSocket cannot end its input here, so a command that reads to the end hangs; use kubectl',
+    )
+  }
+
+  async report(isFinal: boolean): Promise<SimulationReport> {
+    if (!isFinal || this.#caches === undefined) return { ...NO_FINDINGS, strict: false }
+    const pods = this.#caches.pods.list()
+    const refusal = refusalOfRules()
+    if (refusal !== undefined)
+      this.#note('kube-proxy', `the kernel refused the rules for Services, so new ones did not work: ${refusal}`)
+    return {
+      ...NO_FINDINGS,
+      strict: false,
+      notice: this.#notice(),
+      passed: [...this.#noted.values(), ...(await needlessPulls(pods))],
+      references: this.#caches.services.list().flatMap((service) => deadEnds(service, pods)),
+    }
+  }
+
+  #notice(): string | undefined {
+    const { version = EMBEDDED_VERSION } = this.#start.record
+    if (this.#isUpstream) return untestedNotice(version)
+    const pretended = versionNotice(version, 0)
+    if (pretended !== undefined) return `${pretended}; ${USE_UPSTREAM}`
+    return this.#missesUpstream ? USE_UPSTREAM : undefined
+  }
+
+  #unlessUpstream(message: string): string | false {
+    this.#missesUpstream = !this.#isUpstream
+    return this.#missesUpstream && message
+  }
+
+  #watch<T extends KubeObject>(
+    informer: Informer<T>,
+    judge: (object: T) => readonly (string | false | undefined)[],
+  ): void {
+    informer.on(({ object }) => {
+      for (const message of judge(object)) if (message) this.#note(subjectOf(informer.type.kind, object), message)
+    })
+  }
+
+  #note(subject: string, message: string): void {
+    if (this.#noted.size < MOST_FINDINGS) this.#noted.set(subject + message, { subject, reason: NO_EFFECT, message })
+  }
+
+  #unsupportedIn({ spec, status }: Pod): (string | false | undefined)[] {
+    const isUnschedulable = findCondition(status?.conditions, 'PodScheduled')?.reason === 'Unschedulable'
+    const mayPreempt = (): boolean | undefined =>
+      spec.preemptionPolicy !== 'Never' &&
+      this.#caches?.pods
+        .list()
+        .some((other) => other.spec.nodeName && (other.spec.priority ?? 0) < (spec.priority ?? 0))
+    const hasCrashedMysql = status?.containerStatuses?.some(
+      ({ image, restartCount }) => restartCount && /mysql|percona/.test(image ?? ''),
+    )
+    return [
+      spec.volumes?.some(({ image }) => image) && "this node's containerd has no image volumes",
+      spec.hostUsers === false && "this node's containerd has no user namespaces (hostUsers: false)",
+      spec.securityContext?.supplementalGroupsPolicy === 'Strict' &&
+        "this node's containerd has no supplementalGroupsPolicy: Strict",
+      isUnschedulable && mayPreempt() && this.#unlessUpstream('this scheduler does not preempt pods of lower priority'),
+      this.#start.hasMysqlProfile &&
+        hasCrashedMysql &&
+        "the machine's AppArmor profile may have stopped MySQL; run `sudo apparmor_parser -R /etc/apparmor.d/usr.sbin.mysqld`",
+    ]
+  }
+}
+
+function deadEnds(service: Service, pods: readonly Pod[]): Finding[] {
+  const { metadata, spec } = service
+  const subject = subjectOf('Service', service)
+  const selector = Object.entries(spec?.selector ?? {})
+    .map((pair) => pair.join('='))
+    .join()
+  const isSelected = (pod: Pod): boolean =>
+    pod.metadata.namespace === metadata.namespace && labelsMatch(spec?.selector, pod.metadata.labels)
+  if (!selector || pods.some(isSelected)) return []
+  return [
+    { subject, reason: BROKEN_REFERENCE, message: `it has no endpoints, because no pod has the labels ${selector}` },
+  ]
+}
+
+/** A loaded image is ignored under `imagePullPolicy: Always`, which is the default for the tag `latest`. */
+async function needlessPulls(pods: readonly Pod[]): Promise<Finding[]> {
+  const failing = pods.flatMap((pod) => {
+    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]
+    return statuses
+      .filter(({ state }) => /ImagePull/.test(state?.waiting?.reason ?? ''))
+      .map(({ image = '' }) => ({ pod, image }))
+  })
+  const present = failing.length === 0 ? [] : await imagesOnNode()
+  return failing
+    .filter(({ image }) => present.includes(fullName(image)))
+    .map(({ pod, image }) => ({
+      subject: subjectOf('Pod', pod),
+      reason: 'PullPolicyAlways',
+      message: `${image} is on the node, but imagePullPolicy is Always; set IfNotPresent, or use a tag other than latest`,
+    }))
+}

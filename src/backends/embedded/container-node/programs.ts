@@ -1,0 +1,130 @@
+/** The settings and logs of a node's programs. The node's start script runs each program as soon as its arguments are written. */
+
+import { createReadStream, globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { text as streamText } from 'node:stream/consumers'
+import { LOG_CUT, MACHINE_LABEL, type ProgramLog } from '../../../api/node-api.ts'
+import { CLUSTER_DOMAIN, type Cluster, type Machine, type NodeControlPlane } from './cluster.ts'
+import { DELAY_PORT } from './workers/endpoint-delay.ts'
+
+export type Flags = Readonly<Record<string, string | number | boolean>>
+
+export const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane'
+/** The default is under `/usr`, which is read-only on a worker. */
+export const VOLUME_PLUGINS = '/var/lib/kubelet/volume-plugins'
+const LOG_BYTES = 32 * 1024
+/**
+ * kube-proxy sends an internal call to the pods of any node, also under `externalTrafficPolicy: Local`. Callers outside the container
+ * reach only the control node, which would otherwise drop their calls to a worker's pod. The pod sees the caller's address, and its
+ * reply returns through the control node. In iptables, `+` matches every interface. The range 0.0.0.0/0 would say the same, but
+ * iptables fails on the rule that negates it.
+ */
+const ALL_CALLERS_ARE_INTERNAL: Flags = { 'detect-local-mode': 'BridgeInterface', 'pod-bridge-interface': '+' }
+
+/** Returns the path that the node's programs see. The file appears at once, because they may be watching it. */
+export function writeSetting({ settings }: Machine, name: string, text: string): string {
+  mkdirSync(settings, { recursive: true, mode: 0o700 })
+  writeFileSync(join(settings, 'new'), text, { mode: 0o600 })
+  renameSync(join(settings, 'new'), join(settings, name))
+  return `/run/kobe/${name}`
+}
+
+/** The pool's own arguments come first, because the first of several `--service-account-issuer` flags is the one that signs. */
+export function startProgram(machine: Machine, program: string, flags: Flags, ofPool: readonly string[] = []): void {
+  const args = [...ofPool, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)]
+  writeSetting(machine, `${program}.args`, args.map((arg) => `${arg}\n`).join(''))
+}
+
+/** Most features need their gate in several programs, so all of Kubernetes' programs get these arguments. */
+export const featureGatesOf = ({ record }: Cluster): string[] =>
+  record.node?.serverArgs?.filter((arg) => arg.startsWith('--feature-gates=')) ?? []
+
+export async function startNodePrograms(cluster: Cluster, machine: Machine, plane: NodeControlPlane): Promise<void> {
+  const accessOf = async (program: string): Promise<string> =>
+    writeSetting(machine, `${program}.kubeconfig`, await plane.kubeconfigOf(program, machine))
+  const start = (program: string, flags: Flags): void => startProgram(machine, program, flags, featureGatesOf(cluster))
+  start('kubelet', {
+    kubeconfig: await accessOf('kubelet'),
+    config: writeSetting(machine, 'kubelet.json', JSON.stringify(kubeletSettings(cluster, machine))),
+    'node-ip': machine.address,
+    'node-labels': `${MACHINE_LABEL}=${machine.index === 0 ? 'control' : 'worker'}`,
+  })
+  if (cluster.isUpstream) writeSetting(machine, 'kube-proxy.rules', rejectUnknownServices(cluster))
+  start('kube-proxy', {
+    kubeconfig: await accessOf('kube-proxy'),
+    ...(cluster.workers.length > 0 && { master: `https://${cluster.control.address}:${DELAY_PORT}` }),
+    'cluster-cidr': machine.podRange,
+    ...(cluster.workers.length > 0 && machine.index === 0 && ALL_CALLERS_ARE_INTERNAL),
+    // The size of the connection table belongs to the whole kernel.
+    'conntrack-max-per-core': 0,
+    'conntrack-min': 0,
+    'oom-score-adj': 0,
+  })
+}
+
+/**
+ * A call to a Service that kube-proxy does not know yet would leave the node, and stay in the connection table for two minutes. A later
+ * call from the same source port would follow that entry past kube-proxy's rules, and fail. A rejected packet leaves no entry.
+ */
+const rejectUnknownServices = ({ services }: Cluster): string =>
+  ['*filter', ...['OUTPUT', 'FORWARD'].map((chain) => `-A ${chain} -d ${services.cidr} -j REJECT`), 'COMMIT\n'].join(
+    '\n',
+  )
+
+function kubeletSettings({ control: { address }, pki, isUpstream, workers }: Cluster, machine: Machine): object {
+  const file = (name: string, text: string): string => writeSetting(machine, name, text)
+  return {
+    apiVersion: 'kubelet.config.k8s.io/v1beta1',
+    kind: 'KubeletConfiguration',
+    authentication: { x509: { clientCAFile: file('ca.crt', pki.caCert) } },
+    tlsCertFile: file('kubelet.crt', pki.servingCert),
+    tlsPrivateKeyFile: file('kubelet.key', pki.servingKey),
+    cgroupDriver: 'cgroupfs',
+    // The version of Kobe's API server has these on, and this kubelet would ignore their fields.
+    featureGates: isUpstream ? {} : { EnvFiles: true, HostnameOverride: true, ContainerRestartRules: true },
+    registerWithTaints: machine.index === 0 && workers.length > 0 ? [{ key: CONTROL_ROLE, effect: 'NoSchedule' }] : [],
+    volumePluginDir: VOLUME_PLUGINS,
+    failCgroupV1: false,
+    failSwapOn: false,
+    oomScoreAdj: 0,
+    clusterDNS: [address],
+    clusterDomain: CLUSTER_DOMAIN,
+    // The engine's own resolver may be on loopback, where pods cannot reach it.
+    resolvConf: file('resolv.conf', `nameserver ${address}\nsearch ${searchDomains().join(' ')}\n`),
+    // A loaded image could not be pulled again.
+    imageGCHighThresholdPercent: 100,
+    evictionHard: { 'nodefs.available': '0%', 'imagefs.available': '0%' },
+  }
+}
+
+/** An engine in a pod has those of its own cluster, which would lead to other Services here. */
+function searchDomains(): string[] {
+  const domains = /^search\s(.*)/m.exec(readFileSync('/etc/resolv.conf', 'utf8'))?.[1]?.match(/\S+/g) ?? []
+  return domains.filter((domain) => !domain.endsWith(CLUSTER_DOMAIN))
+}
+
+/** Returns the last whole lines of each program's log. */
+export async function logsOf({ name: node, root }: Machine): Promise<ProgramLog[]> {
+  const read = async (path: string): Promise<ProgramLog> => {
+    const start = Math.max(0, statSync(path).size - LOG_BYTES)
+    const tail = await streamText(createReadStream(path, { start }))
+    return {
+      node,
+      program: basename(path, '.log'),
+      text: start > 0 ? tail.replace(/.*/, `[${LOG_CUT}]`) : tail,
+    }
+  }
+  return await Promise.all(globSync(join(root, 'var/log/{containerd,etcd,kobe,kube*}.log')).map(read))
+}
+
+/** kube-proxy keeps running when the kernel refuses its rules. Returns the last such refusal in its log. */
+export function refusalOfRules(): string | undefined {
+  const refusals = readFileSync('/var/log/kube-proxy.log', 'utf8').match(
+    /(?<="Failed to execute iptables-restore" err=).*(\n\t.*)*/g,
+  )
+  return refusals
+    ?.at(-1)
+    ?.replace(/^<|\s+/g, ' ')
+    .trim()
+    .slice(0, 400)
+}

@@ -1,0 +1,144 @@
+/** A worker is a container of runc inside the member's container. Its root folder outlives its boots, and its network does not. */
+
+import { execFile, spawn } from 'node:child_process'
+import { randomBytes, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { text as streamText } from 'node:stream/consumers'
+import { setTimeout as pause } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import type { Power, PowerVerb } from '../../../../api/node-api.ts'
+import { createKeyedQueue } from '../../../../base/keyed-queue.ts'
+import type { Machine } from '../cluster.ts'
+import { runcSpec } from './runc-spec.ts'
+
+const run = promisify(execFile)
+
+/** The control node's address on each link to a worker. */
+const GATEWAY = '10.245.0.1'
+const POLL_MS = 20
+
+interface Boot {
+  readonly id: string
+  /** Resolves with the last line of the start script or of runc. */
+  readonly ended: Promise<string>
+}
+
+export class Worker {
+  readonly #machine: Machine
+  readonly #onCrash: (cause: string) => void
+  readonly #switches = createKeyedQueue()
+  #boot: Boot | undefined
+
+  constructor(machine: Machine, onCrash: (cause: string) => void) {
+    this.#machine = machine
+    this.#onCrash = onCrash
+  }
+
+  /** The worker's `/` with its own mounts, or undefined while it is off. */
+  get liveRoot(): string | undefined {
+    return this.#boot && existsSync(this.#path('pid')) ? `/proc/${this.#pid()}/root` : undefined
+  }
+
+  /** Creates the root folder, and boots. */
+  async install(resolver: string): Promise<void> {
+    const { name, root, settings, address, podRange } = this.#machine
+    for (const folder of ['var/log', 'var/lib', 'tmp']) mkdirSync(join(root, folder), { recursive: true })
+    chmodSync(join(root, 'tmp'), 0o1777)
+    mkdirSync(settings, { recursive: true, mode: 0o700 })
+    await run('cp', [
+      '--archive',
+      '--parents',
+      ...['/etc', '/bin', '/sbin', '/lib', '/lib64', '/var/run'].filter(existsSync),
+      root,
+    ])
+    const files = {
+      hostname: name,
+      'machine-id': randomBytes(16).toString('hex'),
+      'resolv.conf': `nameserver ${resolver}`,
+    }
+    for (const [file, text] of Object.entries(files)) writeFileSync(join(root, 'etc', file), `${text}\n`)
+    // Packets for a worker that is off must not leave the container.
+    await ip([address, podRange].map((range) => `route add unreachable ${range} metric 1000`))
+    await this.switch('start')
+  }
+
+  switch(verb: PowerVerb): Promise<Power> {
+    return this.#switches.run('power', async () => {
+      if (verb !== 'start') await this.#stop()
+      if (verb !== 'stop' && this.#boot === undefined) await this.#start()
+      return { bootId: this.#boot?.id }
+    })
+  }
+
+  #path(name: string): string {
+    return join(dirname(this.#machine.root), name)
+  }
+
+  #pid(): number {
+    return Number(readFileSync(this.#path('pid'), 'utf8'))
+  }
+
+  async #start(): Promise<void> {
+    const id = randomUUID()
+    await unplug(this.#machine)
+    await plug(this.#machine)
+    rmSync(this.#path('pid'), { force: true })
+    writeFileSync(this.#path('config.json'), JSON.stringify(runcSpec(this.#machine, id)))
+    const runc = spawn('runc', ['run', '--pid-file=pid', this.#machine.name], {
+      cwd: this.#path(''),
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
+    const ended = Promise.all([streamText(runc.stderr), once(runc, 'exit')]).then(([errors]) => {
+      const cause = errors.trim().split('\n').at(-1) || 'its first process was stopped'
+      if (this.#boot?.id === id) this.#onCrash(cause)
+      this.#boot = undefined
+      return cause
+    })
+    this.#boot = { id, ended }
+    while (this.liveRoot === undefined) {
+      const cause = await Promise.race([ended, pause(POLL_MS)])
+      if (cause !== undefined) throw new Error(cause)
+    }
+  }
+
+  /** Cuts the power: the kernel kills all processes of a namespace with its first. */
+  async #stop(): Promise<void> {
+    const boot = this.#boot
+    this.#boot = undefined
+    if (boot !== undefined) process.kill(this.#pid(), 'SIGKILL')
+    await unplug(this.#machine)
+    await boot?.ended
+  }
+}
+
+async function ip(commands: readonly string[], ...options: string[]): Promise<void> {
+  const running = run('ip', [...options, '-batch', '-'])
+  running.child.stdin?.end(commands.map((line) => `${line}\n`).join(''))
+  await running
+}
+
+async function plug({ name, address, podRange }: Machine): Promise<void> {
+  const mtu = Number(readFileSync('/sys/class/net/eth0/mtu', 'utf8'))
+  await ip([
+    `netns add ${name}`,
+    `link add ${name} mtu ${mtu} up type veth peer name eth0 mtu ${mtu} netns ${name}`,
+    `address add ${GATEWAY}/32 dev ${name}`,
+    `route add ${address} dev ${name}`,
+    `route add ${podRange} via ${address} dev ${name}`,
+  ])
+  const inside = [
+    'link set lo up',
+    'link set eth0 up',
+    `address add ${address}/32 dev eth0`,
+    `route add default via ${GATEWAY} dev eth0 onlink`,
+  ]
+  await ip(inside, '-netns', name)
+}
+
+/** The link goes first, because closing connections keep a deleted network alive for a while. */
+async function unplug({ name }: Machine): Promise<void> {
+  if (existsSync(`/sys/class/net/${name}`)) await ip([`link delete ${name}`])
+  if (existsSync(`/run/netns/${name}`)) await ip([`netns delete ${name}`])
+}

@@ -1,0 +1,52 @@
+/** Finds out why the pods of a member are not ready. Events are read only for objects that are stuck. */
+
+import { STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
+import { PODS, type Pod } from '../../../api/builtin/pod.ts'
+import { VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { MemberProblem } from '../../backend.ts'
+import { refOf } from '../../../kube/client/request-path.ts'
+import { admissionCause, claimCause, isReady, podCause, sandboxCause } from './causes.ts'
+import type { HostNamespace } from './host-namespace.ts'
+
+const FIRST_RETRY_MS = 15_000
+const LONGEST_RETRY_MS = 240_000
+
+/** Undefined when every pod of every StatefulSet of the member is ready. */
+export async function diagnosePods(host: HostNamespace, uid: string, now: number): Promise<MemberProblem | undefined> {
+  const pods = host.cached(PODS, uid)
+  // Reversed, servers come before agents, whose trouble usually follows from theirs.
+  const unready = pods.filter((pod) => !isReady(pod)).reverse()
+  const short = host.cached(STATEFUL_SETS, uid).filter((set) => podsOf(set, pods).length < (set.spec.replicas ?? 1))
+  const unbound = host.cached(VOLUME_CLAIMS, uid).filter(({ status }) => status?.phase !== 'Bound')
+  const causes = await Promise.all([
+    ...short.reverse().map((set) => diagnoseAdmission(host, set, now)),
+    ...unbound.map(async (claim) => claimCause(claim, await host.events(claim), now)),
+    ...unready.map((pod) => diagnosePod(host, pod)),
+  ])
+  const [waitingFor] = [...unready, ...short]
+  if (waitingFor === undefined) return undefined
+  const message = `waiting for ${waitingFor.kind} ${waitingFor.metadata.name} to become ready`
+  return causes.find((cause) => cause !== undefined) ?? { state: 'Provisioning', message }
+}
+
+const podsOf = (set: StatefulSet, pods: readonly Pod[]): Pod[] =>
+  pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid))
+
+async function diagnosePod(host: HostNamespace, pod: Pod): Promise<MemberProblem | undefined> {
+  return podCause(pod) ?? (pod.status?.phase === 'Pending' ? sandboxCause(pod, await host.events(pod)) : undefined)
+}
+
+async function diagnoseAdmission(host: HostNamespace, set: StatefulSet, now: number) {
+  const cause = admissionCause(await host.events(set), host.name)
+  const { uid, annotations, creationTimestamp } = set.metadata
+  const lastTry = Date.parse(annotations?.[Annotation.retriedAt] ?? creationTimestamp ?? '')
+  // Waiting as long again as it has been refused doubles the intervals, and needs no counter.
+  const waitMs = Math.min(Math.max(lastTry - Date.parse(creationTimestamp ?? ''), FIRST_RETRY_MS), LONGEST_RETRY_MS)
+  if (cause !== undefined && now - lastTry >= waitMs) {
+    // The StatefulSet controller backs off for up to 16 minutes and does not watch policies. Any update wakes it.
+    const metadata = { uid, annotations: { [Annotation.retriedAt]: new Date(now).toISOString() } }
+    await host.client.patch(STATEFUL_SETS, refOf(set), { type: 'merge', body: { metadata } })
+  }
+  return cause
+}

@@ -1,0 +1,56 @@
+/** Velero's kinds, with the fields that Kobe uses, and what all steps of a backup or restore share. */
+import { type KubeObject, kindsOf } from '../../../api/resource.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+
+export interface VeleroSettings {
+  /** The only namespace in which the operator reads locations and their keys, and runs Velero. */
+  readonly namespace: string
+  readonly image: string
+  readonly pluginImage: string
+}
+
+export interface VeleroHost extends VeleroSettings {
+  readonly client: KubeClient
+}
+
+export interface SecretKey {
+  readonly name: string
+  readonly key: string
+}
+
+export interface StorageLocation extends KubeObject {
+  readonly spec: {
+    readonly provider: string
+    readonly accessMode?: string
+    readonly credential?: SecretKey
+    readonly config?: Readonly<Record<string, string>>
+    readonly objectStorage: {
+      readonly bucket: string
+      readonly prefix?: string
+      /** PEM in base64. */
+      readonly caCert?: string
+      readonly caCertRef?: SecretKey
+    }
+  }
+  readonly status?: { readonly phase?: string; readonly message?: string }
+}
+
+/** A Backup or a Restore. */
+export interface VeleroRequest extends KubeObject {
+  readonly spec: object
+  readonly status?: {
+    readonly phase?: string
+    readonly failureReason?: string
+    readonly validationErrors?: readonly string[]
+  }
+}
+
+const velero = kindsOf('velero.io')
+export const STORAGE_LOCATIONS = velero<StorageLocation>('BackupStorageLocation', 'backupstoragelocations')
+export const BACKUPS = velero<VeleroRequest>('Backup', 'backups')
+export const RESTORES = velero<VeleroRequest>('Restore', 'restores')
+
+/** A problem that waiting does not solve. The backup or restore fails with its message. */
+export class SnapshotError extends Error {
+  override readonly name = 'SnapshotError'
+}
