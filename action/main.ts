@@ -5,7 +5,7 @@
  *   post   gives the verdict on the cluster and releases it, however the job has ended
  * On GitHub, a post step comes too late for an upload, so `report` is an action of its own.
  */
-import { guardStandardStreams } from '../src/cli/standard-streams.ts'
+import { guardStandardStreams } from '../src/cli/terminal/standard-streams.ts'
 import { KobeError } from '../src/client/errors.ts'
 import { processEnv } from '../src/config.ts'
 import { githubRunner, jobFolders } from './github.ts'

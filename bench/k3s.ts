@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
-import { ensureLocalAdmin } from '../src/cli/up/seed.ts'
+import { ensureLocalAdmin } from '../src/cli/local-kobe/seed.ts'
 import { k3sImage, NAMESPACE, startK3sWorld } from '../test/support/harness/k3s-world.ts'
 import { kubectl } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'

@@ -4,7 +4,7 @@ import { isatty } from 'node:tty'
 import type { CliIo } from './cli/cli-io.ts'
 import { ENDING_SIGNALS, type EndingSignal, Interrupt, interruptCode, SIGNALS_TO_FORCE } from './cli/interrupt.ts'
 import { runCli } from './cli/program.ts'
-import { guardStandardStreams } from './cli/standard-streams.ts'
+import { guardStandardStreams } from './cli/terminal/standard-streams.ts'
 import { processEnv } from './config.ts'
 
 const streams = guardStandardStreams()

@@ -1,6 +1,6 @@
 import type { Clock } from '../client/retry.ts'
 import type { EndingSignal } from './interrupt.ts'
-import type { Sink } from './output.ts'
+import type { Sink } from './terminal/output.ts'
 
 export interface CliIo {
   readonly argv: readonly string[]

@@ -3,7 +3,7 @@ import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
 import type { EndingSignal } from './interrupt.ts'
-import type { Output, OutputFormat, Sink } from './output.ts'
+import type { Output, OutputFormat, Sink } from './terminal/output.ts'
 import { usageError } from './user-error.ts'
 
 /** One line of `kobe --help`. Its module is loaded only when the command is used: that keeps every start fast. */

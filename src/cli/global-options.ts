@@ -1,6 +1,6 @@
 /** Options that every command takes, before or after its name. */
 import type { OptionDefinition } from './define-command.ts'
-import { OUTPUT_FORMATS } from './output.ts'
+import { OUTPUT_FORMATS } from './terminal/output.ts'
 
 export const OUTPUT_OPTIONS: readonly OptionDefinition[] = [
   { flags: '-o, --output <format>', description: 'output format (default: text)', choices: OUTPUT_FORMATS },

@@ -4,9 +4,9 @@ import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { interruptCode } from './interrupt.ts'
-import type { OutputFormat, Sink } from './output.ts'
-import { renderNote } from './output.ts'
-import { jsonLine, printable } from './printable.ts'
+import type { OutputFormat, Sink } from './terminal/output.ts'
+import { renderNote } from './terminal/output.ts'
+import { jsonLine, printable } from './terminal/printable.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
 interface ErrorOutput {

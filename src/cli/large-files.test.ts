@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { type CliBench, type CliResult, json, startCliBench } from '../../test/support/harness/cli-bench.ts'
 import { NODE, ROOT, run } from '../../test/support/run.ts'
-import { readManifests } from './up/manifest-file.ts'
+import { readManifests } from './local-kobe/manifest-file.ts'
 
 const DIFF = 'POST /v1/pool-diff'
 const MIB = 1 << 20

@@ -15,12 +15,12 @@ import { asUserError, handleError } from './handle-error.ts'
 import { commandGuess } from './help/guesses.ts'
 import { parseError } from './help/parse-error.ts'
 import { programHelp } from './help/render-help.ts'
-import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './output.ts'
+import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './terminal/output.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 export async function runCli(io: CliIo): Promise<number> {
   // Completion skips the parser: it must be fast and must not print parse errors.
-  if (io.argv[0] === '__complete') return await (await import('./completion/answer.ts')).answerCompletion(io)
+  if (io.argv[0] === '__complete') return await (await import('./commands/completion/answer.ts')).answerCompletion(io)
   let exitCode: number = EXIT.ok
   const format = formatIn(io.argv)
   try {

@@ -6,7 +6,7 @@ import { systemClock } from '../client/retry.ts'
 import { CLIENT_FILE, configFiles, type TargetFlags } from '../client/target.ts'
 import type { Environment } from '../config.ts'
 import type { CliIo } from './cli-io.ts'
-import type { Output } from './output.ts'
+import type { Output } from './terminal/output.ts'
 
 /** If no `kobe up` appears within this time, none is coming. */
 const APPEAR_TIMEOUT_MS = 30_000

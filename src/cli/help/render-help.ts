@@ -8,7 +8,7 @@ import type {
   OptionDefinition,
 } from '../define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../global-options.ts'
-import { plainText, wrapped } from '../live/line.ts'
+import { plainText, wrapped } from '../terminal/live/line.ts'
 import { COMMAND_GROUPS, groupOfCommand } from './command-groups.ts'
 import { groupOptions } from './option-groups.ts'
 

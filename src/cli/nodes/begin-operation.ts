@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { type CallOptions, CREATE_OPTIONS, type Input } from '../../client/api.ts'
 import { type CommandContext, type CommandInput, durationOption, type OptionDefinition } from '../define-command.ts'
-import { goesOn, type Watched, watchOperation } from '../live/watch-operation.ts'
+import { goesOn, type Watched, watchOperation } from '../terminal/live/watch-operation.ts'
 import { EXIT, type ExitCode, usageError } from '../user-error.ts'
 import { aboutCluster } from './cluster-argument.ts'
 import type { OperationAnswer } from './find-operation.ts'

@@ -2,12 +2,12 @@
 
 import { elapsed } from '../../base/short-duration.ts'
 import type { CommandContext } from '../define-command.ts'
-import { since } from '../live/elapsed.ts'
-import { printGaps } from '../live/gap-table.ts'
-import { plainText, textColumns } from '../live/line.ts'
-import { NodeTurn } from '../live/node-turn.ts'
-import { leftText, shownNodes, shownPhase } from '../live/operation-view.ts'
-import { renderOperation } from '../live/render-operation.ts'
+import { since } from '../terminal/live/elapsed.ts'
+import { printGaps } from '../terminal/live/gap-table.ts'
+import { plainText, textColumns } from '../terminal/live/line.ts'
+import { NodeTurn } from '../terminal/live/node-turn.ts'
+import { leftText, shownNodes, shownPhase } from '../terminal/live/operation-view.ts'
+import { renderOperation } from '../terminal/live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
 /** Prints the current state of one operation, node by node. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { CommandContext } from '../define-command.ts'
-import { createOutput } from '../output.ts'
+import { createOutput } from '../terminal/output.ts'
 import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
 
 const EMPTY: RolloutPlan = {

@@ -5,7 +5,7 @@ import { elapsed } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
-import { shownNotes } from '../planner-notes.ts'
+import { shownNotes } from '../terminal/planner-notes.ts'
 import { type FindingRow, printGrouped } from './grouped-section.ts'
 
 export type RolloutPlan = Answer<'planRolloutOfSettings'>

@@ -12,9 +12,9 @@ import {
 } from '../../client/describe-usage.ts'
 import { isNotFound, KobeError } from '../../client/errors.ts'
 import type { CommandContext } from '../define-command.ts'
-import { clockTime } from '../live/elapsed.ts'
-import type { Output } from '../output.ts'
-import { printCauses, shownNotes } from '../planner-notes.ts'
+import { clockTime } from '../terminal/live/elapsed.ts'
+import type { Output } from '../terminal/output.ts'
+import { printCauses, shownNotes } from '../terminal/planner-notes.ts'
 
 type PoolExplanation = Answer<'explainPool'>
 type MemberExplanation = PoolExplanation['members'][number]

@@ -4,7 +4,7 @@ import { plural } from '../../base/plural.ts'
 import type { PoolView } from '../../client/api.ts'
 import type { Attention } from '../../client/describe-attention.ts'
 import { stalledCause } from '../../client/describe-revision.ts'
-import type { Output, OutputFormat } from '../output.ts'
+import type { Output, OutputFormat } from '../terminal/output.ts'
 
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
 const WIDE_HEADER = [...HEADER, 'MODE', 'WARM', 'LIMIT', 'TTL', 'QUEUE TIMEOUT']

@@ -6,7 +6,7 @@ import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
 import { stalledPoolError } from '../../client/wait-for-lease.ts'
 import type { CommandContext } from '../define-command.ts'
-import { describeTimeLeft } from '../progress.ts'
+import { describeTimeLeft } from '../terminal/progress.ts'
 import { usageError } from '../user-error.ts'
 
 interface PoolGoal {

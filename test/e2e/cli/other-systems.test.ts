@@ -111,7 +111,7 @@ describe('on Windows', () => {
     // Here the backslashes of its path are part of one file name.
     env['SYSTEMROOT'] = join(bench.dir, 'Windows')
     const called = standIn(String.raw`Windows\System32\WindowsPowerShell\v1.0\powershell.exe`)
-    await evaluate('win32', 'src/cli/open-browser.ts', `it.openBrowser('${url}', {})`, env)
+    await evaluate('win32', 'src/cli/commands/login/open-browser.ts', `it.openBrowser('${url}', {})`, env)
     expect(Buffer.from(called().at(-1)!, 'base64').toString('utf16le')).toContain(`Start '${url}'`)
   })
 
@@ -131,7 +131,7 @@ describe('on macOS', () => {
     return Number(
       await evaluate(
         'darwin',
-        'src/cli/up/run-lock.ts',
+        'src/cli/local-kobe/run-lock.ts',
         `console.log('%s', (await it.runningProcess('${lock}'))?.pid ?? 0)`,
       ),
     )

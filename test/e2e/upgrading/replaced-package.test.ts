@@ -3,7 +3,7 @@ import { cpSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { EMBEDDED_VERSION } from '../../../src/backends/embedded/git-version.ts'
-import { ensureFirstPool, ensureLocalAdmin, ensureNamespace } from '../../../src/cli/up/seed.ts'
+import { ensureFirstPool, ensureLocalAdmin, ensureNamespace } from '../../../src/cli/local-kobe/seed.ts'
 import { installPackage } from '../../support/harness/built-package.ts'
 import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { createTestKobe } from '../../support/harness/kobe.ts'

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
-import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/cli/up/demo-nodes.ts'
+import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/cli/local-kobe/demo-nodes.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'

@@ -16,7 +16,7 @@ import {
   type DemoSize,
   demoNodes,
   seedDemo,
-} from '../../../src/cli/up/demo-nodes.ts'
+} from '../../../src/cli/local-kobe/demo-nodes.ts'
 import { createClusterInsight } from '../../../src/controllers/cluster/insight.ts'
 import type { ClusterInsight } from '../../../src/core/nodes/state/cluster-insight.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'

@@ -2,7 +2,7 @@
 import { CONFIG_MAPS, EVENTS } from '../../../src/api/builtin/core.ts'
 import { ConditionType, findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
-import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/cli/up/demo-nodes.ts'
+import { DEMO_CLUSTER, DEMO_CONFIG_MAP } from '../../../src/cli/local-kobe/demo-nodes.ts'
 import { applyTrigger } from '../../../src/kube/triggers.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'

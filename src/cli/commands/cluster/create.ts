@@ -9,11 +9,11 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
-import { printAccess, readKubeconfig, setUpAccess } from '../../nodes/cluster-access.ts'
+import { printAccess, readKubeconfig, setUpAccess } from './cluster-access.ts'
 import { aboutCluster } from '../../nodes/cluster-argument.ts'
-import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
+import { type ClusterDescription, readDescription } from './cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
-import { PROVIDER_OPTIONS, providerOf } from '../../nodes/provider-options.ts'
+import { PROVIDER_OPTIONS, providerOf } from './provider-options.ts'
 import { usageError } from '../../user-error.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const

@@ -1,4 +1,4 @@
-import { askBeforeHarm, isAttended, YES_OPTION } from '../../choose.ts'
+import { askBeforeHarm, isAttended, YES_OPTION } from '../../terminal/choose.ts'
 import {
   type CommandContext,
   type CommandDefinition,

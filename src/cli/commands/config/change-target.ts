@@ -10,7 +10,7 @@ import {
   type StoredConfig,
   writeProjectConfig,
   writeUserConfig,
-} from '../../config-store.ts'
+} from './config-store.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { EXIT, usageError } from '../../user-error.ts'
 

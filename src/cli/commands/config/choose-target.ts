@@ -1,7 +1,7 @@
 /** `kobe config list | current | use | view`. */
 import { ignoreError } from '../../../client/errors.ts'
 import { configFiles, findTarget, resolveTarget } from '../../../client/target.ts'
-import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from '../../config-store.ts'
+import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from './config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 
 export const listTargetsCommand = defineCommand({

@@ -1,8 +1,8 @@
 /** `kobe pool undo`, `pause`, `resume` and `restart`. */
-import { POOL_ARGUMENT, poolArgument } from '../../choose-pool.ts'
+import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import type { CommandDefinition, CommandInput } from '../../define-command.ts'
 import { stringOption } from '../../define-command.ts'
-import { followOptions, showUntilResult, UPGRADE_WAIT_OPTIONS } from '../../pools/show-upgrade.ts'
+import { followOptions, showUntilResult, UPGRADE_WAIT_OPTIONS } from './show-upgrade.ts'
 import { usageError } from '../../user-error.ts'
 
 type Verb = 'undo' | 'pause' | 'resume' | 'restart'

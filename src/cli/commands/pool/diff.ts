@@ -11,7 +11,7 @@ import { aboutFiles } from '../../about-files.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { defineCommand, listOption } from '../../define-command.ts'
 import { asUserError } from '../../handle-error.ts'
-import type { Output } from '../../output.ts'
+import type { Output } from '../../terminal/output.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
 
 type Manifest = Readonly<Record<string, unknown>>
@@ -62,7 +62,7 @@ async function diff(context: CommandContext, files: readonly string[]): Promise<
 
 async function readObjects({ cwd }: CommandContext, files: readonly string[]): Promise<Manifest[]> {
   if (files.length === 0) throw usageError('no file is given', 'add -f <path>')
-  const { findManifests } = await import('../../up/manifest-file.ts')
+  const { findManifests } = await import('../../local-kobe/manifest-file.ts')
   const objects: Manifest[] = []
   for (const path of files) {
     const file = readUserFile(path, { cwd, maxBytes: MAX_SEARCHED_BYTES })

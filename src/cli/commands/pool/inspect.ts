@@ -1,12 +1,12 @@
 /** The commands that also have the spellings `kobe pools`, `kobe explain pool`, `kobe plan pool` and `kobe wait pool`. */
 
-import { POOL_ARGUMENT, poolArgument } from '../../choose-pool.ts'
+import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import type { CommandDefinition } from '../../define-command.ts'
 import { defineCommand } from '../../define-command.ts'
-import { explainCommand } from '../explain.ts'
-import { planCommand } from '../plan.ts'
-import { poolsCommand } from '../pools.ts'
-import { POOL_WAIT_DETAILS, WAIT_OPTIONS, waitCommand } from '../wait.ts'
+import { explainCommand } from '../explain/command.ts'
+import { planCommand } from '../plan/command.ts'
+import { poolsCommand } from '../pools/command.ts'
+import { POOL_WAIT_DETAILS, WAIT_OPTIONS, waitCommand } from '../wait/command.ts'
 
 function forPool(verb: string, command: CommandDefinition, help: CommandDefinition): CommandDefinition {
   return {

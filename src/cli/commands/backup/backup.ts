@@ -1,0 +1,163 @@
+/**
+ * `kobe backup`: copies the state directory into a private folder beside the archive, packs that, and renames the result. The copy looks
+ * like the state of a Kobe that has stopped, so a restore adopts none of the processes of the original.
+ */
+
+import { createWriteStream, existsSync } from 'node:fs'
+import { cp, mkdir, mkdtemp, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { basename, dirname, join, relative } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { createGzip } from 'node:zlib'
+import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
+import { backUpMember, hasDamagedLog } from '../../../backends/embedded/records/back-up-member.ts'
+import { codeOf } from '../../../base/error-code.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { linkTarget } from '../../../client/save-file.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { tarOf } from '../../../net/tar.ts'
+import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
+import { IGNORE_ALL, isKobeState } from '../../../operator/start/state-owner.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { EXIT, UserError } from '../../user-error.ts'
+import { describeLeases, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
+import { entriesOfLosses } from '../../local-kobe/lost-writes.ts'
+import { describeOperations, readNodeWork } from '../../local-kobe/node-work.ts'
+import { runningProcess } from '../../local-kobe/run-lock.ts'
+import { readSettings, type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
+
+const ATTEMPTS = 5
+
+/** Returns the size of the archive. */
+export async function writeBackup(stateDir: string, path: string, context: CommandContext): Promise<number> {
+  const dir = stateDirAt(stateDir)
+  const settings = requireState(dir)
+  const target = linkTarget(path)
+  const work = await mkdtemp(join(dirname(target), '.kobe-backup-')).catch(notWritten(path))
+  try {
+    const copy = stateDirAt(join(work, 'state', basename(dir.path)))
+    const { leases = [], nodeWork } = await copyState(dir, copy, settings, context)
+    writeSettings(copy.settingsFile, { ...settings, leases, nodeWork })
+    const damage = await describeDamage(dir, copy)
+    if (damage !== undefined && existsSync(target))
+      throw new Error(`${damage}. Such a backup must not replace an earlier one, so choose a new file name`)
+    const bytes = await pack(copy.path, join(work, 'archive'), context.signal)
+    await rename(join(work, 'archive'), target)
+    if (damage !== undefined) context.output.note(`warning: ${damage}. Keep your earlier backups, and check the disk`)
+    const missing = leases.filter(({ storage }) => storage !== 'sqlite')
+    if (missing.length > 0)
+      context.output.note(
+        describeLeases(
+          missing,
+          (count) => `warning: the backup lacks the clusters of ${count}, which are not in the state directory`,
+        ),
+      )
+    const unfinished = describeOperations(
+      nodeWork?.operations ?? [],
+      (count) => `warning: the backup was made during ${count}`,
+      'A restore resumes this work, unless Kobe starts with --cancel-operations.',
+    )
+    if (unfinished.length > 0) context.output.note(unfinished)
+    if (!existsSync(dir.host))
+      context.output.note('warning: pools and leases are on the host of --host-kubeconfig, and not in the backup')
+    return bytes
+  } catch (error) {
+    context.signal.throwIfAborted()
+    return notWritten(path)(error)
+  } finally {
+    await rm(work, { recursive: true, force: true })
+  }
+}
+
+/** The original is checked too, because a log that is written during the copy can look damaged. */
+async function describeDamage(dir: StateDir, copy: StateDir): Promise<string | undefined> {
+  const damaged: string[] = []
+  for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))]) {
+    const original = join(dir.path, relative(copy.path, folder))
+    if ((await hasDamagedLog(folder)) && (await hasDamagedLog(original))) damaged.push(original)
+  }
+  if (damaged.length === 0) return undefined
+  return `the write-ahead log is damaged in ${damaged.join(', ')}, so a restore would lose the latest writes`
+}
+
+const notWritten =
+  (path: string) =>
+  (cause: unknown): never => {
+    const isFull = ['ENOSPC', 'EDQUOT'].includes(codeOf(cause))
+    const fix = isFull ? 'free twice the size of the state directory there' : 'remove the cause and try again'
+    throw new UserError(`no backup was written, and ${path} is unchanged`, { why: errorMessage(cause), fix, cause })
+  }
+
+function requireState(dir: StateDir): UpSettings {
+  if (!isKobeState(dir.path) || !existsSync(dir.settingsFile))
+    throw new UserError(`${dir.path} holds no state of \`kobe up\``, {
+      fix: 'run this in the folder of `kobe up`, or pass --state-dir',
+      exitCode: EXIT.notFound,
+    })
+  const settings = readSettings(dir.settingsFile)
+  if (settings.storage !== 'memory') return settings
+  throw new UserError('`kobe up --memory` keeps no state to back up', { fix: 'save single clusters with `kobe save`' })
+}
+
+/** Returns the leases and node operations that the copy has. */
+async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { env, signal }: CommandContext) {
+  const { namespace = env.namespace } = settings
+  const isRunning = async () => (await runningProcess(dir.lockFile)) !== undefined
+  const observe = async () =>
+    (await isRunning()) ? await withHost(dir, (client) => observeHost(client, namespace)) : undefined
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+    await rm(copy.path, { recursive: true, force: true })
+    await copyFixedEntries(dir, copy)
+    const before = await observe()
+    await backUpMember(dir.host, copy.host)
+    for (const name of entriesOfLosses(dir)) await cp(join(dir.host, name), join(copy.host, name), { recursive: true })
+    const members = await copyMembers(dir, copy, signal)
+    const after = await observe()
+    if ((before === undefined) !== (after === undefined)) continue
+    // The host's copy may call a member free whose own copy already has a tenant's data. Without its files, it is replaced.
+    const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
+    for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
+    return before ?? settings
+  }
+  throw new Error('Kobe kept starting and stopping meanwhile')
+}
+
+async function observeHost(client: KubeClient, namespace: string) {
+  const { items } = await client.list(CLUSTER_INSTANCES, { namespace })
+  const phases = new Map(items.map(({ metadata, status }) => [metadata.name, `${metadata.uid} ${status?.phase}`]))
+  return { phases, leases: await listHeldLeases(client, namespace), nodeWork: await readNodeWork(client, namespace) }
+}
+
+/** Logs, caches and the files that name running processes stay behind. */
+async function copyFixedEntries(dir: StateDir, copy: StateDir): Promise<void> {
+  await mkdir(copy.members, { recursive: true, mode: 0o700 })
+  markStateDir(copy)
+  await writeFile(join(copy.path, '.gitignore'), IGNORE_ALL)
+  for (const entry of [dir.tls, dir.hostKubeconfig, join(dir.path, 'diagnostics')].filter(existsSync))
+    await cp(entry, join(copy.path, basename(entry)), {
+      recursive: true,
+      dereference: true,
+      filter: (from) => !/(\/lock|\.tmp)$/.test(from),
+    })
+}
+
+/** Returns the names of the members. The files beside their folders are snapshots, which never change. */
+async function copyMembers(dir: StateDir, copy: StateDir, signal: AbortSignal): Promise<string[]> {
+  const entries = existsSync(dir.members) ? await readdir(dir.members, { withFileTypes: true }) : []
+  for (const entry of entries) {
+    signal.throwIfAborted()
+    const [from, to] = [join(dir.members, entry.name), join(copy.members, entry.name)]
+    if (entry.isDirectory()) await backUpMember(from, to)
+    else if (entry.name.endsWith('.snapshot') && existsSync(from)) await cp(from, to)
+  }
+  return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)
+}
+
+async function pack(folder: string, archive: string, signal: AbortSignal): Promise<number> {
+  await pipeline(
+    tarOf(dirname(folder), [`./${basename(folder)}`], { withOwners: true }),
+    createGzip(),
+    createWriteStream(archive, { flags: 'wx', mode: 0o600, flush: true }),
+    { signal },
+  )
+  return (await stat(archive)).size
+}

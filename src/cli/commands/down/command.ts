@@ -1,0 +1,65 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { shellQuoted } from '../../../base/shell-quoted.ts'
+import { findUpwards, LOCK_FILE } from '../../../client/config-files.ts'
+import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
+import { cleanUpAfterKobe } from '../../leases/lease-files.ts'
+import { requireServerRuntime } from '../../host/listener-options.ts'
+import { usageError } from '../../user-error.ts'
+
+export const downCommand = defineCommand({
+  offline: true,
+  details: [
+    'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. Keeps the',
+    'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
+    '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
+    'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
+    'The containers of `kobe up --containers` keep running until the state is deleted.',
+    '',
+    'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. It also names unfinished node',
+    'operations with their nodes and, if the state is deleted, the registered clusters. On a terminal it then asks.',
+    'It stops the Kobe of a parent folder only if no leased cluster is lost.',
+  ].join('\n'),
+  examples: [
+    ['kobe down', 'stop and keep the state'],
+    ['kobe down --purge', 'stop and delete the state'],
+  ],
+  options: [
+    { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
+    { flags: '--purge', description: 'also delete the state, including its clusters, leases and keys' },
+    { flags: '-y, --yes', description: 'do not ask on a terminal' },
+  ],
+  async run(context, input) {
+    requireServerRuntime('down')
+    const { runDown } = await import('./down.ts')
+    const [given, purge] = [stringOption(input, 'stateDir'), input.options['purge'] === true]
+    const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
+    const caFile = join(stateDir, 'tls', 'ca.crt')
+    const ca = readIfPossible(caFile)
+    const isOfParent = given === undefined && stateDir !== resolve(context.cwd, context.env.stateDir)
+    await runDown({ stateDir, purge, isOfParent, yes: input.options['yes'] === true }, context)
+    // A Kobe that runs in memory deletes its own state when it stops.
+    if (ca !== undefined && !existsSync(caFile)) await cleanUpAfterKobe(context, ca)
+  },
+})
+
+/** A damaged state directory must not keep Kobe from stopping. */
+function readIfPossible(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return undefined
+  }
+}
+
+function findStateDir({ cwd, env }: CommandContext, purge: boolean): string {
+  const own = resolve(cwd, env.stateDir)
+  const lockFile = findUpwards(cwd, join(env.stateDir, LOCK_FILE))
+  if (lockFile === undefined || (purge && existsSync(own))) return own
+  if (!purge) return dirname(lockFile)
+  // A project's clean-up script must not delete the clusters of a Kobe that runs in the home directory.
+  throw usageError(
+    `the state of the running Kobe is in a parent folder: ${dirname(lockFile)}`,
+    `to delete it, run \`kobe down --purge --state-dir ${shellQuoted(dirname(lockFile))}\``,
+  )
+}

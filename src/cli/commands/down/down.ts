@@ -1,0 +1,151 @@
+/** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
+
+import { existsSync } from 'node:fs'
+import { describeRunningContainers, removeContainersOf } from '../../../backends/embedded/containers/state-containers.ts'
+import { isAlive, type ProcessIdentity, signalProcess } from '../../../backends/embedded/processes/process-identity.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { plural } from '../../../base/plural.ts'
+import { shellQuoted } from '../../../base/shell-quoted.ts'
+import { systemClock } from '../../../kube/clock.ts'
+import { refuseForeignEntries, removeStateDir, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
+import { isKobeState } from '../../../operator/start/state-owner.ts'
+import { confirm } from '../../terminal/choose.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { EXIT, UserError, usageError } from '../../user-error.ts'
+import { describeLeases, isInMemory, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
+import { stopLeftovers } from './leftovers.ts'
+import { describeStop, readNodeWork } from '../../local-kobe/node-work.ts'
+import { runningProcess } from '../../local-kobe/run-lock.ts'
+import { type HeldLease, settingsIfReadable, type UpSettings } from '../../local-kobe/settings.ts'
+
+const STOP_TIMEOUT_MS = 30_000
+const LEFT_ON_HOST =
+  'warning: this state had no embedded host, and this command neither checks nor changes another host. Unless you deleted them, ' +
+  'pools and leases are still there, and k3s, vkobe and capi members keep running. To list them, run `kubectl get kobe -A` on that ' +
+  'host. Start Kobe there again before you delete the leases and pools. The CRDs also stay, as do the AccessPolicy local-admin and ' +
+  'the admin token in the Secret kobe-local-admin, if `kobe up` created them.'
+const NOT_RECORDED =
+  'This state may hold registered clusters and unfinished node operations. To list them, start Kobe and run `kobe cluster list`.'
+
+interface DownOptions {
+  readonly stateDir: string
+  readonly purge: boolean
+  readonly yes: boolean
+  /** The state directory was found in a parent folder, and not named. */
+  readonly isOfParent: boolean
+}
+
+export async function runDown(options: DownOptions, context: CommandContext): Promise<void> {
+  const { stateDir, purge } = options
+  const { output } = context
+  const say = (stopped: boolean, message: string) => output.result({ stopped, message }, () => output.line(message))
+  const dir = stateDirAt(stateDir)
+  if (purge) refuseForeignEntries(dir)
+  if (!isKobeState(dir.path)) {
+    await say(false, `Nothing is running here: ${stateDir} ${absence(stateDir)}`)
+    return
+  }
+  // Read before the stop, because a Kobe that runs in memory deletes its own state.
+  const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
+  const running = await runningProcess(dir.lockFile)
+  const atStake = await findAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
+  await approve(atStake, options, context)
+  if (running !== undefined) {
+    output.progress(`stopping process ${running.pid}`)
+    await stop(running, dir)
+  }
+  const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
+  if (purge) await removeContainersOf(dir.path).then(() => removeStateDir(dir))
+  output.progressDone()
+  await say(running !== undefined, describe(running !== undefined, left, dir, atStake.lost.length))
+  for (const note of await whatStays(dir, hasNoHost)) output.note(note)
+}
+
+async function whatStays({ path }: StateDir, hasNoHost: boolean): Promise<string[]> {
+  const onHost = hasNoHost && !isKobeState(path) ? LEFT_ON_HOST : undefined
+  return [onHost, await describeRunningContainers(path)].filter((note) => note !== undefined)
+}
+
+interface AtStake {
+  /** The leases whose clusters are destroyed. */
+  readonly lost: readonly HeldLease[]
+  /** The lines that name node operations and registered clusters. */
+  readonly nodeLines: readonly string[]
+}
+
+async function findAtStake(
+  dir: StateDir,
+  context: CommandContext,
+  { purge, hasNoHost, isRunning }: Readonly<Record<'purge' | 'hasNoHost' | 'isRunning', boolean>>,
+): Promise<AtStake> {
+  const { leases = [], nodeWork, storage, seeded } = await currentSettings(dir, context, isRunning)
+  const isDiscarded = purge || storage === 'memory'
+  const lost = leases.filter(isDiscarded ? (lease) => !hasNoHost || lease.storage !== 'elsewhere' : isInMemory)
+  const losesHost = isDiscarded && !hasNoHost
+  if (nodeWork !== undefined) return { lost, nodeLines: describeStop(nodeWork, losesHost) }
+  return { lost, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
+}
+
+/** Returns the settings, with what the host says in place of their records. */
+async function currentSettings(
+  dir: StateDir,
+  { env, output }: CommandContext,
+  isRunning: boolean,
+): Promise<UpSettings> {
+  const settings = settingsIfReadable(dir.settingsFile)
+  // After a crash there is no record of the leases, and the host may still run.
+  if (!isRunning && settings.leases !== undefined) return settings
+  const { namespace = env.namespace } = settings
+  const current = await withHost(dir, async (client) => ({
+    leases: await listHeldLeases(client, namespace),
+    nodeWork: await readNodeWork(client, namespace),
+  })).catch((error: unknown) => {
+    // A host that does not answer must not keep Kobe from stopping.
+    if (isRunning) output.note(`warning: the leases that this may end are not known: ${errorMessage(error)}`)
+    return undefined
+  })
+  return { ...settings, ...current }
+}
+
+async function approve({ lost, nodeLines }: AtStake, options: DownOptions, context: CommandContext): Promise<void> {
+  const cause = options.purge ? 'Deleting the state destroys' : 'Stopping Kobe discards what is in memory, and so'
+  const leaseLines = lost.length > 0 ? describeLeases(lost, (count) => `${cause} the clusters of ${count}`) : []
+  if (leaseLines.length + nodeLines.length === 0) return
+  context.output.note([...leaseLines, ...nodeLines])
+  if (options.isOfParent && lost.length > 0)
+    throw usageError(
+      `this Kobe runs in a parent folder, so it was not stopped: ${options.stateDir}`,
+      `to stop it, run \`kobe down --state-dir ${shellQuoted(options.stateDir)}\``,
+    )
+  if (options.yes || context.ask === undefined) return
+  if (!(await confirm(context, 'Continue?'))) throw new UserError('nothing was stopped or deleted')
+}
+
+async function stop(running: ProcessIdentity, dir: StateDir): Promise<void> {
+  await signalProcess(running, 'SIGTERM')
+  const deadline = systemClock.monotonic() + STOP_TIMEOUT_MS
+  while (await isAlive(running)) {
+    if (systemClock.monotonic() > deadline) {
+      throw new UserError(`process ${running.pid} did not stop within ${STOP_TIMEOUT_MS / 1000} s`, {
+        fix: `check ${dir.operatorLog}; it is safe to \`kill -9 ${running.pid}\` and run \`kobe down\` again`,
+        exitCode: EXIT.timeout,
+      })
+    }
+    await systemClock.after(50)
+  }
+}
+
+const absence = (path: string): string => (existsSync(path) ? 'holds no state of Kobe' : 'does not exist')
+
+function describe(stopped: boolean, left: number, dir: StateDir, lost: number): string {
+  const what = stopped
+    ? 'Stopped'
+    : left > 0
+      ? `Stopped ${plural(left, 'process', 'processes')} left by an earlier run`
+      : 'Nothing was running'
+  if (!isKobeState(dir.path)) return `${what}; the state is removed.`
+  if (settingsIfReadable(dir.settingsFile).storage === 'memory')
+    return `${what}; embedded clusters that were in memory are gone. --purge removes the rest of the state.`
+  const exception = lost > 0 ? `, but not the clusters of ${plural(lost, 'lease')}, which were in memory` : ''
+  return `${what}; the state is kept${exception}.`
+}

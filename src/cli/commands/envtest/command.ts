@@ -1,0 +1,134 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { basename, join, resolve } from 'node:path'
+import { errorMessage } from '../../../base/error-message.ts'
+import { plural } from '../../../base/plural.ts'
+import { shellQuoted } from '../../../base/shell-quoted.ts'
+import { processEnv } from '../../../config.ts'
+import { LOG_FILE, type Setup } from '../../../embedded-kubernetes/envtest/setup.ts'
+import { foreignProgram, readReports, writeStandIns } from '../../../embedded-kubernetes/envtest/stand-ins.ts'
+import { type CommandContext, defineCommand, listOption, stringOption } from '../../define-command.ts'
+import { errorLines } from '../../handle-error.ts'
+import { requireServerRuntime } from '../../host/listener-options.ts'
+import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../../processes/run-child.ts'
+import { EXIT, UserError, usageError } from '../../user-error.ts'
+
+const MAX_FAILURES_SHOWN = 10
+
+export const envtestCommand = defineCommand({
+  offline: true,
+  details: [
+    "Kobe's API server takes the place of the kube-apiserver and etcd that controller-runtime's envtest starts, also if a Makefile sets",
+    'KUBEBUILDER_ASSETS. Each envtest.Environment gets its own server, which ends with the test. As in envtest, no controllers run',
+    'by default. No running Kobe is needed.',
+    '',
+    'A server does not start with a flag that it cannot honour. kobe names the flag when the command has ended, and warns if no',
+    'server was started at all. With --require-server, that is an error.',
+  ].join('\n'),
+  examples: [
+    ['kobe envtest -- make test', "run an operator's suite"],
+    ['kobe envtest --gc -- go test ./...', 'with garbage collection and namespace deletion'],
+    ['kobe envtest --install bin/kobe-envtest', 'print the variables for an IDE'],
+  ],
+  args: [{ name: 'command', description: 'command to run, after `--`', required: false, rest: true }],
+  options: [
+    { flags: '--gc', description: 'collect garbage, and finish deleting namespaces' },
+    { flags: '--workloads', description: 'implies --gc: simulate nodes, pods and their controllers' },
+    { flags: '--require-server', description: 'fail if no test started a server of Kobe' },
+    {
+      flags: '--ignore-flag <name>',
+      description: 'start although this flag of kube-apiserver or etcd is not supported',
+      repeatable: true,
+    },
+    {
+      flags: '--install <folder>',
+      description: 'run no command: keep the stand-ins in this folder, and print their variables',
+      complete: 'file',
+    },
+  ],
+  async run(context, input) {
+    requireServerRuntime('envtest')
+    const folder = stringOption(input, 'install')
+    if (Boolean(folder) === Boolean(input.rest[0]))
+      throw usageError(
+        'give either a command or --install',
+        'run `kobe envtest -- make test`, or `kobe envtest --install <folder>`',
+      )
+    const setup: Setup = {
+      garbageCollection: input.options['gc'] === true,
+      workloads: input.options['workloads'] === true,
+      ignoredFlags: listOption(input, 'ignoreFlag').map((flag) => flag.replace(/^-+|=.*/g, '')),
+    }
+    const needsServer = input.options['requireServer'] === true
+    if (folder && needsServer) throw usageError('--require-server needs a command', 'leave it out with --install')
+    return await (folder
+      ? install(context, resolve(context.cwd, folder), setup)
+      : runSuite(context, input.rest, setup, needsServer))
+  },
+})
+
+function install({ output }: CommandContext, folder: string, setup: Setup): Promise<undefined> {
+  const foreign = writingTo(folder, () => foreignProgram(folder))
+  if (foreign !== undefined)
+    throw new UserError(`${foreign} would be overwritten`, {
+      why: 'Kobe did not write it',
+      fix: 'choose another folder',
+    })
+  const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
+  output.hint(`If a server does not start, ${join(folder, LOG_FILE)} says why.`)
+  return output.result(variables, () => {
+    for (const [name, value] of Object.entries(variables)) output.line(`${name}=${shellQuoted(value)}`)
+  })
+}
+
+function writingTo<T>(folder: string, write: () => T): T {
+  try {
+    return write()
+  } catch (cause) {
+    const fix = 'name a folder that you can write to, with --install or TMPDIR'
+    throw new UserError(`cannot write the stand-ins to ${folder}`, { why: errorMessage(cause), fix, cause })
+  }
+}
+
+async function runSuite(
+  context: CommandContext,
+  command: readonly string[],
+  setup: Setup,
+  needsServer: boolean,
+): Promise<number> {
+  const folder = writingTo(tmpdir(), () => mkdtempSync(resolve(tmpdir(), 'kobe-envtest-')))
+  try {
+    const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
+    // Go caches a test's result without regard to the variables that TestMain reads, so a pass on Kobe would count for real binaries
+    // too, and the reverse. GODEBUG is always part of the key, and unknown settings are ignored.
+    variables['GODEBUG'] = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
+    const exitCode = await runChild(context, command, { variables, gracePeriodMs: DEFAULT_GRACE_PERIOD_MS })
+    return conclude(context, folder, exitCode, needsServer)
+  } finally {
+    // This also ends the servers of tests that the command has left running.
+    rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
+  }
+}
+
+const NOT_STARTED = {
+  message: 'no test started an API server of Kobe',
+  why: 'no test reached envtest, or the suite used other binaries (Path, DownloadBinaryAssets) or your current cluster (UseExistingCluster, KUBECONFIG)',
+  fix: 'check that the command runs the suite, and leave those settings unset',
+}
+
+/** Prints what the stand-ins have reported, and returns the exit code. */
+function conclude({ output, signal }: CommandContext, folder: string, exitCode: number, needsServer: boolean): number {
+  const started = readReports(folder, 'started')
+  const refused = readReports(folder, 'refused')
+  const failed = readReports(folder, 'failed')
+  for (const message of failed.slice(0, MAX_FAILURES_SHOWN)) output.note(`kobe: a server reported: ${message}`)
+  const fix = 'run this suite on real binaries; if its tests do not depend on a refused flag, pass --ignore-flag <name>'
+  for (const message of refused) output.note(errorLines({ message, why: undefined, fix }))
+  for (const message of readReports(folder, 'missing')) output.note(`kobe: ${message}`)
+  const version = started[0]?.split(' ')[0]
+  if (version)
+    output.hint(`kobe: the tests used ${plural(started.length, 'API server')} with the API of Kubernetes ${version}`)
+  else if (refused.length + failed.length === 0 && !signal.aborted) output.note(errorLines(NOT_STARTED))
+  const isUnmet = refused.length > 0 || (needsServer && started.length === 0)
+  return exitCode === 0 && isUnmet ? EXIT.withLease : exitCode
+}

@@ -1,0 +1,27 @@
+import { defineCommand, durationText } from '../../define-command.ts'
+import { findLease } from '../../leases/find-lease.ts'
+
+export const extendCommand = defineCommand({
+  details:
+    'Your AccessPolicy limits the number of extensions (maxExtensions, default 2) and the total duration (maxTtl).',
+  examples: [
+    ['kobe extend', 'extend your only lease by 30 minutes'],
+    ['kobe extend dev --ttl 1h', 'the lease named dev'],
+  ],
+  args: [
+    {
+      name: 'lease',
+      description: 'lease id, alias or pool (default: your only active lease)',
+      required: false,
+      complete: 'lease',
+    },
+  ],
+  options: [{ flags: '--ttl <duration>', description: 'time to add, such as 30m', default: '30m' }],
+  async run(context, input) {
+    const body = { extend_ttl: durationText(input, 'ttl') ?? '30m' }
+    const id = await findLease(context, input.args[0])
+    const { expires_at: expiresAt, warning } = await context.call('extendLease', { params: { id }, body })
+    if (warning !== undefined) context.output.note(`kobe: warning: ${warning}`)
+    await context.output.result({ leaseId: id, expiresAt }, () => context.output.line(`${id} expires ${expiresAt}`))
+  },
+})

@@ -1,0 +1,47 @@
+/** `kobe lease --keepalive`: heartbeats and extensions until Ctrl-C, then the lease is released. */
+import { once } from 'node:events'
+import { parseDuration } from '../../../api/duration.ts'
+import type { KobeApi } from '../../../client/api.ts'
+import { releaseAfterForks } from '../../../client/end-lease.ts'
+import type { KobeError } from '../../../client/errors.ts'
+import { DEFAULT_IDLE_TIMEOUT, keepAlive } from '../../../client/keep-alive.ts'
+import type { UsableLease } from '../../../client/wait-for-lease.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { errorLines } from '../../handle-error.ts'
+import { interruptCode } from '../../interrupt.ts'
+import { cleanUp, filesOf } from '../../leases/lease-files.ts'
+import { EXIT } from '../../user-error.ts'
+
+/** Returns the exit code for the signal, or `unavailable` if the lease ended first. */
+export async function holdLease(
+  context: CommandContext,
+  api: KobeApi,
+  lease: UsableLease,
+  idleTimeout = DEFAULT_IDLE_TIMEOUT,
+): Promise<number> {
+  const { output, signal } = context
+  output.hint(`holding ${lease.id}; Ctrl-C releases it`)
+  const onTrouble = (error: KobeError) => output.note(errorLines(error))
+  const alive = keepAlive(api, lease, {
+    idleTimeoutMs: parseDuration(idleTimeout) ?? Number.POSITIVE_INFINITY,
+    onTrouble,
+    onEnded: onTrouble,
+    onExtended: (expiresAt) => output.hint(`${lease.id} now expires ${expiresAt}`),
+  })
+  await firstAbort([signal, alive.signal])
+  alive.stop()
+  if (!alive.signal.aborted) {
+    await releaseAfterForks(api, lease.id)
+    output.hint(`${lease.id} released`)
+  }
+  await cleanUp(context, filesOf(context, api, [lease.id]))
+  return alive.signal.aborted ? EXIT.unavailable : interruptCode(signal)
+}
+
+/** Also keeps the process alive, because the heartbeat timers are unref'd. */
+async function firstAbort(signals: readonly AbortSignal[]): Promise<void> {
+  if (signals.some(({ aborted }) => aborted)) return
+  const hold = setInterval(() => undefined, 2 ** 30)
+  await Promise.race(signals.map((signal) => once(signal, 'abort')))
+  clearInterval(hold)
+}

@@ -1,0 +1,194 @@
+/** `kobe node drill`: `kobe node maintain` restarts the workers, while the control node calls the URLs. */
+
+import { randomUUID } from 'node:crypto'
+import { SERVICES, type Service } from '../../../../api/builtin/core.ts'
+import type { Node } from '../../../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../../api/builtin/policy.ts'
+import { MAX_REAL_NODES } from '../../../../api/kubernetes-versions.ts'
+import type { DrillRecord, DrillRequest } from '../../../../api/node-api.ts'
+import { MACHINE_LABEL, NODE_API } from '../../../../api/node-api.ts'
+import { plural } from '../../../../base/plural.ts'
+import { judgeDrill, whyUntested } from '../../../../core/drill/judge-drill.ts'
+import type { DrillTarget } from '../../../../core/drill/targets.ts'
+import { drillTarget } from '../../../../core/drill/targets.ts'
+import { currentBootId, nodesByName } from '../../../../core/maintain/node-changes.ts'
+import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
+import { systemClock } from '../../../../kube/clock.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import { listInPages } from '../../../../kube/list-in-pages.ts'
+import { hasTraces, listNodes } from '../../../../operator/maintain/node-marks.ts'
+import type { CommandContext, CommandInput } from '../../../define-command.ts'
+import { LAUNCHER } from '../../../local-kobe/detach.ts'
+import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
+import { runRequest } from '../maintain/maintain.ts'
+import { parseRequest } from '../maintain/request.ts'
+import { refusal } from '../maintain/session.ts'
+import type { UserCluster } from '../../../host/user-cluster.ts'
+import type { DrillOptions } from './drill-options.ts'
+import { drillOptions } from './drill-options.ts'
+import { printDrill, verdictOf } from './drill-result.ts'
+import { refusedAs, withOwnCluster } from './own-cluster.ts'
+
+const HEARTBEAT_MS = 1_000
+const REFUSED = 'the drill is refused, and nothing was changed'
+
+export function drill(context: CommandContext, input: CommandInput): Promise<ExitCode> {
+  const options = drillOptions(input)
+  return withOwnCluster(context, input, async (cluster) => {
+    const { client } = cluster
+    const before = await listWorkers(client)
+    requireUsable(before)
+    const services = await listInPages(client, SERVICES, (service) => service)
+    const targets = targetsOf(options, services)
+    const endCalls = await startCalls(context, client, {
+      ...options,
+      targets: targets.map(({ url, address }) => ({ url, address })),
+    })
+    const pods = await listInPages(client, PODS, (pod) => pod)
+    const budgets = await listInPages(client, DISRUPTION_BUDGETS, (budget) => budget)
+    // Pods may have started while the URLs were checked, so they are judged only now.
+    const failure =
+      whyRefused(targets, pods, before, options) ??
+      (await restartWorkers(context, input, { ...cluster, workers: before.length }))
+    const record = await endCalls().catch((error: unknown) => Promise.reject(failure ?? error))
+    const after = nodesByName(await listWorkers(client))
+    const workers = [...nodesByName(before)].map(([name, node]) => ({
+      name,
+      restarted: currentBootId(after.get(name) ?? node) !== currentBootId(node),
+    }))
+    const result = judgeDrill({ ...options, targets, record, services, pods, budgets, workers })
+    if (failure === undefined || record.events.length > 0) await printDrill(context, result, failure === undefined)
+    if (failure !== undefined) throw failure
+    return verdictOf(result)
+  })
+}
+
+const listWorkers = async (client: KubeClient): Promise<Node[]> =>
+  (await listNodes(client)).filter(({ metadata }) => metadata.labels?.[MACHINE_LABEL] === 'worker')
+
+function requireUsable(workers: readonly Node[]): void {
+  if (workers.length < 2)
+    throw refusal(
+      REFUSED,
+      `the cluster has ${plural(workers.length, 'worker')}, so evicted pods would have no place`,
+      'start it with --nodes 3',
+    )
+  // The cordon of another drill is reported as that drill.
+  const name = workers.find((node) => node.spec?.unschedulable && !hasTraces(node))?.metadata.name
+  if (name !== undefined) throw refusal(REFUSED, `${name} is cordoned`, `run \`kubectl uncordon ${name}\``)
+}
+
+function whyRefused(
+  targets: readonly DrillTarget[],
+  pods: readonly Pod[],
+  workers: readonly Node[],
+  { hasHost }: DrillOptions,
+): UserError | undefined {
+  const names = workers.map(({ metadata }) => metadata.name)
+  const [why] = targets.flatMap((target) => whyUntested(target, pods, names, hasHost) ?? [])
+  return why === undefined
+    ? undefined
+    : refusal(REFUSED, why, "run its pods on the workers; if they are an Ingress controller, add --header 'Host: NAME'")
+}
+
+function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service[]): DrillTarget[] {
+  return urls.map((url) => {
+    const target = drillTarget(url, services, namespace)
+    if (typeof target !== 'string') return target
+    throw refusal(
+      REFUSED,
+      target,
+      "write http://SERVICE.NAMESPACE:PORT/; for an Ingress, name its controller's Service, and add --header 'Host: NAME'",
+    )
+  })
+}
+
+/** Returns the function that ends the calls. They also end when the heartbeats do. */
+async function startCalls(
+  { output, signal }: CommandContext,
+  client: KubeClient,
+  request: DrillRequest,
+): Promise<() => Promise<DrillRecord>> {
+  const path = `${NODE_API.drills}/${randomUUID()}`
+  output.progress('checking that each URL answers')
+  await client
+    .raw('POST', path, request, { signal })
+    .catch(refusedAs(REFUSED, 'remove that cause, and run the drill again'))
+    .finally(output.progressDone)
+  // If too many heartbeats fail, the last request reports it.
+  const heartbeat = setInterval(() => client.raw('GET', path).catch(() => undefined), HEARTBEAT_MS).unref()
+  return async () => {
+    // The last changes of endpoints have yet to reach kube-proxy.
+    await systemClock.after(request.endpointDelayMs + HEARTBEAT_MS, signal)
+    clearInterval(heartbeat)
+    return (await client.raw('DELETE', path).catch((error: unknown) => {
+      if (!isKubeError(error, 'NotFound')) throw error
+      throw new UserError('the drill has no result', {
+        why: 'the cluster did not hear from this command for a while, and stopped calling the URLs',
+        fix: 'run the drill again',
+        exitCode: EXIT.operationFailed,
+      })
+    })) as DrillRecord
+  }
+}
+
+/** A blocked drain would wait out its timeout, and then look like a fault of the application. */
+function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
+  const blocked = batches
+    .flatMap(({ nodes }) => nodes)
+    .flatMap((node) => node.findings.filter(({ blocks }) => blocks).map((finding) => ({ node, finding })))
+  if (blocked[0] === undefined) return
+  const { node, finding } = blocked[0]
+  const { pod, reason } = node.pods?.find((one) => one.verdict === 'DoesNotFit') ?? {}
+  if (finding.kind !== 'NoRoom' || reason === undefined)
+    throw refusal(
+      REFUSED,
+      `the drain of ${node.name} would fail: ${finding.message}`,
+      'remove that cause, and run the drill again',
+    )
+  const more = workers + 2 > MAX_REAL_NODES ? 'run fewer replicas' : `start the cluster with --nodes ${workers + 2}`
+  throw refusal(
+    REFUSED,
+    `the drain of ${node.name} would fail, because ${pod} has no other place: ${reason}`,
+    `${more}; in this cluster, a claim ties its pod to one worker, so each replica with a claim needs a worker of its own`,
+  )
+}
+
+/** Returns the error if the rollout does not finish. */
+async function restartWorkers(
+  context: CommandContext,
+  { options }: CommandInput,
+  cluster: Pick<UserCluster, 'context'> & { readonly workers: number },
+): Promise<unknown> {
+  const kubeconfig = options['kubeconfig'] ? [`--kubeconfig=${options['kubeconfig']}`] : []
+  const rest = [
+    process.execPath,
+    LAUNCHER,
+    'node',
+    'power',
+    'restart',
+    '{node}',
+    `--context=${cluster.context}`,
+    ...kubeconfig,
+  ]
+  // No load balancer outside of the cluster sends requests to these nodes.
+  const settings = { context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' }
+  const input = { args: [], rest, options: { ...options, ...settings } }
+  try {
+    const request = parseRequest(input)
+    await runRequest(context, input, {
+      ...request,
+      options: { ...request.options, drill: options['careful'] ? 'Careful' : 'Plain' },
+      commandTitle: 'kobe node power restart',
+      requireRunnable: (plan) => requireUnblocked(plan, cluster.workers),
+    })
+    return undefined
+  } catch (error) {
+    if (!(error instanceof UserError && /--abort|--node\b/.test(error.fix ?? ''))) return error
+    // A drill is neither resumed nor limited to some nodes, because its calls would have a gap.
+    const fix = `${context.signal.aborted ? '' : 'remove the cause, '}clean up with \`kobe node maintain --abort --yes\`, and run the drill again`
+    return new UserError(error.message, { ...error, fix, cause: error })
+  }
+}

@@ -1,0 +1,124 @@
+/** `--abort` of `kobe node maintain` and `kobe node retire`. */
+
+import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
+import type { Node } from '../../../../api/builtin/node.ts'
+import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
+import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { sameStatus } from '../../../../core/status-equality.ts'
+import { deleteExact } from '../../../../kube/delete-exact.ts'
+import { leaderClient } from '../../../../kube/election/leader-client.ts'
+import { hasTraces, listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
+import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
+import { nodesToGiveBack } from './retirement.ts'
+import {
+  cordonedNodes,
+  isText,
+  printCordoned,
+  requireConsent,
+  type Session,
+  unreleasedError,
+  withRetries,
+} from './session.ts'
+
+/** What the user has to know before the run is forgotten. */
+interface Leftovers {
+  readonly damage: readonly string[]
+  readonly unverified: readonly string[]
+  /** Only for a retirement: the nodes that return to service. */
+  readonly givenBack?: readonly string[]
+  /** Those of them for which a command has started. */
+  readonly commanded?: readonly string[]
+}
+
+function leftoversOf({ request }: Session, record: RunRecord | undefined, nodes: readonly Node[]): Leftovers {
+  const { operation, unverifiedNodes = [], damage = [] } = record?.cluster ?? {}
+  const short = damage.map(({ name }) => name)
+  if (request.verb === 'retire')
+    return { damage: short, unverified: [], ...nodesToGiveBack(request.selection.selector, record, nodes) }
+  const unverified = (operation?.watched ?? unverifiedNodes)
+    .filter(({ name, verified }) => !verified && isFinished(record?.commands.get(name)))
+    .map(({ name }) => name)
+  return { damage: short, unverified }
+}
+
+function warningsOf({ damage, unverified, commanded = [] }: Leftovers): string[] {
+  return [
+    damage.length > 0 &&
+      `When the run stopped, these had not recovered: ${damage.join(', ')}. Check them, because no run waits for them after an abort.`,
+    unverified.length > 0 &&
+      `When the run stopped, the change of ${unverified.join(', ')} was not verified. Check that, because an abort returns uncordoned nodes to the load balancers.`,
+    commanded.length > 0 &&
+      `A command has started for ${commanded.join(', ')}. If it has terminated a machine, delete that Node, because an abort uncordons it too.`,
+  ].filter((warning) => warning !== false)
+}
+
+/** The record is the only trace of such a machine if its Node is gone. */
+const unfinishedMachines = (record: RunRecord | undefined): string[] =>
+  (record?.options.retirement?.hasCommand ? unfinishedCommands(record) : []).map(
+    ([name, command]) =>
+      `${name}: ${describeOutcome(command)}. Check its machine${mayStillRun(command) ? ', because the command may still be running' : ''}.`,
+  )
+
+/** A selector that is meant for other nodes must not end the unfinished run. */
+function refuseOtherSelectors({ request }: Session, record: RunRecord | undefined): void {
+  if (record !== undefined && request.hasSelectors && !sameStatus(request.selection, record.selection))
+    throw usageError(
+      'the unfinished run has other selectors',
+      'finish that run first, or give it up with --abort alone',
+    )
+}
+
+export async function abortRun(session: Session, stored: StoredRun | undefined): Promise<ExitCode> {
+  const { context, request, cluster, lock } = session
+  const { output } = context
+  const client = leaderClient(cluster.client, () => !lock.isHeld)
+  const nodes = await listNodes(client)
+  const record = stored?.record && withFinishedNodes(stored.record, nodes)
+  refuseOtherSelectors(session, record)
+  const leftovers = leftoversOf(session, record, nodes)
+  const givesBack = leftovers.givenBack && new Set(leftovers.givenBack)
+  const hasRun = stored !== undefined || nodes.some(hasTraces)
+  const aborted = (hasRun || Boolean(givesBack?.size)) && !request.isDryRun
+  if (isText(context))
+    for (const warning of [...warningsOf(leftovers), ...unfinishedMachines(record)]) output.line(warning)
+  if (aborted) {
+    await requireConsent(session, questionOf(session, leftovers))
+    await withRetries(session, async () => {
+      const end = { record, isFinal: true, givesBack, now: Date.now() }
+      const unreleased = await releaseNodes(client, await listNodes(client), end)
+      if (unreleased.length > 0) throw unreleasedError(session, unreleased)
+      if (stored !== undefined)
+        await deleteExact(client, CONFIG_MAPS, stored.object.metadata, stored.object.metadata.uid)
+    })
+  }
+  const cordoned = cordonedNodes(nodes, record).filter(({ node }) => !givesBack?.has(node))
+  await output.result({ context: cluster.context, server: cluster.server, aborted, cordoned, ...leftovers }, () => {
+    for (const line of describeAbort(session, hasRun, leftovers)) output.line(line)
+    printCordoned(context, cordoned)
+    if (cordoned.length > 0) output.line('Check each of these nodes, and then run `kubectl uncordon` for it.')
+  })
+  return EXIT.ok
+}
+
+const questionOf = ({ cluster }: Session, { givenBack = [] }: Leftovers): string =>
+  givenBack.length === 0
+    ? `Give up the run in ${cluster.context}, and forget which nodes are done?`
+    : `Give up the retirement in ${cluster.context}, and return ${named(givenBack)} to service?`
+
+function describeAbort({ request }: Session, hasRun: boolean, { givenBack }: Leftovers): string[] {
+  const tense = request.isDryRun ? 'would be' : 'are'
+  const lines = [
+    hasRun ? `The run's marks, taints and records ${tense} removed.` : [],
+    givenBack?.length
+      ? `These nodes ${tense} given back: ${givenBack.join(', ')}. Pods that have moved stay where they are.`
+      : [],
+  ].flat()
+  if (lines.length > 0) return lines
+  if (givenBack === undefined) return ['There is no unfinished run.']
+  const retired = request.hasSelectors
+    ? 'No retired node matches the selector.'
+    : 'To give back retired nodes, add a selector.'
+  return [`There is no unfinished run. ${retired}`]
+}

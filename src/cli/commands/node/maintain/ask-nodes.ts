@@ -1,0 +1,110 @@
+/** What a run asks about each node before it drains any: whether the node needs work, and whether the playbook would reach it. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { parseDuration } from '../../../../api/duration.ts'
+import { plural } from '../../../../base/plural.ts'
+import { describeEnding } from '../../../../core/maintain/checks.ts'
+import { playbookLimit, reachesNode } from '../../../../core/maintain/playbook.ts'
+import type { CommandOutcome } from '../../../../core/maintain/record.ts'
+import type { CommandValues } from '../../../../core/maintain/targets.ts'
+import { valuesOf } from '../../../../core/maintain/targets.ts'
+import { truncate } from '../../../../core/nodes/state/step-view.ts'
+import { mapConcurrently } from '../../../../kube/map-concurrently.ts'
+import type { CommandContext } from '../../../define-command.ts'
+import { runWithOutput } from './node-command.ts'
+import type { Session } from './session.ts'
+import { isText, refusal } from './session.ts'
+
+const AT_A_TIME = 4
+const MAX_LINES = 10_000
+
+interface Answer {
+  readonly values: CommandValues
+  readonly outcome: CommandOutcome
+  readonly stdout: readonly string[]
+  /** The last line of stderr that is not empty. */
+  readonly lastLine: string
+}
+
+export interface SkippedNode {
+  readonly node: string
+  readonly why: string
+}
+
+/** No further node is asked once an answer refuses the run, because each could take the whole timeout. */
+async function askEach(
+  { context, request }: Session,
+  command: readonly string[],
+  nodes: readonly Node[],
+  refuses: (answer: Answer) => boolean,
+): Promise<Answer[]> {
+  const task = { command, timeoutMs: parseDuration(request.askTimeout) ?? 0, signal: context.signal }
+  let isRefused = false
+  const all = nodes.map((node) => valuesOf(node, request.verb === 'retire'))
+  const answers = await mapConcurrently(all, AT_A_TIME, async (values): Promise<Answer[]> => {
+    if (isRefused || context.signal.aborted) return []
+    const stdout: string[] = []
+    let lastLine = ''
+    const outcome = await runWithOutput(context, { ...task, values }, [
+      (line) => stdout.length < MAX_LINES && stdout.push(line),
+      (line) => {
+        lastLine = truncate(line.trim()) || lastLine
+      },
+    ])
+    const answer = { values, outcome, stdout, lastLine }
+    isRefused ||= refuses(answer)
+    return [answer]
+  })
+  context.signal.throwIfAborted()
+  return answers.flat()
+}
+
+function describeAnswer({ values, outcome, lastLine }: Answer): string {
+  const what = outcome === 0 ? 'it lists no play for this node' : describeEnding(outcome)
+  return `${values.node}: ${what}${lastLine && ` (${lastLine})`}`
+}
+
+export function warnOfShellSyntax({ output }: CommandContext, option: string, command: readonly string[]): void {
+  // What follows `ssh` is read by the node's shell.
+  const operator = command.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
+  if (operator?.endsWith('ssh') === false)
+    output.note(`kobe: ${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`)
+}
+
+/** Returns the nodes that need nothing. @throws UserError if an answer is neither yes nor no */
+export async function askOnlyIf(
+  session: Session,
+  onlyIf: readonly string[],
+  nodes: readonly Node[],
+): Promise<SkippedNode[]> {
+  const refuses = ({ outcome }: Answer): boolean => outcome !== 0 && outcome !== 1
+  warnOfShellSyntax(session.context, '--only-if', onlyIf)
+  if (isText(session.context)) session.context.output.hint(`running --only-if for ${plural(nodes.length, 'node')}`)
+  const answers = await askEach(session, onlyIf, nodes, refuses)
+  if (answers.some(refuses))
+    throw refusal(
+      'the run is refused, because --only-if gave no answer',
+      answers.filter(refuses).map(describeAnswer).join('; '),
+      'make it exit with 0 for a node that needs work, and with 1 for one that does not; nothing was changed',
+    )
+  return answers
+    .filter(({ outcome }) => outcome === 1)
+    .map(({ values, lastLine }) => ({ node: values.node, why: lastLine }))
+}
+
+/** @throws UserError if the command is a playbook that would skip one of the nodes */
+export async function requirePlaysFor(session: Session, nodes: readonly Node[]): Promise<void> {
+  const { command, checksHosts } = session.request
+  const limit = playbookLimit(command)
+  if (limit === undefined || !checksHosts || nodes.length === 0) return
+  const refuses = ({ outcome, values, stdout }: Answer): boolean => outcome !== 0 || !reachesNode(limit, values, stdout)
+  if (isText(session.context))
+    session.context.output.hint(`checking that the playbook reaches ${plural(nodes.length, 'node')}`)
+  const missed = (await askEach(session, command.toSpliced(1, 0, '--list-hosts'), nodes, refuses)).filter(refuses)
+  if (missed.length > 0)
+    throw refusal(
+      'the run is refused, because `ansible-playbook --list-hosts` does not show that a play reaches every node',
+      missed.map(describeAnswer).join('; '),
+      'check the inventory (-i) and the `hosts` of the plays, or add --skip-host-check if the playbook adds its hosts as it runs; nothing was changed',
+    )
+}

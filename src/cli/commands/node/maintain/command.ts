@@ -1,0 +1,31 @@
+import { defineCommand } from '../../../define-command.ts'
+import { requireCurrentNode } from '../../../host/listener-options.ts'
+import { KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
+import { MAINTAIN_OPTIONS } from './maintain-options.ts'
+
+export const maintainCommand = defineCommand({
+  details: [
+    'Drains each worker, runs your command for it on this machine, and uncordons it when it is back. It follows the rules of',
+    '`kobe node rollout`, with your own kubeconfig. It needs no running Kobe, and installs nothing in the cluster.',
+  ].join('\n'),
+  examples: [
+    [
+      'kobe node maintain --context prod -- ansible-playbook -i hosts.ini patch.yml --limit {node}',
+      'patch every worker',
+    ],
+    ['kobe node maintain --reboots -- ssh root@{address} reboot', 'reboot every worker'],
+    ["kobe node maintain --healthy-if './p99-below 300ms' -- ./patch.sh {node}", 'stop if the service suffers'],
+    ['kobe node maintain --zone a --dry-run', 'show the plan for one zone'],
+    ['kobe node maintain --resume -- ./patch.sh {node}', 'continue after a failure'],
+    ['kobe node maintain --abort', 'give up the unfinished run'],
+  ],
+  offline: true,
+  args: [{ name: 'command', description: 'program and arguments to run for each node', required: false, rest: true }],
+  options: [...KUBECONFIG_OPTIONS, ...MAINTAIN_OPTIONS],
+  async run(context, input) {
+    requireCurrentNode('node maintain')
+    // It contains the controllers, which other commands should not have to load.
+    const { maintain } = await import('./maintain.ts')
+    return await maintain(context, input)
+  },
+})

@@ -1,0 +1,112 @@
+/** What only a run of commands has to add to its plan, or to refuse. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { isControlNode } from '../../../../api/node-facts.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { hasRebootedSinceFinished, isChosen } from '../../../../core/maintain/node-changes.ts'
+import { MOST_NODES, type RunRecord } from '../../../../core/maintain/record.ts'
+import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
+import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import { lateRebootOf } from '../../../../core/nodes/state/command.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { note } from '../../../../core/nodes/state/step.ts'
+import { hasTraces } from '../../../../operator/maintain/node-marks.ts'
+import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import type { MaintainRequest } from './request.ts'
+
+export const plannedNodes = ({ batches }: RolloutPlan): string[] =>
+  batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))
+
+interface Planned {
+  readonly plan: RolloutPlan
+  readonly request: MaintainRequest
+  readonly record: RunRecord
+  readonly nodes: readonly Node[]
+}
+
+const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
+  function retiredControlNode({ plan, record, nodes }) {
+    const isNamed = (node: Node): boolean => record.selection.selector?.names?.includes(node.metadata.name) === true
+    const names = [
+      ...nodes.flatMap((node) => (isControlNode(node) && isNamed(node) ? node.metadata.name : [])),
+      ...plan.batches.flatMap(({ group, nodes: own }) => (group === 'control' ? own.map(({ name }) => name) : [])),
+    ]
+    if (!record.options.retirement || names.length === 0) return undefined
+    return {
+      reason: NodeReason.SelectorRefused,
+      message: `${names[0]} is a control node, and only workers can be retired`,
+    }
+  },
+  function namedControlNode({ record: { selection }, nodes }) {
+    const node = nodes.find((one) => isControlNode(one) && selection.selector?.names?.includes(one.metadata.name))
+    if (node === undefined || selection.groups?.includes('control')) return undefined
+    return {
+      reason: NodeReason.SelectorRefused,
+      message: `${node.metadata.name} is a control node: add --group control`,
+    }
+  },
+  ({ plan }) => plan.refused,
+  function noWorkers({ record: { selection }, nodes }) {
+    if (!nodes.every(isControlNode) || selection.groups?.includes('control')) return undefined
+    return { reason: NodeReason.SelectorRefused, message: 'the cluster has only control nodes: add --group control' }
+  },
+  function otherOperation({ record, nodes }) {
+    // A resumed retirement takes an emptied node again if it has got a command.
+    const isOwn = (name: string): boolean =>
+      record.commands.has(name) || Boolean(record.options.retirement && record.lastBatch && isChosen(record, name))
+    const traced = nodes.filter((node) => hasTraces(node) && !isOwn(node.metadata.name))
+    if (traced.length === 0 || record.cluster?.operation !== undefined) return undefined
+    const message = `another operation of Kobe has taints or annotations on ${named(traced.map(({ metadata }) => metadata))}: wait for it to end; if there is none, remove them with --abort`
+    return { reason: NodeReason.ClusterBusy, message }
+  },
+  function unprovenQuorum({ plan, request }) {
+    const waits = plan.batches.flatMap(({ group, waitsFor }) => (group === 'control' ? waitsFor : []))
+    if (waits.length === 0 || request.mode === 'resume') return undefined
+    return {
+      reason: NodeReason.PreflightFailed,
+      message: `the cluster cannot be shown to spare a control node: ${waits.join('; ')}`,
+    }
+  },
+  function unusableValues({ plan, request, nodes }) {
+    const planned = new Set(plannedNodes(plan))
+    const [message] = nodes
+      .map((node) => valuesOf(node, request.verb === 'retire'))
+      .flatMap((values) => (planned.has(values.node) && valuesProblem(values, request.command)) || [])
+    return message === undefined ? undefined : { reason: NodeReason.SelectorRefused, message }
+  },
+  function onlyWorkerWithoutRoom({ plan, record, nodes }) {
+    const pods = plan.batches.flatMap((batch) => batch.nodes.flatMap((node) => node.pods ?? []))
+    const stuck = pods.find(({ verdict }) => verdict === 'DoesNotFit')
+    const isAlone = nodes.filter((node) => !isControlNode(node)).length <= 1 && plan.totalNodes === 1
+    if (stuck === undefined || !isAlone || record.options.retirement || record.options.overrides?.allowNoRoom)
+      return undefined
+    return {
+      reason: NodeReason.NoRoom,
+      message: `${stuck.pod} would have no place (${stuck.reason}): add a worker, or relax that limit`,
+    }
+  },
+  function tooMany({ plan }) {
+    const message = `one run takes at most ${MOST_NODES} nodes: select fewer with --zone or --label`
+    return plan.totalNodes > MOST_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
+  },
+]
+
+/** A resume accepts the reboots of finished nodes. If no run was watching at the time, this is the user's only warning. */
+export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined, nodes: readonly Node[]): RolloutPlan {
+  const rebooted = nodes.filter((node) => stored?.record && hasRebootedSinceFinished(stored.record, node))
+  if (rebooted.length === 0 || stored?.record?.options.retirement) return plan
+  const { reason, message } = lateRebootOf(rebooted.map(({ metadata }) => metadata.name))
+  return { ...plan, notes: [...plan.notes, note(reason, message, 'Warning')] }
+}
+
+export function completePlan(planned: Planned): RolloutPlan {
+  const { plan } = planned
+  const [refused] = REFUSALS.flatMap((check) => check(planned) ?? [])
+  const locks = note(
+    NodeReason.LocksUnknown,
+    'package locks and shutdown inhibitors are not checked, because Kobe runs no pod on the nodes',
+  )
+  const notes = planned.record.options.retirement ? plan.notes : [...plan.notes, locks]
+  return omitUndefined({ ...plan, refused, notes, estimateBasis: 'it depends on the command' })
+}

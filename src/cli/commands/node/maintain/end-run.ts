@@ -1,0 +1,149 @@
+/** Cleans up after a run, says what is left, and chooses the exit code. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { remedyFor } from '../../../../api/causes.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
+import { plural } from '../../../../base/plural.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import type { OperationView } from '../../../../client/follow-operation.ts'
+import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
+import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
+import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
+import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { leaderClient } from '../../../../kube/election/leader-client.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import { listNodes, releaseNodes } from '../../../../operator/maintain/node-marks.ts'
+import { interruptCode } from '../../../interrupt.ts'
+import { causeText } from '../../../terminal/live/watch-operation.ts'
+import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
+import type { Run } from './follow-run.ts'
+import { writeReport } from './report-file.ts'
+import { howToReplaceSuspects, type RetirementResult, retirementResult } from './retirement.ts'
+import { printRunResult, type RunResult } from './run-result.ts'
+import { cordonedNodes, howToRepair, unreleasedError, withRetries } from './session.ts'
+
+const MOST_NAMED = 20
+
+export const leftOutError = (nodes: readonly string[], why: string | undefined): UserError =>
+  new UserError(`${plural(nodes.length, 'node was', 'nodes were')} left out: ${someOf(nodes, MOST_NAMED)}`, {
+    why,
+    fix: 'remove the cause, and start a new run that names them with --node',
+    exitCode: EXIT.operationFailed,
+  })
+
+function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
+  if (record.options.retirement && suspects.length > 0) return howToReplaceSuspects(suspects, record)
+  const patched = suspects.filter((name) => isFinished(record.commands.get(name)))
+  if (patched.length > 0) return howToRepair(patched, record)
+  const choices = unfinishedCommands(record).map(([name, command]) => {
+    const flags = `--retry ${name} or --assume-done ${name}`
+    if (command.vanished) return `that goes on without ${name}`
+    if (mayStillRun(command)) return `${name} also needs ${flags}`
+    return hasSucceeded(command)
+      ? `that waits for ${name} again, unless you add ${flags}`
+      : `that runs it again for ${name}, unless you add --assume-done ${name}`
+  })
+  return ['repeat your command line with --resume', ...choices, 'or give up with --abort'].join('; ')
+}
+
+/** Whether `--until` has left nodes for a resume. A result lists only its first nodes that were left out. */
+function isPostponed({ request: { until } }: Run, ended: OperationView | undefined): boolean {
+  const { leftOut = [] } = ended?.result ?? {}
+  const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
+  return ended?.phase === 'Succeeded' && until !== undefined && Date.now() >= until && mayHaveOne
+}
+
+/** A retired node that is gone is done, and no versions of it are worth reporting. */
+function changesOf(
+  record: RunRecord,
+  nodes: readonly Node[],
+  hasSucceeded: boolean,
+): NodeChanges & Partial<RetirementResult> {
+  const changes = nodeChanges(record, nodes)
+  if (!record.options.retirement) return changes
+  const vanished = changes.vanished.filter((name) => !isFinished(record.commands.get(name)))
+  return { systems: [], vanished, ...retirementResult(record, nodes, hasSucceeded) }
+}
+
+async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunResult> {
+  const { cluster, engine, store, lock } = run
+  const client = leaderClient(cluster.client, () => !lock.isHeld)
+  const nodes = await listNodes(client)
+  store.record = withFinishedNodes(store.record, nodes)
+  await engine.copyTimeline()
+  await engine.save()
+  const { record } = store
+  const cordoned = cordonedNodes(nodes, record)
+  const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined
+  const isUnfinished = nodes.some((node) => staysCordoned(node, record) || isSuspectOfRun(node))
+  const isFinal = !isPostponed(run, ended) && (isUntouched || (ended?.phase === 'Succeeded' && !isUnfinished))
+  const unreleased = await releaseNodes(client, nodes, { record, isFinal, now: Date.now() })
+  const resumable = !isFinal || unreleased.length > 0
+  if (!resumable) await store.remove()
+  const changes = changesOf(record, nodes, ended?.phase === 'Succeeded' && !resumable)
+  const suspects = ended?.result?.suspects ?? nodes.filter(isSuspectOfRun).map(({ metadata }) => metadata.name)
+  const { done = [], notDone = [] } = Object.groupBy(
+    (record.nodes ?? []).filter((name) => !changes.vanished.includes(name)),
+    (name) => (isFinished(record.commands.get(name)) && !suspects.includes(name) ? 'done' : 'notDone'),
+  )
+  return { done, notDone, suspects, skipped: run.skipped, cordoned, unreleased, resumable, ...changes }
+}
+
+/** The cluster may not have the last outcomes, so they are printed. */
+function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
+  const outcomes = unfinishedCommands(store.record).map(
+    ([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`,
+  )
+  return new UserError(
+    `the run has lost ${lock.lost === undefined ? 'the API server' : 'its lock'}, and could not clean up`,
+    {
+      why: [lock.lost ?? cause, ...outcomes].join('; '),
+      fix: 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort',
+      exitCode: EXIT.unavailable,
+    },
+  )
+}
+
+export async function endRun(run: Run, ended: OperationView | undefined, requestedBy: string): Promise<ExitCode> {
+  let result: RunResult | undefined
+  try {
+    if (!run.lock.isHeld) throw lostError(run)
+    result = await withRetries(run, () => cleanUp(run, ended))
+  } catch (error) {
+    throw isKubeError(error) ? lostError(run, error.message) : error
+  } finally {
+    const remedy = result && ended?.phase === 'Failed' ? remedyOfRun(run, result, ended.reason) : undefined
+    await writeReport(run, requestedBy, result, remedy)
+  }
+  printRunResult(run, result, ended)
+  if (ended?.phase === 'Succeeded' && result.unreleased.length > 0) throw unreleasedError(run, result.unreleased)
+  if (!isPostponed(run, ended)) return judge(run, result, ended)
+  throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
+    fix: howToGoOn(run.store.record, result),
+    exitCode: EXIT.timeout,
+  })
+}
+
+function remedyOfRun({ request, store }: Run, result: RunResult, reason: string | undefined): string {
+  const next = result.resumable ? howToGoOn(store.record, result) : 'start a new run, because no node was drained'
+  return [remedyFor(reason, request.verb), next].filter(Boolean).join('; then ')
+}
+
+function judge(run: Run, result: RunResult, ended: OperationView | undefined): ExitCode {
+  const { context, ending, checks } = run
+  const { phase = 'Cancelled', reason } = ended ?? {}
+  const cause = causeText(context, ended)
+  const why = cause && [cause, ...checks.lastLinesFor(cause)].join('. ')
+  if (phase === 'Succeeded' && !result.resumable) {
+    if (result.notDone.length > 0) throw leftOutError(result.notDone, why)
+    return EXIT.ok
+  }
+  const fix = remedyOfRun(run, result, reason)
+  if (phase !== 'Cancelled') throw new UserError('the run has failed', { why, fix, exitCode: EXIT.operationFailed })
+  throw new UserError('the run was interrupted', {
+    why,
+    fix,
+    exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
+  })
+}

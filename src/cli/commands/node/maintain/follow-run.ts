@@ -1,0 +1,157 @@
+/** Shows a run while it works, and reacts to signals and to the loss of its lock or its API server. */
+
+import { basename } from 'node:path'
+import { formatDuration } from '../../../../api/duration.ts'
+import { errorMessage } from '../../../../base/error-message.ts'
+import type { OperationView } from '../../../../client/follow-operation.ts'
+import type { RunRecord } from '../../../../core/maintain/record.ts'
+import { nodeTimeoutMs } from '../../../../core/nodes/state/run-facts.ts'
+import type { Note } from '../../../../core/plan.ts'
+import { operationView } from '../../../../http/operations/operation-view.ts'
+import { systemClock as clock } from '../../../../kube/clock.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import { type Log, silentLog } from '../../../../kube/log.ts'
+import type { Engine } from '../../../../operator/maintain/engine.ts'
+import type { RunStore } from '../../../../operator/maintain/run-store.ts'
+import { type EndingSignal, Interrupt } from '../../../interrupt.ts'
+import { clockTime } from '../../../terminal/live/elapsed.ts'
+import { createPresenter } from '../../../terminal/live/presenter.ts'
+import type { SkippedNode } from './ask-nodes.ts'
+import type { RunChecks } from './run-checks.ts'
+import type { Session } from './session.ts'
+
+export interface Run extends Session {
+  readonly engine: Engine
+  readonly store: RunStore
+  /** Aborting it ends the commands. */
+  readonly ending: AbortController
+  readonly log: Log
+  readonly checks: RunChecks
+  readonly skipped: readonly SkippedNode[]
+}
+
+const TICK_MS = 250
+/** npm forwards a Ctrl-C that the process has also got from the terminal. */
+const DUPLICATE_MS = 200
+const LONGEST_OUTAGE_MS = 300_000
+
+/** Prints each error that the controller is going to retry, once. An outage is reported as a whole instead. */
+export function troubleLog({ context, lock }: Session): Log {
+  const told = new Set<string>()
+  const tell = (fields: object, message: string): void => {
+    if (
+      !('err' in fields) ||
+      !lock.isHeld ||
+      isKubeError(fields.err, 'Conflict', 'Unreachable', 'Unauthorized', 'Gone')
+    )
+      return
+    const line = `kobe: ${message}: ${errorMessage(fields.err)}`
+    if (!told.has(line)) context.output.note(line)
+    told.add(line)
+  }
+  const log: Log = { ...silentLog, warn: tell, error: tell, child: () => log }
+  return log
+}
+
+function listenForSignals({ context, ending }: Run): () => void {
+  let firstAt: number | undefined
+  const onSignal = (signal: EndingSignal): void => {
+    const isFirst = firstAt === undefined
+    firstAt ??= clock.monotonic()
+    // A closing terminal sends several hangups.
+    if (signal === 'SIGTERM' || (signal === 'SIGINT' && clock.monotonic() - firstAt > DUPLICATE_MS)) {
+      context.output.note('kobe: ending the commands in progress')
+      ending.abort(new Interrupt(signal))
+    } else if (isFirst)
+      context.output.note('kobe: finishing the nodes in progress; press Ctrl-C again to end their commands')
+  }
+  if (context.signal.reason instanceof Interrupt) onSignal(context.signal.reason.signalName)
+  return context.onSignal(onSignal)
+}
+
+/** Returns a function that reports changes of the lock, and tells whether the run has to give up. */
+function watchLock({ context: { output, signal }, lock, engine }: Run): () => boolean {
+  const patienceMs = Math.min(LONGEST_OUTAGE_MS, nodeTimeoutMs(engine.cluster))
+  let lapsedAt: number | undefined
+  const say = (text: string): void => output.note(`kobe: ${clockTime(clock.now(), clock.now())} ${text}`)
+  return () => {
+    if (lock.isHeld) {
+      if (lapsedAt !== undefined) say('connected again; listing the cluster anew')
+      lapsedAt = undefined
+      return false
+    }
+    if (lapsedAt === undefined)
+      say(
+        `the lock cannot be renewed, so nothing more starts; trying for ${formatDuration(patienceMs)}: ${lock.trouble}`,
+      )
+    lapsedAt ??= clock.monotonic()
+    return !engine.provider.isBusy() && (signal.aborted || clock.monotonic() - lapsedAt >= patienceMs)
+  }
+}
+
+async function keepPolling({ engine, log }: Run, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    await engine.poll().catch((err: unknown) => log.warn({ err }, 'trying again'))
+    await clock.after(TICK_MS, signal)
+  }
+}
+
+async function windDown({ context, engine, lock, closing }: Run, polling: Promise<void>): Promise<void> {
+  if (lock.lost !== undefined)
+    context.output.note(`kobe: the run starts nothing more, and lets its commands finish: ${lock.lost}`)
+  const halted = Promise.all([engine.halt(), polling])
+  // Without the lock nothing can be written any more, so no answer is worth waiting for.
+  while (!(await Promise.race([halted, clock.after(TICK_MS)]))) if (!lock.isHeld) closing.abort()
+  while (engine.provider.isBusy()) await clock.after(TICK_MS)
+}
+
+/** The operation of a resumed run knows only the gaps since the resume. */
+export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
+  view: View,
+  { earlierGaps = [] }: RunRecord,
+): View {
+  const { gaps } = view
+  if (gaps === undefined || earlierGaps.length === 0) return view
+  return { ...view, gaps: { ...gaps, items: [...earlierGaps, ...(gaps.items ?? [])] } }
+}
+
+/** Resolves when no command is running any more, with the operation if it has ended. */
+export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
+  const { context, request, cluster, engine, ending, lock, store } = run
+  const presenter = createPresenter(context, {
+    forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
+    footer: 'Ctrl-C stops after the nodes in progress.',
+    command: request.commandTitle ?? basename(request.command[0] ?? ''),
+    remarkOn: (node) => (engine.hasRebooted(node) ? 'rebooted' : undefined),
+  })
+  const [stopListening, mustGiveUp, stopped] = [listenForSignals(run), watchLock(run), new AbortController()]
+  let lastNote = ''
+  await engine.begin((_about, { type, reason, message }) => {
+    // A node's failure is also that of the operation.
+    if (message !== lastNote) presenter.note({ reason, message, level: type === 'Warning' ? type : 'Info' })
+    lastNote = message
+  })
+  const polling = keepPolling(run, stopped.signal)
+  let [version, view]: [string | undefined, OperationView | undefined] = [undefined, undefined]
+  const show = (): void => {
+    const { operation } = engine
+    if (operation === undefined || operation.metadata.resourceVersion === version) return
+    version = operation.metadata.resourceVersion
+    // That remedy names commands of a server. How to continue a run is known only once it has cleaned up.
+    const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
+    view = { ...withEarlierGaps(own, store.record), cluster: cluster.context }
+    presenter.operation(view)
+  }
+  while (!engine.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {
+    if (context.signal.aborted && !engine.operation?.spec.cancel) await engine.cancel()
+    await clock.after(TICK_MS / 5)
+    show()
+  }
+  stopped.abort()
+  await windDown(run, polling)
+  stopListening()
+  show()
+  const ended = engine.isOver ? view : undefined
+  await presenter.done(ended)
+  return ended
+}

@@ -1,0 +1,116 @@
+/** The options of `kobe node maintain`. */
+
+import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
+import type { OptionDefinition } from '../../../define-command.ts'
+import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
+import { SCOPE_OPTIONS } from '../../../nodes/rollout-options.ts'
+
+export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
+
+export const ASK_TIMEOUT = '1m'
+
+/** Options of `kobe node rollout` that cannot work here, and why. */
+export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {
+  '--if-required':
+    "only Kobe's pods can see a node's marker file; --only-if, --if-condition and --if-annotation work without them",
+  '--ignore-locks': "only Kobe's pods can see package locks, so none are checked",
+  '--skip-check': 'a run has only the checks that you give it; to resume without them, add --without-checks',
+  '--discard-volume': 'no machine is terminated',
+}
+
+function adapted(option: OptionDefinition): OptionDefinition {
+  const why = REFUSED_OPTIONS[option.flags.split(' ')[0] ?? '']
+  return {
+    ...option,
+    hidden: why !== undefined,
+    description: why ? `refused: ${why}` : option.description.replace('the maxUnavailable of the group', '1'),
+  }
+}
+
+const repeated = (flags: string, what: string): OptionDefinition => ({
+  flags,
+  description: `${what}; may be repeated`,
+  repeatable: true,
+})
+
+export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '-y, --yes', description: 'do not ask; required without a terminal' },
+  { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
+  {
+    flags: '--reboots',
+    description: 'the command reboots every node: wait for a new boot ID',
+  },
+  { flags: '--no-reboots', description: 'with --resume: withdraw an earlier --reboots' },
+  {
+    flags: '--settle-time <duration>',
+    description: `without --reboots: how long the first node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
+  },
+  {
+    flags: '--settle-every-node',
+    description: 'give every node the settle time, for a command that reboots only some',
+  },
+  {
+    flags: '--only-if <command>',
+    description: 'ask this command first for each node: exit code 0 takes the node, and 1 skips it',
+  },
+  repeated('--healthy-if <command>', 'a check of your service, which must exit with 0 throughout the run'),
+  repeated(
+    '--next-if <command>',
+    'a check that must exit with 0 before the next node goes; with {node} or {address}, it checks each node after its turn',
+  ),
+  {
+    flags: '--recovery-timeout <duration>',
+    description: `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT}, or ${DEFAULT_NODE_CHECK_TIMEOUT} if it checks each node)`,
+  },
+  { flags: '--without-checks', description: 'with --resume: go on although checks of the run are not given again' },
+  {
+    flags: '--ask-timeout <duration>',
+    description: `time for each call of --only-if, --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
+  },
+  { flags: '--skip-host-check', description: 'do not check that a play of ansible-playbook reaches each node' },
+  {
+    flags: '--soak <duration>',
+    description:
+      'how long a moved pod must stay Ready on a patched node before others follow (default: 1m with --healthy-if, otherwise a tenth of the time of a node and at most 30s)',
+  },
+  {
+    flags: '--until <time>',
+    description: 'start no command after this time or duration, such as 05:30 or 2h; --resume does the rest',
+  },
+  {
+    flags: '--command-timeout <duration>',
+    description: `end the command after this long (default: ${RUN_DEFAULTS.commandTimeout})`,
+  },
+  {
+    flags: '--node-timeout <duration>',
+    description: `time for a node to be drained and to come back, without its command (default: ${RUN_DEFAULTS.nodeTimeout})`,
+  },
+  {
+    flags: '--drain-timeout <duration>',
+    description: 'fail a drain after this long (default: 5m, and longer while it makes progress)',
+  },
+  {
+    flags: '--load-balancer-delay <duration>',
+    description: 'least time between the cordon and the command, as in drain.loadBalancerDelay',
+  },
+  {
+    flags: '--report <file>',
+    description:
+      'write the timeline to this file, also after a failure: JSON if it ends with .json, otherwise Markdown',
+    complete: 'file',
+  },
+  { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
+  repeated('--retry <node>', 'with --resume: run the command again for this unfinished, suspect or finished node'),
+  repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
+  { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
+  repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
+  ...SCOPE_OPTIONS.map(adapted),
+  repeated('--if-condition <type>', 'only nodes where this condition is True, or that request a restart'),
+  repeated('--if-annotation <key>', 'only nodes with this annotation, or that request a restart'),
+  { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },
+  {
+    flags: '--allow-unready-workers',
+    description: 'go on beside NotReady workers, within --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
+  },
+  ...[...OVERRIDE_OPTIONS, ALLOW_TAINT_OPTION, { flags: '--if-required', description: '' }].map(adapted),
+]

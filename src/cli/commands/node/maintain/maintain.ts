@@ -1,0 +1,215 @@
+/** `kobe node maintain` and `kobe node retire`: they connect, plan, ask, and then hand over to `follow-run.ts`. */
+
+import { existsSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { delimiter } from 'node:path'
+import type { Node } from '../../../../api/builtin/node.ts'
+import { parseDuration } from '../../../../api/duration.ts'
+import { hasReadyCondition } from '../../../../api/node-facts.ts'
+import { errorMessage } from '../../../../base/error-message.ts'
+import { plural } from '../../../../base/plural.ts'
+import { nodesByName } from '../../../../core/maintain/node-changes.ts'
+import { describeRight, RUN_RIGHTS } from '../../../../core/maintain/rights.ts'
+import { untouchableNodes, valuesOf } from '../../../../core/maintain/targets.ts'
+import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import { systemClock as clock } from '../../../../kube/clock.ts'
+import { clientsWith } from '../../../../operator/connect-cluster.ts'
+import { deniedRights } from '../../../../operator/doctor/examination.ts'
+import { Engine } from '../../../../operator/maintain/engine.ts'
+import { listNodes, reopenNodes } from '../../../../operator/maintain/node-marks.ts'
+import { RunLock } from '../../../../operator/maintain/run-lock.ts'
+import { RunStore, readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { randomHex } from '../../../../operator/random-hex.ts'
+import type { CommandContext, CommandInput } from '../../../define-command.ts'
+import { type ClusterChoice, clusterChoice } from '../kubeconfig-options.ts'
+import { EXIT, type ExitCode, UserError } from '../../../user-error.ts'
+import { clusterError, connectUserCluster, describeCluster, type UserCluster } from '../../../host/user-cluster.ts'
+import { abortRun } from './abort.ts'
+import { askOnlyIf, requirePlaysFor, warnOfShellSyntax } from './ask-nodes.ts'
+import { completePlan, plannedNodes, withLateReboots } from './complete-plan.ts'
+import { endRun, leftOutError } from './end-run.ts'
+import type { Run } from './follow-run.ts'
+import { followRun, troubleLog } from './follow-run.ts'
+import { requireProgram, runNodeCommand } from './node-command.ts'
+import { newRecord, recordToResume, refuseOtherCommand, refuseUnfinished } from './prepare.ts'
+import { askRequester, requireReportFile } from './report-file.ts'
+import { type MaintainRequest, parseRequest, parseRetirement } from './request.ts'
+import { RunChecks } from './run-checks.ts'
+import { isText, refusal, requireConsent, type Session, takeLock } from './session.ts'
+import { type Choice, questionOf, showPlan, warnWithoutPlaceholder } from './show-plan.ts'
+import { readSurroundings } from './surroundings.ts'
+
+const GRANT_RIGHTS = 'use an account with the roles in docs/reference/node-maintain.md'
+
+export const maintain = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
+  await runRequest(context, input, parseRequest(input))
+
+export const retire = async (context: CommandContext, input: CommandInput): Promise<ExitCode> =>
+  await runRequest(context, input, parseRetirement(input))
+
+export async function runRequest(
+  context: CommandContext,
+  input: CommandInput,
+  request: MaintainRequest,
+): Promise<ExitCode> {
+  const { output, signal } = context
+  requireProgram(request.command, context.cwd)
+  requireProgram(request.onlyIf ?? [], context.cwd)
+  for (const { name, command } of request.checks) {
+    requireProgram(command, context.cwd)
+    warnOfShellSyntax(context, name, command)
+  }
+  requireReportFile(request, context.cwd)
+  const closing = new AbortController()
+  const choice = clusterChoice(context, input)
+  const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
+  const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
+  const session = { context, request, cluster, lock, closing }
+  // A process that has taken the lock needs its connection to finish.
+  signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
+  if (isText(context)) output.line(describeCluster(cluster))
+  try {
+    await requireRights(session)
+    if (request.mode !== 'start' && !request.isDryRun) await takeLock(session)
+    const stored = await readRun(cluster.client)
+    refuseOtherCommand(request, stored)
+    if (request.mode === 'abort') return await abortRun(session, stored)
+    return await planAndRun(session, stored, new RunChecks(session, clusterVariables(choice, cluster)))
+  } catch (error) {
+    if (!lock.wasAcquired) signal.throwIfAborted()
+    throw clusterError(cluster, error, GRANT_RIGHTS)
+  } finally {
+    await lock.release().catch((error) => output.note(`kobe: the lock is left to expire: ${errorMessage(error)}`))
+    closing.abort()
+  }
+}
+
+/** Without these, a check that calls kubectl would judge the current context, which may be another cluster. */
+function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: UserCluster): Record<string, string> {
+  const usesPod = mayUsePod && !files.some((file) => existsSync(file))
+  return usesPod ? {} : { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: context }
+}
+
+async function requireRights({ cluster, context: { signal } }: Session): Promise<void> {
+  const denied = await deniedRights(cluster.client, RUN_RIGHTS, { signal })
+  if (denied.length === 0) return
+  throw new UserError(`the user of context ${cluster.context} lacks ${plural(denied.length, 'right')}`, {
+    why: `it may not ${denied.map(describeRight).join(', ')}`,
+    fix: GRANT_RIGHTS,
+    exitCode: EXIT.auth,
+  })
+}
+
+async function planAndRun(session: Session, stored: StoredRun | undefined, checks: RunChecks): Promise<ExitCode> {
+  const { context, request, cluster, lock } = session
+  const nodes = await listNodes(cluster.client)
+  const record = request.mode === 'start' ? newRecord(request, stored, nodes) : recordToResume(request, stored, nodes)
+  const store = new RunStore(cluster.client, lock, record, stored)
+  const ending = new AbortController()
+  const task = {
+    command: request.command,
+    timeoutMs: parseDuration(record.options.commandTimeout) ?? 0,
+    signal: ending.signal,
+  }
+  const log = troubleLog(session)
+  const engine = await Engine.start({
+    store,
+    clock,
+    log,
+    target: cluster.client,
+    clientAt: clientsWith(cluster.credentials),
+    leftOut: untouchableNodes(nodes, await readSurroundings(context.env, cluster.server)),
+    until: request.until,
+    retried: request.retry,
+    checks,
+    run: async (node) =>
+      task.command.length === 0
+        ? 0
+        : await runNodeCommand(context, { ...task, values: valuesOf(node, request.verb === 'retire') }),
+  })
+  lock.reconnect = () => {
+    cluster.client.disconnect()
+    return engine.relist()
+  }
+  try {
+    const { plan: planned, skipped } = await makePlan({ ...session, engine, store }, nodes)
+    const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
+    request.requireRunnable?.(plan)
+    await showPlan(session, engine, { plan, skipped }, record)
+    warnWithoutPlaceholder(session)
+    if (needsHealthyService(request, plan)) await checks.requireHealthyService()
+    if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
+    const requester = await askRequester(session)
+    if (!(await claim({ ...session, store, checks }, plan, nodes))) return EXIT.ok
+    const run = { ...session, engine, store, ending, log, skipped, checks }
+    return await endRun(run, await followRun(run, context.quiet ? [] : plan.notes), requester)
+  } finally {
+    await engine.close()
+    await checks.ended()
+  }
+}
+
+/** A resume may have to repair the very node that makes the check fail. */
+const needsHealthyService = ({ mode }: Session['request'], { refused, totalNodes }: RolloutPlan): boolean =>
+  mode === 'start' && refused === undefined && totalNodes > 0
+
+const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
+
+/** The planner decides which nodes are chosen, so with `--only-if` it plans twice. */
+async function makePlan(run: Session & Pick<Run, 'engine' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+  const { context, request, engine, store } = run
+  const byName = nodesByName(nodes)
+  const nodesOf = (names: readonly string[]): Node[] => names.flatMap((name) => byName.get(name) ?? [])
+  let planned = await engine.plan(context.signal)
+  const chosen = planned.refused === undefined ? chosenNodes(planned) : []
+  const skipped = request.onlyIf === undefined ? [] : await askOnlyIf(run, request.onlyIf, nodesOf(chosen))
+  if (skipped.length > 0) {
+    const names = new Set(skipped.map(({ node }) => node))
+    store.record = { ...store.record, nodes: chosen.filter((name) => !names.has(name)) }
+    planned = await engine.plan(context.signal)
+  }
+  const plan = completePlan({ plan: planned, request, record: store.record, nodes })
+  if (plan.refused === undefined) await requirePlaysFor(run, nodesOf(plannedNodes(plan)))
+  return { plan, skipped }
+}
+
+function requireAccepted({ refused }: RolloutPlan): void {
+  if (refused !== undefined)
+    throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
+}
+
+/** Asks, takes the lock and stores the record. Returns false if there is nothing to do. */
+async function claim(
+  session: Session & Pick<Run, 'store' | 'checks'>,
+  plan: RolloutPlan,
+  nodes: readonly Node[],
+): Promise<boolean> {
+  const { context, request, cluster, store, checks } = session
+  const isNew = request.mode === 'start'
+  const leftOut = plan.leftOut.map(({ node }) => node)
+  requireAccepted(plan)
+  if (isNew && plan.totalNodes === 0) {
+    if (leftOut.length > 0)
+      throw leftOutError(leftOut, plan.leftOut.map(({ node, message }) => `${node}: ${message}`).join('; '))
+    return false
+  }
+  await requireConsent(session, questionOf(session, plan))
+  if (isNew) {
+    // Such a check may start a pod, so it runs only after the user has agreed. A node that is down could not pass it.
+    const byName = nodesByName(nodes)
+    await checks.requireWorkingNodeChecks(
+      plannedNodes(plan)
+        .flatMap((name) => byName.get(name) ?? [])
+        .find(hasReadyCondition),
+    )
+    await takeLock(session)
+    refuseUnfinished(await readRun(cluster.client))
+    store.record = { ...store.record, nodes: chosenNodes(plan) }
+  }
+  // An operator may have begun while the question was open.
+  requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
+  context.signal.throwIfAborted()
+  await store.save()
+  await reopenNodes(cluster.client, request.retry)
+  return true
+}

@@ -1,0 +1,134 @@
+/** Everything that can refuse a run before it changes a node. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { formatTimestamp } from '../../../../api/timestamp.ts'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { plural } from '../../../../base/plural.ts'
+import { describeOutcome, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
+import { doubtedNodes, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import {
+  type CommandRecord,
+  finishedCount,
+  RUN_OBJECT,
+  type RunRecord,
+  unfinishedCommands,
+} from '../../../../core/maintain/record.ts'
+import { resumedRecord } from '../../../../core/maintain/resume.ts'
+import { isSubjectOf } from '../../../../core/maintain/retirement-stage.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { sameStatus } from '../../../../core/status-equality.ts'
+import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
+import { randomHex } from '../../../../operator/random-hex.ts'
+import { RUN_DEFAULTS } from './maintain-options.ts'
+import { usageError } from '../../../user-error.ts'
+import type { MaintainRequest } from './request.ts'
+import { chooseNodes, refuseSuspects, withStoredRetirement } from './retirement.ts'
+import { howToRepair, refusal } from './session.ts'
+
+const verbOf = ({ options }: RunRecord): MaintainRequest['verb'] => (options.retirement ? 'retire' : 'maintain')
+
+/** The two commands share one record, but neither knows how to finish a run of the other. */
+export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun | undefined): void {
+  if (stored?.record === undefined || verbOf(stored.record) === verb) return
+  const other = `kobe node ${verbOf(stored.record)}`
+  throw refusal(
+    `this cluster has an unfinished run of \`${other}\``,
+    `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
+    `if it is no longer running, continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
+  )
+}
+
+export function refuseUnfinished(stored: StoredRun | undefined): void {
+  if (stored === undefined) return
+  const record = readable(stored)
+  throw refusal(
+    'this cluster has an unfinished run',
+    `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes have had their turn; ${stored.writer} worked on it last`,
+    'if it is no longer running, continue it with --resume or give it up with --abort',
+  )
+}
+
+function readable({ record }: StoredRun): RunRecord {
+  if (record !== undefined) return record
+  const why = `the ConfigMap ${RUN_OBJECT.namespace}/${RUN_OBJECT.name} was edited, or is from another version of Kobe`
+  throw refusal('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
+}
+
+export function newRecord(request: MaintainRequest, stored: StoredRun | undefined, nodes: readonly Node[]): RunRecord {
+  const { verb, options, selection } = request
+  refuseUnfinished(stored)
+  return omitUndefined({
+    id: `${verb}-${randomHex(4)}`,
+    startedAt: formatTimestamp(Date.now()),
+    options: { ...RUN_DEFAULTS, ...options },
+    selection,
+    nodes: verb === 'retire' ? chooseNodes(request, nodes) : undefined,
+    commands: new Map(),
+  })
+}
+
+/** Checks are never stored, so a resume that lacks them would go on to the next node without anybody noticing. */
+function requireChecksAgain({ options, dropsChecks }: MaintainRequest, record: RunRecord): void {
+  const given: Readonly<Record<string, number>> = options.checks ?? {}
+  const missing = Object.entries(record.options.checks ?? {}).filter(([option, count]) => (given[option] ?? 0) < count)
+  if (missing.length === 0 || dropsChecks) return
+  throw refusal(
+    'the unfinished run has checks that this command line lacks',
+    `it has ${missing.map(([option, count]) => `${plural(count, 'check')} of ${option}`).join(' and ')}, and Kobe does not store their commands`,
+    'give them again, or add --without-checks',
+  )
+}
+
+function refuseDeleted(record: RunRecord, nodes: readonly Node[]): void {
+  const exists = (name: string, command: CommandRecord): boolean =>
+    nodes.some((node) => node.metadata.name === name && isSubjectOf(command, node))
+  const [name, command] = unfinishedCommands(record).find((entry) => !exists(...entry)) ?? []
+  if (command === undefined) return
+  const [why, fix] = command.retirement
+    ? [describeOutcome(command), `make sure that its machine is gone too, and add --assume-done ${name}`]
+    : [
+        'the command may be removing nodes, which is the job of `kobe node retire`',
+        `wait until it has registered again, or go on without it with --assume-done ${name}`,
+      ]
+  throw refusal(`the Node ${name} was deleted during its turn`, why, fix)
+}
+
+export function recordToResume(
+  request: MaintainRequest,
+  stored: StoredRun | undefined,
+  nodes: readonly Node[],
+): RunRecord {
+  if (stored === undefined) throw refusal('this cluster has no unfinished run', undefined, 'start one without --resume')
+  const before = withFinishedNodes(readable(stored), nodes)
+  if (request.hasSelectors && !sameStatus(request.selection, before.selection))
+    throw usageError('the unfinished run has other selectors', 'remove them: a run keeps the nodes that it has chosen')
+  requireChecksAgain(request, before)
+  const open = [...unfinishedCommands(before).map(([name]) => name), ...doubtedNodes(before, nodes)]
+  const stray = [...request.retry.filter((name) => !before.commands.has(name)), ...request.assumeDone].find(
+    (name) => !open.includes(name),
+  )
+  if (stray !== undefined)
+    throw usageError(
+      `${stray} has no unfinished command, and is not suspect`,
+      `nodes that you can name: ${open.join(', ') || 'none'}; --retry also takes a node that is done; one that is still due needs no option`,
+    )
+  const record = resumedRecord(before, nodes, withStoredRetirement(request, before), Date.now())
+  if (record.options.retirement) refuseSuspects(record, nodes)
+  const suspects = doubtedNodes(record, nodes).filter((name) =>
+    nodes.some((one) => one.metadata.name === name && isSuspectOfRun(one)),
+  )
+  if (suspects.length > 0)
+    throw refusal(
+      `the command has probably broken ${named(suspects)}`,
+      'the same command would probably break the next node too',
+      howToRepair(suspects, record),
+    )
+  refuseDeleted(record, nodes)
+  const unknown = unfinishedCommands(record).filter(([, command]) => mayStillRun(command))
+  if (unknown.length === 0) return record
+  throw refusal(
+    'a command of this run may still be running',
+    unknown.map(([name, command]) => `${name}: ${describeOutcome(command)}`).join('; '),
+    `check the node, and ${stored.writer}; then add ${unknown.map(([name]) => `--retry ${name} or --assume-done ${name}`).join(', and ')}`,
+  )
+}

@@ -1,0 +1,97 @@
+/** The report of a run: for `--report`, and for a later `kobe node report` on this machine. */
+
+import { accessSync, constants, statSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { basename, dirname, resolve } from 'node:path'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { KobeError } from '../../../../client/errors.ts'
+import { saveFile, writing } from '../../../../client/save-file.ts'
+import { operationReport } from '../../../../http/operations/operation-report.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import { markdownReport } from '../report/markdown-report.ts'
+import type { RunReport } from '../report/run-report.ts'
+import { keptReportPath } from '../report/run-report.ts'
+import { usageError } from '../../../user-error.ts'
+import type { Run } from './follow-run.ts'
+import { withEarlierGaps } from './follow-run.ts'
+import type { MaintainRequest } from './request.ts'
+import type { RunResult } from './run-result.ts'
+import { describeCounts } from './run-result.ts'
+import type { Session } from './session.ts'
+
+/** Fails before any node is touched. */
+export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: string): void {
+  if (reportFile === undefined) return
+  const path = resolve(cwd, reportFile)
+  const stats = writing(path, () => statSync(path, { throwIfNoEntry: false }))
+  if (stats?.isDirectory()) throw usageError(`--report ${reportFile} is a folder`, 'name a file')
+  if (stats?.isFile() && stats.size > 0 && mode === 'resume')
+    throw usageError(
+      `--report ${reportFile} exists, and a resume does not overwrite an earlier report`,
+      'name another file',
+    )
+  writing(path, () => accessSync(stats ? path : dirname(path), constants.W_OK))
+}
+
+/** Who the cluster takes the user for. Kubernetes tells that since 1.28. */
+export async function askRequester({ cluster, context: { signal } }: Session): Promise<string> {
+  const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
+  const answer = await cluster.client
+    .raw('POST', `/apis/${review.apiVersion}/selfsubjectreviews`, review, { signal })
+    .catch((error: unknown) => {
+      if (!isKubeError(error)) throw error
+    })
+  const user = (answer as { status?: { userInfo?: { username?: string } } } | undefined)?.status?.userInfo?.username
+  return `${user ?? `the user of context ${cluster.context}`} on ${hostname()}`
+}
+
+/** Returns why the file could not be written. That must not hide the run's result. */
+function trySave(path: string, text: string): string | undefined {
+  try {
+    saveFile(path, text)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof KobeError)) throw error
+    return `${error.message} (${error.why})`
+  }
+}
+
+/** `result` is absent if the run could not clean up. `remedy` replaces that of the operation, which names commands of a server. */
+export async function writeReport(
+  { context, request, cluster, engine, store }: Run,
+  requestedBy: string,
+  result: RunResult | undefined,
+  remedy: string | undefined,
+): Promise<void> {
+  const { verb, reportFile, command } = request
+  if (engine.operation === undefined) return
+  const whole = operationReport(engine.operation, await engine.timeline(), Date.now())
+  const { id, startedAt } = store.record
+  const report: RunReport = {
+    ...whole,
+    operation: omitUndefined({
+      ...withEarlierGaps(whole.operation, store.record),
+      cluster: cluster.context,
+      startedAt,
+      requestedBy,
+      remedy,
+    }),
+    // Its arguments may be secret.
+    request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${command[0] ? `, and run ${basename(command[0])} for it` : ''}`,
+    omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
+    ...(result && { counts: describeCounts(result), systems: result.systems }),
+  }
+  saveReport(context, report, id, reportFile)
+}
+
+function saveReport(context: Run['context'], report: RunReport, id: string, reportFile: string | undefined): void {
+  const json = `${JSON.stringify(report, null, 2)}\n`
+  const notKept = trySave(keptReportPath(context, id), json)
+  if (reportFile === undefined) {
+    if (notKept !== undefined) context.output.hint(`the report is not kept: ${notKept}`)
+    return
+  }
+  const text = reportFile.endsWith('.json') ? json : markdownReport(report)
+  const problem = trySave(resolve(context.cwd, reportFile), text)
+  if (problem !== undefined) context.output.note([`kobe: ${problem}, so here is the report:`, ...text.split('\n')])
+}

@@ -1,0 +1,185 @@
+/** Reads the command line of `kobe node maintain` or `kobe node retire`. */
+
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
+import { splitWords } from '../../../../base/split-words.ts'
+import type { RunCheck } from '../../../../core/maintain/checks.ts'
+import type { RunOptions, RunRecord } from '../../../../core/maintain/record.ts'
+import type { Resumption } from '../../../../core/maintain/resume.ts'
+import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
+import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../../define-command.ts'
+import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
+import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
+import { usageError } from '../../../user-error.ts'
+import { parseUntil } from './until-option.ts'
+
+export interface MaintainRequest extends Resumption {
+  readonly verb: 'maintain' | 'retire'
+  readonly mode: 'start' | 'resume' | 'abort'
+  readonly command: readonly string[]
+  /** What the output calls a command that the user has not typed. */
+  readonly commandTitle?: string | undefined
+  /** Throws if the caller does not want this plan to run. */
+  readonly requireRunnable?: (plan: RolloutPlan) => void
+  /** The words of `--only-if`. Like the command, they are never stored. */
+  readonly onlyIf: readonly string[] | undefined
+  /** The commands of `--healthy-if` and `--next-if`. They are never stored either. */
+  readonly checks: readonly RunCheck[]
+  /** Whether a resume may have fewer checks than its run. */
+  readonly dropsChecks: boolean
+  readonly askTimeout: string
+  readonly checksHosts: boolean
+  /** Epoch milliseconds. It holds for this process only. */
+  readonly until: number | undefined
+  readonly hasSelectors: boolean
+  readonly selection: RunRecord['selection']
+  readonly reportFile: string | undefined
+  readonly isDryRun: boolean
+  readonly isConfirmed: boolean
+}
+
+const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation']
+
+function refuseStrayOptions({ options, rest }: CommandInput, retires: boolean): void {
+  const given = (names: readonly string[]): string | undefined =>
+    names.filter((name) => options[name] !== undefined).map(flagOf)[0]
+  const isRefused = (name: string): boolean => flagOf(name) in REFUSED_OPTIONS && !(retires && name === 'discardVolume')
+  const refused = given(Object.keys(options).filter(isRefused))
+  if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
+  const decision = given(['retry', 'assumeDone', 'withoutChecks'])
+  if (decision && !options['resume']) throw usageError(`${decision} needs --resume`, 'add that option')
+  const besideAbort =
+    given(['resume', 'report', 'onlyIf', 'healthyIf', 'nextIf', 'until', 'replace', ...(retires ? [] : SELECTORS)]) ??
+    (rest.length > 0 && 'a command')
+  if (options['abort'] && besideAbort)
+    throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
+}
+
+function requireCommand({ options, rest }: CommandInput, example: string): void {
+  if (!rest[0] && !options['abort'] && !options['dryRun'])
+    throw usageError('the command is missing', `add it after \`--\`, as in \`kobe node ${example}\``)
+}
+
+function refuseContradictions(input: CommandInput): void {
+  const { options } = input
+  if (options['reboots'] && options['settleEveryNode'])
+    throw usageError(
+      '--settle-every-node has no effect with --reboots, which waits for every reboot',
+      'remove one of them',
+    )
+  if (options['recoveryTimeout'] && !options['nextIf'])
+    throw usageError('--recovery-timeout has no effect without --next-if', 'remove it, or add a check')
+  const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
+  if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
+}
+
+export const durationOrZero = (input: CommandInput, name: string): string | undefined =>
+  /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
+
+const EXAMPLES = {
+  '--only-if': 'ssh {node} test -f /var/run/reboot-required',
+  '--healthy-if': './p99-below 300ms',
+  '--next-if': './probe {node}',
+}
+
+function wordsOf(option: keyof typeof EXAMPLES, line: string): string[] {
+  const words = splitWords(line)
+  if (words?.[0]) return words
+  throw usageError(
+    `${option} ${words === undefined ? 'has a quote that is not closed' : 'names no program'}`,
+    `write it like ${option} '${EXAMPLES[option]}'`,
+  )
+}
+
+function onlyIfOf(input: CommandInput): string[] | undefined {
+  const line = stringOption(input, 'onlyIf')
+  return line === undefined || input.options['resume'] ? undefined : wordsOf('--only-if', line)
+}
+
+/** A ManagedCluster has the same limit. */
+const MAX_CHECKS = 32
+
+function checksOf(input: CommandInput): RunCheck[] {
+  const given = (option: keyof typeof EXAMPLES, lines: readonly string[], role: RunCheck['role']): RunCheck[] =>
+    lines.map((line, index) => ({
+      name: lines.length === 1 ? option : `${option} #${index + 1}`,
+      role,
+      command: wordsOf(option, line),
+    }))
+  const service = given('--healthy-if', listOption(input, 'healthyIf'), 'Service')
+  if (service.some(({ command }) => command.some(hasPlaceholder)))
+    throw usageError(
+      '--healthy-if checks a service, so it cannot use {node} or {address}',
+      'to check each node after its turn, use --next-if',
+    )
+  const all = [...service, ...given('--next-if', listOption(input, 'nextIf'), 'Recovery')]
+  if (all.length > MAX_CHECKS)
+    throw usageError(`a run can have at most ${MAX_CHECKS} checks`, 'join some of them in one script')
+  return all
+}
+
+function countChecks(input: CommandInput): RunOptions['checks'] {
+  const counts = {
+    '--healthy-if': listOption(input, 'healthyIf').length,
+    '--next-if': listOption(input, 'nextIf').length,
+  }
+  return Object.values(counts).some(Boolean) || input.options['withoutChecks'] ? counts : undefined
+}
+
+export function parseRetirement(input: CommandInput): MaintainRequest {
+  const request = parseRequest(input, 'retire')
+  const replaces = input.options['replace'] === true
+  if (replaces) requireCommand(input, 'retire --label image=v1 --replace -- ./terminate.sh {machine}')
+  if (request.mode === 'start' && !request.hasSelectors)
+    throw usageError('no nodes are chosen', 'add --label, --zone or --node, as in `kobe node retire --label pool=old`')
+  if (request.checks.some(({ command }) => command.some((word) => hasPlaceholder(word) || word.includes('{machine}'))))
+    throw usageError(
+      'a check cannot use {node}, {address} or {machine} here, because a retired node does not return',
+      'let it check the cluster or the service',
+    )
+  return { ...request, options: { ...request.options, retirement: { replaces, hasCommand: input.rest.length > 0 } } }
+}
+
+export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] = 'maintain'): MaintainRequest {
+  refuseStrayOptions(input, verb === 'retire')
+  if (verb === 'maintain') requireCommand(input, 'maintain -- ./patch.sh {node}')
+  refuseContradictions(input)
+  const flag = (name: string): boolean | undefined =>
+    input.options[name] === undefined ? undefined : input.options[name] === true
+  const { selector, groups = ['workers'], ...limits } = scopeOf(input)
+  const restart = restartOf({ ...input, options: { ...input.options, restart: true } })
+  return {
+    verb,
+    mode: (['abort', 'resume'] as const).find(flag) ?? 'start',
+    command: input.rest,
+    onlyIf: onlyIfOf(input),
+    checks: checksOf(input),
+    dropsChecks: flag('withoutChecks') === true,
+    askTimeout: durationText(input, 'askTimeout') ?? ASK_TIMEOUT,
+    checksHosts: !flag('skipHostCheck'),
+    until: parseUntil(stringOption(input, 'until'), Date.now()),
+    hasSelectors: SELECTORS.some((name) => input.options[name] !== undefined),
+    selection: omitUndefined({ selector, groups, restart }),
+    reportFile: stringOption(input, 'report'),
+    isDryRun: flag('dryRun') === true,
+    isConfirmed: flag('yes') === true,
+    retry: listOption(input, 'retry'),
+    assumeDone: listOption(input, 'assumeDone'),
+    options: omitUndefined<Partial<RunOptions>>({
+      ...limits,
+      commandTimeout: durationText(input, 'commandTimeout'),
+      nodeTimeout: durationText(input, 'nodeTimeout'),
+      hasNodeTimeout: input.options['nodeTimeout'] !== undefined || undefined,
+      soak: durationOrZero(input, 'soak'),
+      checks: countChecks(input),
+      recoveryTimeout: durationText(input, 'recoveryTimeout'),
+      settleEveryNode: flag('settleEveryNode'),
+      drainTimeout: durationText(input, 'drainTimeout'),
+      settleTime: durationOrZero(input, 'settleTime'),
+      loadBalancerDelay: durationOrZero(input, 'loadBalancerDelay'),
+      reboots: flag('reboots'),
+      force: flag('force'),
+      allowUnreadyWorkers: flag('allowUnreadyWorkers'),
+    }),
+  }
+}

@@ -1,0 +1,116 @@
+/** What `kobe node retire` checks and says, beside what it shares with `kobe node maintain`. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { zoneOf } from '../../../../api/node-facts.ts'
+import type { NodeSelector } from '../../../../api/v1alpha1/managed-cluster.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { isChosen, isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import {
+  hasHadCommand,
+  hasRetiredMark,
+  isRetired,
+  matchesSelector,
+  nodesToRetire,
+} from '../../../../core/maintain/retired-nodes.ts'
+import { isSubjectOf } from '../../../../core/maintain/retirement-stage.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { usageError } from '../../../user-error.ts'
+import type { MaintainRequest } from './request.ts'
+import { refusal } from './session.ts'
+
+const namesOf = (nodes: readonly Node[]): string[] => nodes.map(({ metadata }) => metadata.name)
+
+/** A replacement may have the name of a chosen node. */
+function isChosenNode(record: RunRecord, node: Node): boolean {
+  const command = record.commands.get(node.metadata.name)
+  return command === undefined ? isChosen(record, node.metadata.name) : isSubjectOf(command, node)
+}
+
+/** Returns no node if a name is unknown or nothing matches. The plan then says why. */
+export function chooseNodes({ selection: { selector = {} } }: MaintainRequest, nodes: readonly Node[]): string[] {
+  const matching = nodes.filter((node) => matchesSelector(selector, node))
+  if (matching.length > 0 && matching.every(hasHadCommand))
+    throw refusal(
+      `an earlier run has already retired ${named(namesOf(matching))}`,
+      'its command has run for each of them',
+      'delete those Nodes once their machines are gone, or return them to service with --abort and the same selector',
+    )
+  const isKnown = (name: string): boolean => nodes.some(({ metadata }) => metadata.name === name)
+  const isUsed = (zone: string): boolean => nodes.some((node) => zoneOf(node) === zone)
+  return selector.names?.every(isKnown) === false || selector.zones?.every(isUsed) === false
+    ? []
+    : nodesToRetire(selector, nodes)
+}
+
+/** A resume keeps `--replace`. It may add a command, but without the earlier one, machines would be left running unnoticed. */
+export function withStoredRetirement(request: MaintainRequest, { options }: RunRecord): MaintainRequest {
+  const [stored, given] = [options.retirement, request.options.retirement]
+  if (stored === undefined || given === undefined) return request
+  if (given.replaces && !stored.replaces)
+    throw usageError('the unfinished run has no --replace', 'remove it, or give the run up with --abort')
+  if (stored.hasCommand && !given.hasCommand && !request.isDryRun)
+    throw refusal(
+      'the unfinished run has a command that this command line lacks',
+      'Kobe does not store the command',
+      'give it again after `--`',
+    )
+  const retirement = { ...stored, hasCommand: stored.hasCommand || given.hasCommand }
+  return { ...request, options: { ...request.options, retirement } }
+}
+
+export function howToReplaceSuspects(suspects: readonly string[], { options }: RunRecord): string {
+  const replacing = options.retirement?.replaces
+    ? `, and replace it with \`kobe node retire --replace ${suspects.map((name) => `--node ${name}`).join(' ')}\` and your command`
+    : ''
+  return `repair and uncordon ${named(suspects)}, or delete that Node, and continue with --resume; or give up with --abort${replacing}`
+}
+
+export function refuseSuspects(record: RunRecord, nodes: readonly Node[]): void {
+  const suspects = namesOf(nodes.filter(isSuspectOfRun))
+  if (suspects.length > 0)
+    throw refusal(
+      `moved pods have failed on ${named(suspects)}`,
+      'they would probably fail on other nodes of that kind too',
+      howToReplaceSuspects(suspects, record),
+    )
+}
+
+export interface RetirementResult {
+  /** The retired nodes that still exist. It is empty unless the run has succeeded. */
+  readonly deletable: readonly string[]
+  /** The workers that match the selector, but joined after the run had chosen its nodes. */
+  readonly joined: readonly string[]
+}
+
+export function retirementResult(record: RunRecord, nodes: readonly Node[], hasSucceeded: boolean): RetirementResult {
+  const isDone = (node: Node): boolean =>
+    isChosenNode(record, node) && isFinished(record.commands.get(node.metadata.name))
+  const isLate = (node: Node): boolean =>
+    matchesSelector(record.selection.selector ?? {}, node) && !isChosenNode(record, node) && !isRetired(node)
+  return { deletable: hasSucceeded ? namesOf(nodes.filter(isDone)) : [], joined: namesOf(nodes.filter(isLate)) }
+}
+
+const MOST_NAMED = 20
+
+/** Returns the last line of a retirement that has succeeded. */
+export function describeDeletable({ deletable, joined }: RetirementResult): string {
+  if (deletable.length === 0) return 'The emptied nodes are gone already.'
+  const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MOST_NAMED)}, which may have pods.`
+  return `The emptied nodes may be deleted: ${someOf(deletable, MOST_NAMED)}.${limit}`
+}
+
+/** Returns the nodes that `--abort` takes out of their retirement: those of the record, and retired ones that match the selector. */
+export function nodesToGiveBack(
+  selector: NodeSelector | undefined,
+  record: RunRecord | undefined,
+  nodes: readonly Node[],
+): Record<'givenBack' | 'commanded', string[]> {
+  const isSelected = (node: Node): boolean =>
+    selector !== undefined && matchesSelector(selector, node) && hasRetiredMark(node)
+  const own = nodes.filter((node) => isSelected(node) || (record !== undefined && isChosenNode(record, node)))
+  const isCommanded = (node: Node): boolean =>
+    hasHadCommand(node) ||
+    (record?.commands.has(node.metadata.name) === true && record.options.retirement?.hasCommand === true)
+  return { givenBack: namesOf(own), commanded: namesOf(own.filter(isCommanded)) }
+}

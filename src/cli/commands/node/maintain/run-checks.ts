@@ -1,0 +1,127 @@
+/** Runs the commands of `--healthy-if` and `--next-if`. Their output is shown here, and never reaches the planner or the cluster. */
+
+import { basename } from 'node:path'
+import type { Node } from '../../../../api/builtin/node.ts'
+import { parseDuration } from '../../../../api/duration.ts'
+import { describeEnding, judgesOneNode, type RunCheck } from '../../../../core/maintain/checks.ts'
+import type { CommandOutcome } from '../../../../core/maintain/record.ts'
+import { valuesOf } from '../../../../core/maintain/targets.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import { truncate } from '../../../../core/nodes/state/step-view.ts'
+import type { EngineChecks } from '../../../../operator/maintain/engine.ts'
+import type { CommandContext } from '../../../define-command.ts'
+import { runWithOutput } from './node-command.ts'
+import { isText, refusal, type Session } from './session.ts'
+
+interface CheckResult {
+  readonly check: RunCheck
+  readonly node: string | undefined
+  readonly outcome: CommandOutcome
+  /** The last line that is not empty, from stdout or stderr. */
+  readonly line: string
+}
+
+const titleOf = ({ check, node }: CheckResult): string =>
+  `${check.name} (${basename(check.command[0] ?? '')})${node === undefined ? '' : ` for ${node}`}`
+
+const describeFailure = (result: CheckResult): string =>
+  `${titleOf(result)}: ${describeEnding(result.outcome)}${result.line && `: ${result.line}`}`
+
+export class RunChecks implements EngineChecks {
+  readonly all: readonly RunCheck[]
+  readonly timeoutMs: number
+  readonly #context: CommandContext
+  readonly #env: Readonly<Record<string, string>>
+  /** Both are keyed by the title of a result. */
+  readonly #passes = new Map<string, boolean>()
+  readonly #lastFailures = new Map<string, CheckResult>()
+  readonly #calls = new Set<Promise<unknown>>()
+
+  /** `env` tells the checks which cluster the run works on. */
+  constructor({ context, request }: Session, env: Readonly<Record<string, string>>) {
+    this.all = request.checks
+    this.timeoutMs = parseDuration(request.askTimeout) ?? 0
+    this.#context = context
+    this.#env = env
+  }
+
+  readonly run: EngineChecks['run'] = async (check, node, signal) => {
+    const result = await this.#call(check, node, signal)
+    if (!signal.aborted) this.#show(result)
+    return result.outcome
+  }
+
+  /** Returns a sentence with the last line of each failed check that the message of the operation names. */
+  lastLinesFor(message: string): string[] {
+    return [...this.#lastFailures.values()]
+      .filter(({ check, node = '', line }) => line && message.includes(`${check.name} fails`) && message.includes(node))
+      .map((result) => `The last line of ${titleOf(result)} was: ${result.line}`)
+  }
+
+  /** Resolves when no check is running any more. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#calls)
+  }
+
+  /** Runs each service check once. @throws UserError if one fails */
+  async requireHealthyService(): Promise<void> {
+    const failures = await this.#failuresOf(({ role }) => role === 'Service', undefined)
+    if (failures !== '')
+      throw refusal(
+        'the run is refused, because a service check fails before any change',
+        failures,
+        'repair the service or the check; nothing was changed',
+      )
+  }
+
+  /** A check that fails for an unchanged node would make the first changed one suspect. @throws UserError if one fails */
+  async requireWorkingNodeChecks(node: Node | undefined): Promise<void> {
+    const failures = node && (await this.#failuresOf(judgesOneNode, node))
+    if (failures)
+      throw refusal(
+        'the run is refused, because a check fails for a node that is not changed yet',
+        failures,
+        'repair the node or the check; nothing was changed',
+      )
+  }
+
+  async #failuresOf(isDue: (check: RunCheck) => boolean, node: Node | undefined): Promise<string> {
+    const { output, signal } = this.#context
+    const due = this.all.filter(isDue)
+    if (due.length > 0 && isText(this.#context)) output.hint(`running ${named(due)}`)
+    const results = await Promise.all(due.map((check) => this.#call(check, node, signal)))
+    signal.throwIfAborted()
+    return results
+      .filter(({ outcome }) => outcome !== 0)
+      .map(describeFailure)
+      .join('; ')
+  }
+
+  async #call(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CheckResult> {
+    let line = ''
+    const values = node && valuesOf(node)
+    const task = { command: check.command, values, env: this.#env, timeoutMs: this.timeoutMs, signal }
+    const call = runWithOutput(this.#context, task, [
+      (text) => {
+        line = truncate(text.trim()) || line
+      },
+    ])
+    this.#calls.add(call)
+    const outcome = await call.finally(() => this.#calls.delete(call))
+    return { check, node: values?.node, outcome, line }
+  }
+
+  /** Prints a result only if the verdict has changed, because a check runs every few seconds. */
+  #show(result: CheckResult): void {
+    const { output, format } = this.#context
+    const { check, node, outcome, line } = result
+    const title = titleOf(result)
+    const passed = outcome === 0
+    const isChange = passed !== (this.#passes.get(title) ?? true)
+    this.#passes.set(title, passed)
+    if (!passed) this.#lastFailures.set(title, result)
+    if (!isChange) return
+    if (format === 'json') output.event({ event: 'check', check: check.name, node, passed, outcome, line })
+    else (isText(this.#context) ? output.line : output.note)(passed ? `${title} passes again` : describeFailure(result))
+  }
+}

@@ -1,0 +1,101 @@
+/** What a run says at its end. */
+
+import { plural } from '../../../../base/plural.ts'
+import type { OperationView } from '../../../../client/follow-operation.ts'
+import { mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import type { NodeChanges } from '../../../../core/maintain/node-changes.ts'
+import { titled } from '../../../../core/nodes/availability/records/interruptions.ts'
+import { namesOfOngoingGaps } from '../../../../core/nodes/gaps/report-gaps.ts'
+import { named } from '../../../../core/nodes/state/problem.ts'
+import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
+import { printResult } from '../../../terminal/live/watch-operation.ts'
+import { SYSTEM_COLUMNS, systemRow } from '../report/run-report.ts'
+import type { SkippedNode } from './ask-nodes.ts'
+import type { Run } from './follow-run.ts'
+import { describeDeletable } from './retirement.ts'
+import type { CordonedNode } from './session.ts'
+import { describeCordoned, isText, printCordoned } from './session.ts'
+
+export interface RunResult extends NodeChanges {
+  /** Only a retirement has it. */
+  readonly deletable?: readonly string[]
+  readonly done: readonly string[]
+  readonly notDone: readonly string[]
+  readonly suspects: readonly string[]
+  readonly skipped: readonly SkippedNode[]
+  readonly cordoned: readonly CordonedNode[]
+  /** The nodes from which the cluster did not let Kobe remove its marks. */
+  readonly unreleased: readonly UnreleasedNode[]
+  readonly resumable: boolean
+}
+
+export function describeCounts({ done, notDone, skipped, vanished, joined, deletable }: RunResult): string {
+  const sentences = [
+    `${done.length} of ${plural(done.length + notDone.length + vanished.length, 'node')} done`,
+    ...titled('Not done', notDone),
+    ...titled('Vanished', vanished),
+    ...titled(`Joined during the run, and not ${deletable ? 'retired' : 'maintained'}`, joined),
+    ...titled(
+      'Skipped by --only-if',
+      skipped.map(({ node }) => node),
+    ),
+  ]
+  return `${sentences.join('. ')}.`
+}
+
+export function printRunResult(run: Run, result: RunResult, ended: OperationView | undefined): void {
+  const { context } = run
+  const { output, format } = context
+  if (format === 'json') output.event({ event: 'result', ...result })
+  if (!isText(context)) return
+  // Ctrl-C also ends a `tee` behind Kobe.
+  if (context.isStdoutClosed?.()) {
+    output.note([ended?.result?.headline ?? [], describeCounts(result), result.cordoned.map(describeCordoned)].flat())
+    return
+  }
+  printSystems(context, result)
+  output.line()
+  printResult(context, ended)
+  // An operation that was cut short has no result, which would name these.
+  const down = ended === undefined ? namesOfOngoingGaps(run.engine.operation?.status?.gaps) : []
+  if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
+  output.say('', describeCounts(result))
+  printStillCordoned(run, result, ended)
+  if (ended?.phase !== 'Succeeded')
+    for (const { node, why } of result.unreleased) output.say('', `${node} keeps the marks of the run: ${why}`)
+  printRetired(run, result, ended)
+}
+
+function printRetired({ context: { output } }: Run, result: RunResult, ended: OperationView | undefined): void {
+  const { deletable, joined, done, resumable } = result
+  if (deletable === undefined || done.length === 0) return
+  if (ended?.phase === 'Succeeded' && !resumable) output.say('', describeDeletable({ deletable, joined }))
+  else output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
+}
+
+/** The error gives the cause of a node that has failed alone. */
+function printStillCordoned({ context, store }: Run, result: RunResult, ended: OperationView | undefined): void {
+  const [{ node = '' } = {}, another] = result.cordoned
+  const command = store.record.commands.get(node)
+  const isInError =
+    !another && ended?.phase === 'Failed' && ended.nodes.find(({ step }) => step === 'Failed')?.name === node
+  if (isInError && command && !mayStillRun(command)) context.output.line(`${node} stays cordoned.`)
+  else printCordoned(context, result.cordoned)
+}
+
+/** The table is too wide for most terminals, so nodes with the same versions share a sentence there. */
+function printSystems({ output, terminal, format }: Run['context'], { systems }: RunResult): void {
+  const rows = systems.map(systemRow)
+  if (terminal === undefined || format === 'wide') {
+    output.section(
+      SYSTEM_COLUMNS.map((title) => title.toUpperCase()),
+      rows,
+    )
+    return
+  }
+  const sentenceOf = ([, rebooted, kernel, image, runtime, kubelet]: readonly string[]): string =>
+    `${rebooted === 'yes' ? 'rebooted' : 'not rebooted'}; kernel ${kernel}, ${image}, ${runtime}, kubelet ${kubelet}`
+  if (rows.length > 0) output.line()
+  for (const [sentence, same] of Map.groupBy(rows, sentenceOf))
+    output.say('', `${same.map(([node]) => node).join(', ')}: ${sentence}`, 'faint')
+}

@@ -1,0 +1,120 @@
+/** What starting, resuming and aborting a run have in common. */
+
+import type { Node } from '../../../../api/builtin/node.ts'
+import { remedyFor } from '../../../../api/causes.ts'
+import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { describeOutcome, mayStillRun } from '../../../../core/maintain/command-stage.ts'
+import { isSuspectOfRun } from '../../../../core/maintain/node-changes.ts'
+import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
+import { isFinished, type RunRecord } from '../../../../core/maintain/record.ts'
+import { isRetired } from '../../../../core/maintain/retired-nodes.ts'
+import { systemClock } from '../../../../kube/clock.ts'
+import { isKubeError } from '../../../../kube/errors.ts'
+import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
+import type { RunLock } from '../../../../operator/maintain/run-lock.ts'
+import { requireYes } from '../../../terminal/choose.ts'
+import type { CommandContext } from '../../../define-command.ts'
+import { EXIT, UserError, usageError } from '../../../user-error.ts'
+import type { UserCluster } from '../../../host/user-cluster.ts'
+import type { MaintainRequest } from './request.ts'
+
+export interface Session {
+  readonly context: CommandContext
+  readonly request: MaintainRequest
+  readonly cluster: UserCluster
+  readonly lock: RunLock
+  /** Aborting it ends all requests, and a credential plugin that waits for a login. */
+  readonly closing: AbortController
+}
+
+export const isText = ({ format }: CommandContext): boolean => format !== 'json' && format !== 'yaml'
+
+export const refusal = (message: string, why: string | undefined, fix: string): UserError =>
+  new UserError(message, { why, fix, exitCode: EXIT.refused })
+
+export async function takeLock({ context: { signal, output }, lock }: Session): Promise<void> {
+  const holder = await lock.acquire(signal, (name) =>
+    output.hint(`${name} has the lock; waiting to see whether it is still running`),
+  )
+  if (holder !== undefined)
+    throw refusal(
+      'another run is working on this cluster',
+      `${holder} holds the lock`,
+      'wait until it has ended, or stop it there',
+    )
+}
+
+export async function requireConsent({ context, request }: Session, question: string): Promise<void> {
+  if (request.isConfirmed) return
+  if (context.ask === undefined)
+    throw usageError('nothing was changed, because there is no terminal to ask on', 'add --yes, before any `--`')
+  await requireYes(context, question)
+}
+
+const ATTEMPTS = 5
+const RETRY_MS = 300
+
+/** For the last writes, which no controller repeats. A Node may have changed meanwhile, or a token expired. */
+export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await act()
+    } catch (error) {
+      const mayPass = isKubeError(error, 'Conflict') || (isKubeError(error) && attempt < ATTEMPTS)
+      if (!mayPass || !lock.isHeld) throw error
+      await systemClock.after(RETRY_MS)
+    }
+  }
+}
+
+export const unreleasedError = ({ request }: Session, nodes: readonly UnreleasedNode[]): UserError =>
+  new UserError(`the cluster does not let Kobe remove its marks from ${someOf(nodes.map(({ node }) => node))}`, {
+    why: nodes[0]?.why,
+    fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`kobe node ${request.verb} ${request.verb === 'retire' && request.mode !== 'abort' ? '--resume' : '--abort'}\``,
+    exitCode: EXIT.operationFailed,
+  })
+
+export function howToRepair(suspects: readonly string[], { commands }: RunRecord): string {
+  const each = (flag: string): string => suspects.map((name) => `${flag} ${name}`).join(' ')
+  const done = [...commands].flatMap(([name, one]) => (isFinished(one) && !suspects.includes(name) ? name : []))
+  const others =
+    done.length === 0
+      ? ''
+      : ` the command has also run on ${someOf(done)}: add --retry for each that needs the correction;`
+  return `continue with --resume ${each('--retry')} and a corrected command;${others} if you have repaired it by hand or accept it as it is, use ${each('--assume-done')} in place of --retry; or give up with --abort`
+}
+
+export interface CordonedNode {
+  readonly node: string
+  readonly why: string
+}
+
+export function cordonedNodes(nodes: readonly Node[], record: RunRecord | undefined): CordonedNode[] {
+  return nodes
+    .filter(
+      (node) =>
+        staysCordoned(node, record) ||
+        isSuspectOfRun(node) ||
+        (node.spec?.unschedulable && !record?.options.retirement && record?.commands.has(node.metadata.name)),
+    )
+    .map((node) => ({ node: node.metadata.name, why: whyCordoned(node, record) }))
+}
+
+function whyCordoned(node: Node, record: RunRecord | undefined): string {
+  const { name } = node.metadata
+  const command = record?.commands.get(name)
+  if (isSuspectOfRun(node) && !staysCordoned(node, record))
+    return record?.options.retirement ? 'moved pods have failed on it' : 'its command has probably broken it'
+  if (command === undefined) return 'there is no record of its command'
+  if (isFinished(command) && isRetired(node)) return 'it is done, but `kobe node retire` has retired it'
+  if (isFinished(command))
+    return `it is done, but the cordon is not from this run, so no new pod has tried it; \`kubectl uncordon ${name}\` removes it`
+  return describeOutcome(command) + (mayStillRun(command) ? '; its work may still be going on' : '')
+}
+
+export const describeCordoned = ({ node, why }: CordonedNode): string => `${node} stays cordoned: ${why}`
+
+export function printCordoned({ output }: CommandContext, cordoned: readonly CordonedNode[]): void {
+  for (const one of cordoned) output.say('', describeCordoned(one))
+}

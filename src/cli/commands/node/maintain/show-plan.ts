@@ -1,0 +1,90 @@
+/** Prints the plan of a run, and words the question that follows it. */
+
+import { plural } from '../../../../base/plural.ts'
+import { shellQuoted } from '../../../../base/shell-quoted.ts'
+import { someOf } from '../../../../base/some-of.ts'
+import { type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'
+import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
+import type { PlannedMove, RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
+import { rolloutPlanView } from '../../../../http/clusters/rollout-plan-view.ts'
+import type { Engine } from '../../../../operator/maintain/engine.ts'
+import { printPlan } from '../../../nodes/plan-table.ts'
+import type { SkippedNode } from './ask-nodes.ts'
+import { plannedNodes } from './complete-plan.ts'
+import { isText, type Session } from './session.ts'
+
+export interface Choice {
+  readonly plan: RolloutPlan
+  readonly skipped: readonly SkippedNode[]
+}
+
+const asTyped = (word: string): string => (/^[\w./@:+=,{}-]+$/.test(word) ? word : shellQuoted(word))
+
+export function warnWithoutPlaceholder({ context, request: { verb, command, onlyIf = [] } }: Session): void {
+  if (verb === 'retire' && command.some((word) => word.includes('{machine}'))) return
+  for (const [what, words] of Object.entries({ 'the command': command, '--only-if': onlyIf }))
+    if (words.length > 0 && !words.some(hasPlaceholder))
+      context.output.note(
+        `kobe: ${what} has neither {node} nor {address}, so it does the same for every node unless it reads KOBE_NODE`,
+      )
+}
+
+function printSkipped(context: Session['context'], skipped: Choice['skipped']): void {
+  if (!isText(context) || skipped.length === 0) return
+  context.output.section(
+    ['SKIPPED BY --only-if', 'ITS LAST LINE ON STDERR'],
+    skipped.map(({ node, why }) => [node, why || '-']),
+  )
+  context.output.line()
+}
+
+export async function showPlan(
+  { context, request, cluster }: Session,
+  engine: Engine,
+  { plan, skipped }: Choice,
+  record: RunRecord,
+): Promise<void> {
+  const { output, format } = context
+  const view = { ...rolloutPlanView(plan, engine.cluster), cluster: cluster.context, server: cluster.server, skipped }
+  printSkipped(context, skipped)
+  const print = (subject?: Parameters<typeof printPlan>[2]): void => {
+    printMoves(context, plan.moves)
+    printPlan(context, view, subject)
+  }
+  if (request.isDryRun) return await output.result(view, () => print())
+  if (format === 'json') return output.event({ event: 'plan', plan: view })
+  if (plan.refused !== undefined || (request.isConfirmed && (context.quiet || format === 'yaml'))) return
+  print([
+    ['Cluster', `${cluster.context}, at ${cluster.server}`],
+    ['Command', request.commandTitle ?? request.command.map(asTyped).join(' ')],
+  ])
+  output.line()
+  for (const [name, { retry }] of unfinishedCommands(record).filter(([one]) => plannedNodes(plan).includes(one)))
+    output.line(`${name} goes first: its command ${retry ? 'runs' : 'does not run'} again.`)
+}
+
+const MOST_MOVES = 50
+
+function printMoves({ output, format }: Session['context'], moves: RolloutPlan['moves'] = []): void {
+  const shown = format === 'wide' ? moves : moves.slice(0, MOST_MOVES)
+  const placeOf = ({ to, unplaced }: PlannedMove): string =>
+    [someOf(to, format === 'wide' ? to.length : undefined), unplaced > 0 && `${unplaced} without a known place`]
+      .filter(Boolean)
+      .join('; ')
+  if (shown.length === 0) return
+  output.table(
+    ['WORKLOAD', 'PODS', 'EXPECTED ON'],
+    shown.map((move) => [move.workload, String(move.pods), placeOf(move)]),
+  )
+  if (shown.length < moves.length) output.line(`and ${moves.length - shown.length} more: -o wide lists all`)
+  output.line()
+}
+
+/** Without text output, no plan stands above the question, so the question names the cluster and the command. */
+export function questionOf({ context, request, cluster }: Session, { totalNodes }: RolloutPlan): string {
+  const isAlone = context.format === 'json'
+  const nodes = `${plural(totalNodes, 'node')}${isAlone ? ` of ${cluster.context}` : ''}`
+  const drain = request.verb === 'retire' ? `Empty ${nodes} for good` : `Drain ${nodes}`
+  const command = isAlone ? `\`${request.command.map(asTyped).join(' ')}\`` : 'the command'
+  return request.command.length === 0 ? `${drain}?` : `${drain}, and run ${command} for each?`
+}

@@ -1,0 +1,24 @@
+/** Finds out which machine this is, and which one the kubeconfig leads to. */
+import { lookup } from 'node:dns/promises'
+import { readFile } from 'node:fs/promises'
+import { hostname, networkInterfaces } from 'node:os'
+import { unbracketed } from '../../../../base/unbracketed.ts'
+import type { Environment } from '../../../../config.ts'
+import type { Surroundings } from '../../../../core/maintain/targets.ts'
+
+export async function readSurroundings({ nodeName }: Environment, server: string): Promise<Surroundings> {
+  const host = unbracketed(new URL(server).hostname)
+  // Behind a proxy the name may not resolve here, and only Linux has a boot ID.
+  const [resolved, bootId] = await Promise.all([
+    lookup(host, { all: true }).catch(() => []),
+    readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => undefined),
+  ])
+  // kube-proxy binds the addresses of Services to this interface, and those may be the addresses of other nodes.
+  const { 'kube-ipvs0': _services, ...interfaces } = networkInterfaces()
+  const addresses = Object.values(interfaces).flatMap((all = []) => all.filter(({ internal }) => !internal))
+  return {
+    own: [nodeName ?? hostname(), ...addresses.map(({ address }) => address)],
+    ownBootId: bootId?.trim(),
+    server: { host, addresses: resolved.map(({ address }) => address) },
+  }
+}

@@ -1,0 +1,39 @@
+/** The options of `kobe node retire`. They are those of `kobe node maintain`, except for the ones about a node's return. */
+
+import { DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
+import type { OptionDefinition } from '../../../define-command.ts'
+import { ASK_TIMEOUT, MAINTAIN_OPTIONS, RUN_DEFAULTS } from '../maintain/maintain-options.ts'
+
+const ONLY_FOR_MAINTAIN: ReadonlySet<string> = new Set([
+  ...['--reboots', '--no-reboots', '--settle-time', '--settle-every-node'],
+  ...['--only-if', '--group', '--if-condition', '--if-annotation', '--if-required', '--ignore-locks'],
+])
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  '--next-if': 'a check that must exit with 0 before the next node goes; may be repeated',
+  '--recovery-timeout': `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT})`,
+  '--ask-timeout': `time for each call of --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
+  '--soak':
+    'how long the first moved pod must stay Ready before others follow (default: 1m with --healthy-if, 30s with a command, and otherwise a tenth of the time that it took to start)',
+  '--node-timeout': `time for a node's pods to be Ready elsewhere, and for its replacement to join (default: ${RUN_DEFAULTS.nodeTimeout})`,
+  '--retry': 'with --resume: drain this unfinished or finished node again, and run the command for it; may be repeated',
+  '--abort':
+    'give up the unfinished run, and return its nodes to service; with a selector, also nodes that are retired',
+  '--force':
+    'also evict pods without a controller, and retire a node although pods that tolerate its cordon come back to it',
+  '--allow-no-room': 'an autoscaler adds nodes for Pending pods: evict pods that fit on no node yet, and wait for them',
+  '--allow-taint': 'with --replace: new nodes may have a taint with this key; may be repeated',
+  '--discard-volume': 'accept losing the data of this PersistentVolume with its node; may be repeated',
+}
+
+const nameOf = ({ flags }: OptionDefinition): string => flags.split(' ')[0] ?? ''
+
+function adapted(option: OptionDefinition): OptionDefinition {
+  const description = DESCRIPTIONS[nameOf(option)]
+  return description === undefined ? option : { ...option, description, hidden: false }
+}
+
+export const RETIRE_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--replace', description: 'expect a new node after the command for each one, as from a scaling group' },
+  ...MAINTAIN_OPTIONS.filter((option) => !ONLY_FOR_MAINTAIN.has(nameOf(option))).map(adapted),
+]

@@ -1,0 +1,35 @@
+/** The options of `kobe operator` that the Helm chart sets. */
+
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { ConfigError } from '../../../config.ts'
+import type { StatelessFlags } from '../../../operator/tls/stateless/exposure.ts'
+import { type CommandInput, flagOf, type OptionDefinition, stringOption } from '../../define-command.ts'
+
+export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--stateless', description: 'as in the Helm chart: CA and diagnostics in Secrets, no embedded members' },
+  { flags: '--tls-secret <name>', description: 'with --stateless: TLS Secret for --public-url' },
+  { flags: '--tls-offload', description: 'with --stateless: a load balancer serves a publicly trusted certificate' },
+  {
+    flags: '--client-namespaces <names>',
+    description: 'with --stateless: where to fill the ConfigMap kobe-client, comma-separated',
+  },
+]
+
+export function statelessOptions(input: CommandInput): StatelessFlags | undefined {
+  const refuse = (names: readonly string[], problem: string): void => {
+    const given = names.find((name) => input.options[name] !== undefined)
+    if (given !== undefined) throw new ConfigError(`${flagOf(given)} ${problem}`)
+  }
+  if (input.options['stateless'] !== true) {
+    refuse(['tlsSecret', 'tlsOffload', 'clientNamespaces'], 'needs --stateless')
+    return undefined
+  }
+  refuse(['stateDir'], 'has no effect with --stateless')
+  refuse(['tlsCert', 'tlsKey', 'tlsCa'], 'has no effect with --stateless; use --tls-secret')
+  if (stringOption(input, 'publicUrl') === undefined) refuse(['tlsSecret', 'tlsOffload'], 'needs --public-url')
+  return omitUndefined({
+    tlsSecret: stringOption(input, 'tlsSecret'),
+    tlsOffload: input.options['tlsOffload'] === true,
+    clientNamespaces: stringOption(input, 'clientNamespaces')?.split(',').filter(Boolean) ?? [],
+  })
+}

@@ -1,0 +1,56 @@
+import { releaseLease } from '../../../client/end-lease.ts'
+import { defineCommand, stringOption } from '../../define-command.ts'
+import { findLeaseIfAny, noLeaseText } from '../../leases/find-lease.ts'
+import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
+
+export const releaseCommand = defineCommand({
+  details: [
+    'Also takes the lease out of its kubeconfig, and deletes the file if Kobe created it and it holds nothing else.',
+    'A lease that has ended or never existed is not an error, so a cleanup step can always run this command.',
+    '',
+    "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",
+  ].join('\n'),
+  examples: [
+    ['kobe release', 'your only lease'],
+    ['kobe release dev', 'the lease named dev'],
+    ['kobe release lease-0123456789ab --reason "left the team"', "someone else's lease"],
+  ],
+  args: [
+    {
+      name: 'lease',
+      description: 'lease id, alias or pool (default: your only active lease)',
+      required: false,
+      complete: 'lease',
+    },
+  ],
+  options: [{ flags: '--reason <text>', description: "what the holder is told, if the lease is someone else's" }],
+  async run(context, input) {
+    const { output, signal } = context
+    const api = await context.api()
+    const [target] = input.args
+    const id = await findLeaseIfAny(context, target, 'active')
+    if (id === undefined) {
+      const text = `nothing was released: ${noLeaseText(target, 'active')}`
+      return await output.result({ status: 'not_found' }, () => output.line(text))
+    }
+    const status = (await releaseLease(api, id, signal, { reason: stringOption(input, 'reason') }))
+      ? 'released'
+      : 'not_found'
+    const files = filesOf(context, api, [id])
+    // Someone else's lease is not found either, and its kubeconfig is still in use.
+    const { removed, updated } = await cleanUp(
+      context,
+      status === 'released' ? files : await orphansAmong(api, files, []),
+    )
+    await output.result({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, () => {
+      output.line(
+        status === 'released'
+          ? `${id} released`
+          : `${id} was not released: it is already gone, or it is someone else's`,
+      )
+      for (const path of removed) output.hint(`removed ${path}`)
+      for (const path of updated) output.hint(`removed its context from ${path}`)
+      warnOfStaleKubeconfig(context, removed)
+    })
+  },
+})

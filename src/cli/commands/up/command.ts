@@ -1,0 +1,140 @@
+import { resolve } from 'node:path'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { ConfigError, parseLogLevel, parsePort } from '../../../config.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  flagOf,
+  stringOption,
+} from '../../define-command.ts'
+import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../../host/listener-options.ts'
+import { POOL_CHOICE_OPTIONS, poolChoice } from '../../local-kobe/pool-choice.ts'
+import type { Demo } from '../../local-kobe/screen.ts'
+import type { UpOptions } from '../../local-kobe/up-options.ts'
+
+export const upCommand = defineCommand({
+  offline: true,
+  details: [
+    "Needs no existing cluster: the host API and the pool members are Kobe's embedded API servers. State is stored",
+    'in ./.kobe and survives restarts. Ctrl-C stops everything.',
+    '',
+    'With --containers, Kobe allows pools whose pods really run, and creates the pool `containers` instead of ci-small. Their members',
+    'keep running while Kobe is stopped, until `kobe down --purge`.',
+    '',
+    'A start names the leases that expired while Kobe was stopped, and on a terminal asks before it destroys their clusters.',
+    'It names unfinished node operations too, and on a terminal asks before it resumes them. While one runs, Ctrl-C on a terminal',
+    'waits for its end, and a second Ctrl-C stops at once.',
+    'A start also names the options of the last start that it lacks, such as --metrics-auth.',
+    '',
+    'With --detach, the command returns when Kobe is ready and leaves it running until `kobe down`. If Kobe is already running',
+    'in the state directory, the command waits until that one is ready, changes nothing, and names the options that it could not apply.',
+  ].join('\n'),
+  examples: [
+    ['kobe up', 'state in ./.kobe, ports 7080 and 7443'],
+    ['kobe up --detach', 'in the background, for a script'],
+    ['kobe up --memory', 'discard all state on exit'],
+    ['kobe up --http-port 8080 --https-port 8443 --state-dir /var/tmp/kobe', 'elsewhere'],
+  ],
+  options: [
+    { flags: '-d, --detach', description: 'run in the background, and return when Kobe is ready' },
+    { flags: '--memory', description: 'keep clusters in memory and discard all state on exit' },
+    { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
+    ...LISTENER_OPTIONS,
+    { flags: '--https-port <port>', description: 'HTTPS port (default: 7443; 0 picks a free one)' },
+    {
+      flags: '--http-port <port>',
+      description: 'plain HTTP port, loopback only (default: 7080; 0 picks a free one)',
+    },
+    { flags: '--host-port <port>', description: 'port of the host API (default: a free one, reused on restart)' },
+    { flags: '--host-kubeconfig <path>', description: 'use this API server as the host instead of an embedded one' },
+    {
+      flags: '--keep-expired <duration>',
+      description: 'keep the leases that expired while Kobe was stopped, for this long',
+    },
+    { flags: '--cancel-operations', description: 'cancel unfinished node operations instead of resuming them' },
+    { flags: '--no-pool', description: 'do not create the default pool ci-small' },
+    ...POOL_CHOICE_OPTIONS,
+    {
+      flags: '--simulate-nodes <count>',
+      description: 'simulate nodes and workloads on the host API, to try node operations (default: none)',
+    },
+    {
+      flags: '--demo <what>',
+      description:
+        '`nodes`: add a managed cluster with simulated nodes and workloads, to try node operations; `node-pools`: add two pools of simulated nodes, to try `kobe node retire`',
+    },
+    { flags: '--log-level <level>', description: 'debug, info, warn or error (default: KOBE_LOG_LEVEL, else info)' },
+  ],
+  async run(context, given) {
+    requireServerRuntime('up')
+    const input =
+      context.ask === undefined
+        ? given
+        : await (await import('./questions.ts')).askBeforeStart(context, given, upOptions(context, given))
+    const options = upOptions(context, input)
+    if (input.options['detach'] === true) {
+      const { runDetached } = await import('../../local-kobe/detach.ts')
+      return await runDetached(options, foregroundFlags(input), context)
+    }
+    const { runUp } = await import('./up.ts')
+    await runUp(options, context)
+    return undefined
+  },
+})
+
+/** Returns the given flags again, without those that concern only this process. */
+function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
+  return Object.entries(options).flatMap(([name, value]) => {
+    if (name === 'pool') return value === false ? ['--no-pool'] : []
+    return [value === true ? flagOf(name) : `${flagOf(name)}=${value}`]
+  })
+}
+
+export function upOptions(context: CommandContext, input: CommandInput) {
+  const port = (name: string, flag: string) => {
+    const text = stringOption(input, name)
+    return text === undefined ? {} : { [name]: parsePort(text, flag) }
+  }
+  const level = stringOption(input, 'logLevel')
+  const hostKubeconfig = stringOption(input, 'hostKubeconfig')
+  const simulateNodes = stringOption(input, 'simulateNodes')
+  const demo = stringOption(input, 'demo')
+  const keepExpiredMs = durationOption(input, 'keepExpired')
+  return {
+    stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
+    memory: input.options['memory'] === true,
+    ...listenerOptions(context, input),
+    cancelOperations: input.options['cancelOperations'] === true,
+    firstPool: input.options['pool'] !== false,
+    ...poolChoice(context, input),
+    namespace: context.env.namespace,
+    logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
+    ...omitUndefined<Pick<UpOptions, 'syncImage' | 'keepExpiredMs'>>({
+      syncImage: context.env.syncImage,
+      keepExpiredMs,
+    }),
+    ...(hostKubeconfig === undefined ? {} : { hostKubeconfig: resolve(context.cwd, hostKubeconfig) }),
+    ...(simulateNodes === undefined ? {} : { simulateNodes: parseNodeCount(simulateNodes) }),
+    ...(demo === undefined ? {} : { demo: parseDemo(demo, simulateNodes) }),
+    ...port('httpsPort', '--https-port'),
+    ...port('httpPort', '--http-port'),
+    ...port('hostPort', '--host-port'),
+  }
+}
+
+/** The demo brings its own nodes. */
+function parseDemo(text: string, simulateNodes: string | undefined): Demo {
+  if (simulateNodes !== undefined) throw new ConfigError('--demo brings its own nodes: leave out --simulate-nodes')
+  if (text === 'nodes' || text === 'node-pools') return text
+  throw new ConfigError(`--demo ${text}: there are only \`nodes\` and \`node-pools\``)
+}
+
+const MOST_NODES = 500
+
+function parseNodeCount(text: string): number {
+  const count = Number(text)
+  if (/^\d+$/.test(text) && count <= MOST_NODES) return count
+  throw new ConfigError(`--simulate-nodes ${text} is not a number of nodes; use a whole number from 0 to ${MOST_NODES}`)
+}

@@ -1,0 +1,117 @@
+/** The host control plane of `kobe up`. */
+
+import { type HostHandle, HostStartError, startHost } from '../../../backends/embedded/host-process.ts'
+import { errorMessage } from '../../../base/error-message.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { processEnv, readWebhookAllow } from '../../../config.ts'
+import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { mergeKubeconfigFiles } from '../../../kube/client/kubeconfig-files.ts'
+import { isKubeError, type KubeErrorCode } from '../../../kube/errors.ts'
+import { isLoopback } from '../../../net/proxy.ts'
+import { compileCacheDir } from '../../../operator/start/compile-cache.ts'
+import type { StateDir } from '../../../operator/start/state-dir.ts'
+import { slowHostError } from '../../host/listen-error.ts'
+import { EXIT, UserError } from '../../user-error.ts'
+import type { UpSettings } from '../../local-kobe/settings.ts'
+import { EMBEDDED_VERSION, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
+
+export type Storage = 'sqlite' | 'memory'
+
+/** A state directory keeps its storage type, because switching to memory would silently lose its clusters. */
+export function storageOf(options: UpOptions, settings: UpSettings, dir: StateDir): Storage {
+  const wanted = options.memory ? 'memory' : 'sqlite'
+  if (settings.storage === undefined || settings.storage === wanted) return wanted
+  throw new UserError(`the state in ${dir.path} is kept ${settings.storage === 'memory' ? 'in memory' : 'on disk'}`, {
+    fix: options.memory
+      ? 'start without --memory, or choose another --state-dir'
+      : 'delete it with `kobe down --purge`, or start with --memory',
+    exitCode: EXIT.usage,
+  })
+}
+
+/** Uses an external API server as the host, and never stops it. */
+function givenHost(path: string): HostHandle {
+  try {
+    const kubeconfig = mergeKubeconfigFiles([path])
+    const client = createKubeClient({ kubeconfig, env: processEnv() })
+    const { server: url } = client
+    client.close()
+    const leaveIt = () => Promise.resolve()
+    return {
+      kubeconfig,
+      url,
+      caCert: '',
+      pid: 0,
+      adopted: true,
+      damaged: [],
+      stop: leaveIt,
+      destroy: leaveIt,
+      close: leaveIt,
+    }
+  } catch (cause) {
+    const why = errorMessage(cause)
+    throw new UserError(`--host-kubeconfig ${path} cannot be used`, { why, exitCode: EXIT.usage, cause })
+  }
+}
+
+/** Explains why a host was too slow, or why one from `--host-kubeconfig` turned a request down. Returns undefined for any other error. */
+export function givenHostError(error: unknown, { hostKubeconfig }: UpOptions): UserError | undefined {
+  if (hostKubeconfig === undefined || !isKubeError(error)) return slowHostError(error)
+  const fix = HOST_FIXES[error.code]
+  if (fix === undefined) return slowHostError(error)
+  return new UserError(`the host in ${hostKubeconfig} cannot be used`, { why: error.message, fix, cause: error })
+}
+
+const HOST_FIXES: Partial<Record<KubeErrorCode, string>> = {
+  Forbidden: 'grant that right, or use `kobe operator`, which needs only the rights in deploy/rbac',
+  Unauthorized: 'renew the credential in that file',
+  Unreachable: 'check the address in that file, and that its API server runs',
+}
+
+/** Loopback is allowed only while nobody on another machine can lease a cluster. A public URL means that a proxy lets them. */
+export function webhookAllowFor({ listen, publicUrl }: Pick<UpOptions, 'listen' | 'publicUrl'>): string[] {
+  const urls = [
+    `https://${listen.includes(':') ? `[${listen}]` : listen}`,
+    ...(publicUrl === undefined ? [] : [publicUrl]),
+  ]
+  return readWebhookAllow(
+    processEnv(),
+    urls.every((url) => URL.canParse(url) && isLoopback(new URL(url))),
+  )
+}
+
+export async function startHostFor(
+  { options, dir }: Pick<UpContext, 'options' | 'dir'>,
+  settings: UpSettings,
+  storage: Storage,
+): Promise<HostHandle> {
+  if (options.hostKubeconfig !== undefined) return givenHost(options.hostKubeconfig)
+  const port = options.hostPort ?? settings.hostPort
+  const webhookAllow = webhookAllowFor(options)
+  try {
+    return await startHost(
+      omitUndefined({
+        stateDir: dir.host,
+        storage,
+        version: EMBEDDED_VERSION,
+        compileCacheDir: compileCacheDir(dir.path),
+        port,
+        webhookAllow,
+      }),
+    )
+  } catch (error) {
+    if (!(error instanceof HostStartError)) throw error
+    const fix =
+      error.code === 'StorageCorrupt'
+        ? `restore the file from a backup, or discard the state with \`kobe down --purge --state-dir ${dir.path}\``
+        : undefined
+    throw new UserError(
+      error.message,
+      omitUndefined({
+        exitCode: EXIT.unavailable,
+        cause: error,
+        fix,
+      }),
+    )
+  }
+}

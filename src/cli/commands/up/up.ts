@@ -1,0 +1,217 @@
+/**
+ * `kobe up`: runs the host API, the operator and a first pool on one machine until Ctrl-C. The host and the members are
+ * separate processes, which the next start adopts after a crash.
+ */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { describeRunningContainers, removeContainersOf } from '../../../backends/embedded/containers/state-containers.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { writePrivate } from '../../../client/save-file.ts'
+import { processEnv, readChartSettings } from '../../../config.ts'
+import { examineEngine } from '../../../backends/embedded/container-engine/examine-engine.ts'
+import { createLoginLinks } from '../../../http/page/login-links.ts'
+import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { systemClock } from '../../../kube/clock.ts'
+import { startOperator } from '../../../operator/operator.ts'
+import { openBackends } from '../../../operator/start/backends.ts'
+import { createOperatorLog } from '../../../operator/start/operator-log.ts'
+import { readServing } from '../../../operator/start/serving-config.ts'
+import { gitWarning, openStateDir, removeStateDir } from '../../../operator/start/state-dir.ts'
+import { CA_FILE } from '../../../operator/tls/authority/authority.ts'
+import { openFileTls } from '../../../operator/tls/listener-tls.ts'
+import { createTlsContext } from '../../../operator/tls/tls-refresh.ts'
+import { KOBE_VERSION } from '../../../version.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { listenError } from '../../host/listen-error.ts'
+import { prepareContainers } from '../../local-kobe/containers.ts'
+import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
+import { keepLeasesAfterLoss, settleExpiredLeases } from '../../local-kobe/held-leases.ts'
+import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
+import { hasNewLoss, lostWritesAttention, retireUnleasedMembers, watchForLostWrites } from '../../local-kobe/lost-writes.ts'
+import { settleOperations } from '../../local-kobe/node-work.ts'
+import { readPoolFile } from '../../local-kobe/pool-file.ts'
+import { choosePorts } from './ports.ts'
+import { acquireRunLock } from '../../local-kobe/run-lock.ts'
+import { requireEmbeddedHost, requireSameGivenHost } from '../../host/same-host.ts'
+import { ensureNamespace } from '../../local-kobe/seed.ts'
+import { seedAndServe } from './serve.ts'
+import { readSettings, type UpSettings } from '../../local-kobe/settings.ts'
+import { printingSetupWarnings } from '../../local-kobe/setup-warnings.ts'
+import { startSimulation } from './simulate.ts'
+import { servingFlags, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
+import { type OnStop, withStops } from '../../local-kobe/with-stops.ts'
+
+export async function runUp(options: UpOptions, given: CommandContext): Promise<void> {
+  const notes: string[] = []
+  const note = (text: string | readonly string[]): void => {
+    notes.push(...[text].flat())
+    given.output.note(text)
+  }
+  const context = { ...given, output: { ...given.output, note } }
+  const containers = options.containers && (await prepareContainers(context, options))
+  const dir = openStateDir(options.stateDir)
+  const tooFull = diskFullError(dir.path, BYTES_TO_START)
+  if (tooFull !== undefined) throw tooFull
+  const notIgnored = gitWarning(dir)
+  if (notIgnored !== undefined) context.output.note(`kobe: ${notIgnored}`)
+  // Each step is checked at once, because stopping the host frees its write-ahead log.
+  const blamingDisk = (step: () => unknown) => async () => {
+    try {
+      await step()
+    } catch (error) {
+      throw diskFullError(dir.path) ?? givenHostError(error, options) ?? error
+    }
+  }
+  await withStops((onStop) =>
+    blamingDisk(() =>
+      startParts({ options, context, dir, notes, containers }, (...stops) => onStop(...stops.map(blamingDisk))),
+    )(),
+  )
+  context.output.hint((await describeRunningContainers(dir.path)) ?? 'Everything is stopped.')
+}
+
+/** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
+async function startParts(
+  given: Pick<UpContext, 'options' | 'context' | 'dir' | 'notes' | 'containers'>,
+  onStop: OnStop,
+): Promise<void> {
+  const { options, context, dir } = given
+  const { output } = context
+  const { namespace } = options
+  const clock = systemClock
+  const startedAt = clock.monotonic()
+  const lock = await acquireRunLock(dir.lockFile)
+  const diskFull = new AbortController()
+  const stopWatching = watchDiskSpace(dir.path, (message, full) => {
+    output.note(message)
+    if (full) diskFull.abort(diskFullError(dir.path, Number.POSITIVE_INFINITY))
+  })
+  onStop(
+    () => output.progressDone(),
+    stopWatching,
+    () => lock.release(),
+  )
+
+  const settings = readSettings(dir.settingsFile)
+  await requireEmbeddedHost(given, settings)
+  noteDroppedFlags(given, settings)
+
+  const { log: fileLog, flush } = createOperatorLog(options.logLevel, dir.operatorLog)
+  const log = printingSetupWarnings(fileLog, output)
+  const tlsContext = createTlsContext(clock, (message) => {
+    log.warn({}, message)
+    output.note(message)
+  })
+  if (settings.seeded && options.tlsCert === undefined && !hasCertificates(dir.tls)) tlsContext.warn(newCaNote(dir.tls))
+  const tls = await openFileTls(options, dir.tls, tlsContext)
+
+  const storage = storageOf(options, settings, dir)
+  const placement = { ...options, storage }
+  const poolFile = options.poolFile === undefined ? undefined : await readPoolFile(options.poolFile, placement)
+  output.progress('starting the host API')
+  const host = await startHostFor(given, settings, storage)
+  onStop(async () => {
+    output.progress('stopping')
+    await host.stop()
+    if (options.memory) await removeContainersOf(dir.path).then(() => removeStateDir(dir))
+    flush()
+  })
+  if (host.damaged.length > 0) output.note(damageNote(host.damaged, dir.hostKubeconfig))
+  if (host.lostWrites !== undefined) output.note(host.lostWrites)
+
+  const client = createKubeClient({ kubeconfig: host.kubeconfig, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
+  onStop(() => client.close())
+  const backends = await openBackends({
+    client,
+    namespace,
+    stateDir: dir.path,
+    log,
+    simulateWorkloads: true,
+    containers: given.containers,
+    webhookAllow: webhookAllowFor(options),
+    syncImage: options.syncImage,
+  })
+  onStop(backends.close)
+  await requireSameGivenHost(given, backends)
+  const lostWrites = watchForLostWrites(dir, onStop)
+  // A refused start or a loss of writes leaves the members running, because those in memory would lose their data.
+  onStop(() => lostWrites.aborted || backends.stopLocalMembers())
+  writePrivate(dir.hostKubeconfig, host.kubeconfig)
+  await ensureNamespace(client, namespace)
+  // The leases come first, because retiring the members marks the loss as handled.
+  const expired = await (hasNewLoss(dir) ? keepLeasesAfterLoss : settleExpiredLeases)(client, options, clock.now())
+  if (expired !== undefined) output.note(expired)
+  const retired = await retireUnleasedMembers(client, dir, namespace)
+  if (retired.length > 0) output.note(retired)
+  const unfinished = await settleOperations(client, options)
+  if (unfinished.length > 0) output.note(unfinished)
+
+  const ports = await choosePorts(given, settings, client)
+  const loginLinks = createLoginLinks(clock)
+  const operator = await startOperator(
+    omitUndefined({
+      client,
+      backends: backends.all,
+      ownChecks: given.containers && examineEngine,
+      ownAttention: () => [...diskAttention(dir.path), ...lostWritesAttention(dir)],
+      namespace,
+      // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
+      identity: `kobe-up-${host.url}`,
+      listen: { host: options.listen, ...ports },
+      tls: tls.initial,
+      installCrds: true,
+      signal: context.signal,
+      cacheTimeoutMs: 60_000,
+      charts: readChartSettings(processEnv(), true),
+      ...readServing(processEnv(), dir.path),
+      migrate: backends.migrate,
+      onLeading: backends.destroyOrphans,
+      clock,
+      log,
+      publicUrl: options.publicUrl,
+      metricsAuth: options.metricsAuth,
+      loginLinks,
+      syncImage: options.syncImage,
+    }),
+  ).catch((error: unknown) => {
+    throw listenError(error, ports)
+  })
+  onStop(() => operator.stop())
+
+  const simulation = await startSimulation(options, client, log)
+  onStop(() => simulation?.stop())
+  await seedAndServe(
+    { ...given, lock, tls, tlsContext, log, startedAt, diskFull: diskFull.signal, lostWrites },
+    { host, settings, storage, client, operator, backends, loginLinks, poolFile },
+  )
+}
+
+function noteDroppedFlags(
+  { options, context }: Pick<UpContext, 'options' | 'context'>,
+  { flags = [] }: UpSettings,
+): void {
+  const nameOf = (flag: string) => flag.split('=')[0]
+  const given = servingFlags(options).map(nameOf)
+  const dropped = flags.filter((flag) => !given.includes(nameOf(flag)))
+  if (dropped.length > 0)
+    context.output.note(
+      `warning: the last start had ${dropped.join(' ')}, and this one does not. To keep that, stop Kobe and pass it again.`,
+    )
+}
+
+/** The first release had a serving certificate and no CA. */
+const hasCertificates = (dir: string): boolean => [CA_FILE, 'serving.crt'].some((name) => existsSync(join(dir, name)))
+
+const newCaNote = (dir: string): string =>
+  `Kobe has run here before, but ${dir} has no CA, so it creates a new one. Existing kubeconfigs and clients do not trust it. ` +
+  `Stop Kobe and restore that folder from a backup, or fetch the kubeconfigs again and give clients the new ${CA_FILE}.`
+
+function damageNote(damaged: readonly string[], kubeconfig: string): string[] {
+  return [
+    'The storage of the host API is damaged. These objects were set aside:',
+    ...damaged.map((object) => `  ${object}`),
+    'Everything else is available, and the clusters of these objects are kept. To restore an object, create it again from a backup.',
+    `To discard it and its clusters: kubectl --kubeconfig ${kubeconfig} delete <kind> <name> -n <namespace>`,
+  ]
+}

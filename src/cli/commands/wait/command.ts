@@ -1,0 +1,101 @@
+import { waitForLease } from '../../../client/wait-for-lease.ts'
+import type { OptionDefinition } from '../../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  listOption,
+  stringOption,
+} from '../../define-command.ts'
+import { findLeaseToWaitFor } from '../../leases/find-lease.ts'
+import { writeLeaseFile } from '../../leases/lease-files.ts'
+import { printPools } from '../../pools/pool-table.ts'
+import { parsePoolGoal, waitForPool } from '../../pools/wait-for-pool.ts'
+import { reportWaiting, showLease, warnIfOutdated } from '../../leases/show-lease.ts'
+import { EXIT, usageError } from '../../user-error.ts'
+
+export const POOL_WAIT_DETAILS = [
+  'Pool states: healthy (default), ready (at least one free member), ready=<n>, empty (no members).',
+  'A pool is healthy if it is filled or scaled to zero, and the addons of its template have started.',
+  'With several --for options, any one of them ends the wait.',
+  '',
+  'Exits with code 8 if the pool is stalled or its members keep failing, unless it is ready or empty as asked.',
+  'Exits with code 5 after --timeout. Both print the cause.',
+].join('\n')
+
+export const WAIT_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--for <state>', description: 'what to wait for; may be repeated', repeatable: true },
+  { flags: '--timeout <duration>', description: 'give up waiting after this long (default: never)' },
+]
+
+export const waitCommand = defineCommand({
+  details: `Lease states: bound (default), ended.\n${POOL_WAIT_DETAILS}`,
+  examples: [
+    ['kobe wait lease dev --kubeconfig ./kubeconfig', 'for a lease requested with --no-wait'],
+    ['kobe wait pool ci-small --for ready=2 --timeout 5m', 'for two free clusters'],
+    ['kobe wait lease dev --for ended', 'until it is released or expires'],
+  ],
+  args: [
+    { name: 'kind', description: 'resource type', required: true, choices: ['lease', 'pool'] },
+    {
+      name: 'name',
+      description: 'id, alias or pool of the lease; name of the pool',
+      required: true,
+      complete: 'lease',
+    },
+  ],
+  options: [
+    ...WAIT_OPTIONS,
+    { flags: '--kubeconfig <path>', description: 'kubeconfig to create or add the lease to', complete: 'file' },
+  ],
+  async run(context, input) {
+    const timeoutMs = durationOption(input, 'timeout')
+    const [kind, name = ''] = input.args
+    try {
+      if (kind === 'pool') return await waitPool(context, { name, states: listOption(input, 'for'), timeoutMs })
+      return await waitLease(context, input, { name, timeoutMs })
+    } finally {
+      context.output.progressDone()
+    }
+  },
+})
+
+async function waitPool(
+  context: CommandContext,
+  options: { readonly name: string; readonly states: readonly string[]; readonly timeoutMs: number | undefined },
+): Promise<number> {
+  const { output, format } = context
+  const goals = (options.states.length === 0 ? ['healthy'] : options.states).map(parsePoolGoal)
+  const pool = await waitForPool(context, await context.api(), { ...options, goals })
+  if (pool === undefined)
+    await output.result({ name: options.name, deleted: true }, () => output.line(`pool ${options.name} is deleted`))
+  else await output.result(pool, () => printPools(output, format, [pool]))
+  return EXIT.ok
+}
+
+const LEASE_STATES = ['bound', 'ended']
+
+async function waitLease(
+  context: CommandContext,
+  input: CommandInput,
+  wait: { readonly name: string; readonly timeoutMs: number | undefined },
+): Promise<number> {
+  const states = listOption(input, 'for')
+  const unknown = states.find((state) => !LEASE_STATES.includes(state))
+  if (unknown !== undefined) throw usageError(`unknown lease state: ${unknown}`, `use ${LEASE_STATES.join(' or ')}`)
+  const api = await context.api()
+  const { id, leftMs: timeoutMs } = await findLeaseToWaitFor(context, wait.name, 'active first', wait.timeoutMs)
+  if (states.includes('ended')) {
+    const { waitForEnd } = await import('./wait-for-end.ts')
+    await showLease(context, await waitForEnd(context, api, { id, timeoutMs, orBound: states.includes('bound') }))
+    return EXIT.ok
+  }
+  const onWaiting = reportWaiting(context, timeoutMs)
+  const lease = await waitForLease(api, id, { signal: context.signal, timeoutMs, onWaiting })
+  context.output.progressDone()
+  warnIfOutdated(context, lease)
+  const path = stringOption(input, 'kubeconfig')
+  await showLease(context, lease, path === undefined ? undefined : await writeLeaseFile(context, lease, path))
+  return EXIT.ok
+}

@@ -1,0 +1,214 @@
+/** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
+
+import { setTimeout as pause } from 'node:timers/promises'
+import { NODE_API } from '../../../api/node-api.ts'
+import {
+  FINAL_WAIT_MS,
+  type Finding,
+  NO_CONTROLLER,
+  SIMULATION_REPORT_PATH,
+  type SimulationReport,
+  type Waiting,
+  WOULD_NOT_START,
+} from '../../../api/simulation-report.ts'
+import { isRecord } from '../../../base/is-record.ts'
+import { plural } from '../../../base/plural.ts'
+import { shellQuoted } from '../../../base/shell-quoted.ts'
+import { someOf } from '../../../base/some-of.ts'
+import { KobeError } from '../../../client/errors.ts'
+import { accessOf } from '../../../client/keep-alive.ts'
+import { targetOf } from '../../../client/probe-cluster.ts'
+import { exchange } from '../../../client/transport.ts'
+
+type Say = (line: string) => void
+type Lease = Parameters<typeof accessOf>[0]
+
+const POLL_MS = 2_000
+const LIMITS = { timeoutMs: 2 * FINAL_WAIT_MS.strict, maxResponseBytes: 4 << 20 }
+const MOST_LINES = 20
+
+/** Returns the error if the cluster does not answer, and undefined if it has no report. */
+async function readReport(
+  lease: Lease,
+  path: string,
+  signal?: AbortSignal,
+): Promise<SimulationReport | KobeError | undefined> {
+  const access = accessOf(lease)
+  if (!URL.canParse(access.server)) return undefined
+  try {
+    const request = { method: 'GET', path, signal, ...LIMITS } as const
+    const { status, body } = await exchange(targetOf(access), request)
+    if (status >= 500) return new KobeError('unreachable', `the cluster answered with status ${status}`)
+    return status === 200 && isReport(body) ? body : undefined
+  } catch (error) {
+    if (error instanceof KobeError) return error
+    if (signal?.aborted) return undefined
+    throw error
+  }
+}
+
+/** Kubernetes' own API server cannot serve the first path. */
+const readFinalReport = async (lease: Lease, signal?: AbortSignal): ReturnType<typeof readReport> =>
+  (await readReport(lease, `${SIMULATION_REPORT_PATH}?final`, signal)) ??
+  (await readReport(lease, NODE_API.report, signal))
+
+const isReport = (body: unknown): body is SimulationReport =>
+  isRecord(body) && Array.isArray(body['waiting']) && Array.isArray(body['passed'])
+
+/** The messages of the causes that a job's log has already. */
+export type Told = Set<string>
+
+/** One line for each cause, followed by the objects that it affects. A cause that was told before is only referred to. */
+function describe(findings: readonly Finding[], told: Told): string[] {
+  const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]))
+  const lines = [...byCause].slice(0, MOST_LINES).map(([cause, { reason, message }]) => {
+    const subjects = findings
+      .filter((one) => one.reason === reason && one.message === message)
+      .map(({ subject }) => subject)
+    const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MOST_LINES)})`
+    told.add(message)
+    return line
+  })
+  return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines
+}
+
+/** Returns undefined if the cluster does not answer. */
+export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promise<boolean | undefined> {
+  const report = await readReport(lease, SIMULATION_REPORT_PATH, signal)
+  return report instanceof KobeError ? undefined : report?.strict === true
+}
+
+/**
+ * Says once what holds up each custom object, and each workload of a strict cluster, until the returned function is called. That function
+ * returns whether the cluster is strict, or undefined if it has never answered.
+ */
+export function followSimulation(lease: Lease, say: Say, told: Told = new Set()): () => Promise<boolean | undefined> {
+  const stop = new AbortController()
+  const sayNews = ({ waiting, strict }: SimulationReport): void => {
+    const news = waiting.filter(({ reason, message }) => (strict || reason === NO_CONTROLLER) && !told.has(message))
+    for (const line of describe(news, told)) say(`waiting: ${line}`)
+    for (const line of remedies(news, told)) say(line)
+  }
+  let isStrict: boolean | undefined
+  let timer: NodeJS.Timeout | undefined
+  async function poll(): Promise<void> {
+    const report = await readReport(lease, SIMULATION_REPORT_PATH, stop.signal)
+    if (stop.signal.aborted) return
+    // The lease's keep-alive reports a cluster that does not answer.
+    if (!(report instanceof KobeError)) {
+      isStrict ??= report?.strict === true
+      if (report === undefined) return
+      sayNews(report)
+    }
+    timer = setTimeout(poll, POLL_MS)
+  }
+  const first = poll()
+  return async () => {
+    await Promise.race([first, pause(POLL_MS, undefined, { ref: false })])
+    stop.abort()
+    clearTimeout(timer)
+    return isStrict
+  }
+}
+
+/** Why a job on a strict cluster fails although its command has succeeded. */
+export const STRICT_FAILURES = {
+  podCannotStart: 'a pod could not start, which fails a job on a strict cluster',
+  brokenReference: 'a reference leads nowhere, and the cluster is set to fail a job for that',
+  noVerdict: 'not every pod was checked, which fails a job on a strict cluster',
+} as const
+type StrictFailure = keyof typeof STRICT_FAILURES
+type Levels = Record<'fail' | 'warn' | 'inform', Say>
+
+/** Lists what a real cluster would have done differently. `isStrict` is what was known before, and decides if there is no report. */
+export async function reportSimulation(
+  lease: Lease,
+  levels: Levels,
+  {
+    isStrict,
+    signal,
+    told = new Set(),
+  }: { readonly told?: Told; readonly isStrict: boolean | undefined; readonly signal?: AbortSignal },
+): Promise<StrictFailure | undefined> {
+  const report = await readFinalReport(lease, signal)
+  if (report instanceof KobeError) levels.warn(`the cluster's warnings could not be read: ${report.message}`)
+  if (report === undefined || report instanceof KobeError) return isStrict ? 'noVerdict' : undefined
+  if (printReport(report, levels, told)) return 'podCannotStart'
+  if (report.failOnReferences && report.references?.length) return 'brokenReference'
+  return report.strict && report.isIncomplete ? 'noVerdict' : undefined
+}
+
+/** Returns whether a strict cluster has a pod that could not start. */
+function printReport(report: SimulationReport, { fail, warn, inform }: Levels, told: Told): boolean {
+  const { notice, strict, isIncomplete, passed, references = [] } = report
+  if (notice !== undefined) warn(notice)
+  // Helm does not wait for every pod, so a command can succeed while one is held up.
+  const waiting = strict ? report.waiting : []
+  const stopped = waiting.filter(({ cannotStart }) => cannotStart)
+  const others = waiting.filter(({ cannotStart }) => !cannotStart)
+  for (const line of [...describeWaiting(others, told), ...describe(passed, told)]) warn(line)
+  if (passed.some(({ reason }) => reason === WOULD_NOT_START))
+    warn('on Kubernetes this would not start; in strict mode (--strict) it does not start here either')
+  if (isIncomplete) warn('the cluster was still changing, so not every pod was checked; let the job wait for its pods')
+  for (const line of [...describeGuesses(passed), ...describeCounts(report), ...describeSkips(report)]) inform(line)
+  const level = report.failOnReferences ? fail : warn
+  for (const line of describe(references, told)) level(line)
+  for (const line of describeWaiting(stopped, told)) fail(line)
+  for (const line of remedies([...stopped, ...references], told)) inform(line)
+  return stopped.length > 0
+}
+
+const describeWaiting = (waiting: readonly Waiting[], told: Told): string[] => [
+  ...describe(
+    waiting.filter(({ isDeleted }) => !isDeleted),
+    told,
+  ).map((line) => `still waiting: ${line}`),
+  ...describe(
+    waiting.filter(({ isDeleted }) => isDeleted),
+    told,
+  ).map((line) => `deleted while it waited: ${line}`),
+]
+
+function describeCounts({ jobs, tests }: SimulationReport): string[] {
+  if (jobs + tests === 0) return []
+  const counts = [...(jobs > 0 ? [plural(jobs, 'Job')] : []), ...(tests > 0 ? [plural(tests, 'Helm test')] : [])]
+  return [`${counts.join(' and ')} ${jobs + tests === 1 ? 'was' : 'were'} only simulated: no container ran`]
+}
+
+function describeSkips({ skippedWebhooks = {} }: SimulationReport): string[] {
+  const skips = Object.entries(skippedWebhooks).map(([name, calls]) => `${name} (${plural(calls, 'call')})`)
+  return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MOST_LINES)}`]
+}
+
+function declaring(flag: string, findings: readonly Finding[]): string | undefined {
+  const entries = [...new Set(findings.flatMap(({ declarations = [] }) => declarations))].sort()
+  return entries.length === 0 ? undefined : `${flag} ${entries.map(shellQuoted).join(',')}`
+}
+
+function describeGuesses(passed: readonly Finding[]): string[] {
+  const flag = declaring('--assume-present', passed)
+  return flag
+    ? [`a misspelt name is assumed too; check these names, and declare them with \`--declared-only ${flag}\``]
+    : []
+}
+
+/** How to tell the simulation what a program would have done. */
+function remedies(findings: readonly Finding[], told: Told): string[] {
+  const missing = findings.filter(({ reason }) => reason !== NO_CONTROLLER)
+  const present = declaring('--assume-present', missing)
+  const ready = declaring(
+    '--assume-ready',
+    findings.filter(({ reason }) => reason === NO_CONTROLLER),
+  )
+  const writer = missing.find((one) => one.writer)?.writer ?? 'something else'
+  const how = (flag: string, field: string) =>
+    `pass \`${flag}\` to \`kobe with-lease --local\` (in a pool: backend.embedded.${field}), or run real pods with --containers`
+  const lines = [
+    ...(present
+      ? [`fix: correct the reference; or, if ${writer} would provide it, ${how(present, 'assumePresent')}`]
+      : []),
+    ...(ready ? [`fix: to mark such objects Ready, ${how(ready, 'assumeReady')}`] : []),
+  ].filter((line) => !told.has(line))
+  for (const line of lines) told.add(line)
+  return lines
+}

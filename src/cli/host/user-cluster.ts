@@ -1,0 +1,76 @@
+/** Connects to the cluster that kubectl would use. */
+import { existsSync } from 'node:fs'
+import { someOf } from '../../base/some-of.ts'
+import { KubeconfigError } from '../../kube/client/connection.ts'
+import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/kube-client.ts'
+import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
+import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
+import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
+import type { CommandContext } from '../define-command.ts'
+import type { ClusterChoice } from '../commands/node/kubeconfig-options.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
+import { connectWith, explainingKubeconfig } from './connect-host.ts'
+
+export interface UserCluster {
+  readonly client: ClosableKubeClient
+  readonly credentials: KubeClientOptions
+  readonly context: string
+  /** Without the user and password that the URL may contain. */
+  readonly server: string
+}
+
+/** kubectl also repeats a throttled read ten times. */
+const READ_ATTEMPTS = 11
+const MOST_CONTEXTS = 10
+
+function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeClientOptions & { context: string } {
+  if (mayUsePod && !files.some((file) => existsSync(file))) return { inCluster: true, context: 'in-cluster' }
+  const config = parseKubeconfig({ text: mergeKubeconfigFiles(files) })
+  const context = wanted ?? String(config['current-context'] ?? '')
+  const known = (config['contexts'] as { name: string }[]).map(({ name }) => name)
+  if (known.includes(context)) return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }) }
+  throw usageError(
+    `the kubeconfig ${files.join(', ')} has no ${context === '' ? 'current context' : `context ${context}`}`,
+    known.length === 0
+      ? 'name another with --kubeconfig'
+      : `choose one with --context: ${someOf(known, MOST_CONTEXTS)}`,
+  )
+}
+
+/** `signal` closes the client, and ends a credential plugin that is running. */
+export function connectUserCluster(
+  { ask, signal }: Pick<CommandContext, 'ask' | 'signal'>,
+  choice: ClusterChoice,
+): UserCluster {
+  return explainingKubeconfig('name a kubeconfig that works with kubectl: --kubeconfig FILE', () => {
+    const { context, ...source } = sourceOf(choice)
+    const credentials = { ...source, console: { isInteractive: ask !== undefined, signal } }
+    const client = connectWith({ ...credentials, readAttempts: READ_ATTEMPTS })
+    signal.addEventListener('abort', client.close, { once: true })
+    const { origin, pathname } = new URL(client.server)
+    return { client, credentials, context, server: origin + pathname.replace(/\/$/, '') }
+  })
+}
+
+export const describeCluster = ({ context, server }: UserCluster): string => `Context ${context}, at ${server}`
+
+/** Explains a request that has failed. Any other error is returned as it is. */
+export function clusterError({ context, server }: UserCluster, cause: unknown, ifForbidden: string): unknown {
+  if (!isKubeError(cause)) return cause
+  const what = `cannot use the cluster of context ${context} at ${server}`
+  const logIn = 'log in again, and check the result with `kubectl get nodes`'
+  if (cause.cause instanceof KubeconfigError)
+    return new UserError(what, { why: cause.cause.message, fix: logIn, exitCode: EXIT.auth, cause })
+  const fixes: Partial<Record<KubeErrorCode, string>> = {
+    Forbidden: ifForbidden,
+    Unauthorized: logIn,
+    Gone: 'the API server keeps discarding a list before its last page is read: try again, or from a faster connection',
+    TooManyRequests: 'the API server is throttling requests: try again later',
+  }
+  return new UserError(what, {
+    why: cause.message,
+    fix: fixes[cause.code] ?? 'check the connection with `kubectl get nodes`',
+    exitCode: isKubeError(cause, 'Unauthorized', 'Forbidden') ? EXIT.auth : EXIT.unavailable,
+    cause,
+  })
+}

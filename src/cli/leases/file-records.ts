@@ -1,0 +1,66 @@
+/** Which kubeconfig files hold which lease, in `<config>/kobe/state.json`. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { isRecord } from '../../base/is-record.ts'
+import { saveFile, withLock } from '../../client/save-file.ts'
+import { parseJson, readUserFile } from '../../client/user-file.ts'
+import type { Environment } from '../../config.ts'
+
+export interface FileRecord {
+  readonly endpoint: string
+  /** ID of the lease. */
+  readonly id: string
+  readonly path: string
+  /** Who holds the lease. Earlier releases did not record it. */
+  readonly identity?: string | undefined
+  readonly tokenHash?: string | undefined
+}
+
+/**
+ * Earlier releases, and other clients, delete every file under `lease_artifacts` whatever it holds. New records
+ * therefore go under a key that they do not know.
+ */
+interface StateFile {
+  readonly kubeconfigs?: readonly FileRecord[]
+  readonly lease_artifacts?: Readonly<Record<string, { readonly kubeconfig_path?: string } | null>>
+}
+
+const statePath = ({ configHome }: Environment): string => join(configHome, 'kobe', 'state.json')
+
+function readState(path: string): StateFile {
+  if (!existsSync(path)) return {}
+  const { value, mistake } = parseJson(readUserFile(path))
+  const records = value['kubeconfigs'] ?? []
+  if (Array.isArray(records) && records.every((record) => isRecord(record) && typeof record['path'] === 'string'))
+    return value
+  throw mistake(['kubeconfigs'], 'is damaged', 'repair or remove that file; it only lists kubeconfig files')
+}
+
+export function readRecords(env: Environment): readonly FileRecord[] {
+  const { kubeconfigs = [], lease_artifacts: older } = readState(statePath(env))
+  const earlier = Object.entries(older ?? {}).flatMap(([key, artifact]) => {
+    const [path, at] = [artifact?.kubeconfig_path, key.lastIndexOf('::')]
+    return typeof path === 'string' ? [{ endpoint: key.slice(0, at), id: key.slice(at + 2), path }] : []
+  })
+  return [...earlier, ...kubeconfigs]
+}
+
+export const isSameFile = (one: FileRecord, other: FileRecord): boolean =>
+  one.endpoint === other.endpoint && one.id === other.id && one.path === other.path
+
+/** Several commands may run at once: each reads, changes and writes while it holds the lock. */
+export async function changeRecord(env: Environment, record: FileRecord, change: 'add' | 'forget'): Promise<void> {
+  const path = statePath(env)
+  await withLock(path, () => {
+    const state = readState(path)
+    const others = (state.kubeconfigs ?? []).filter((other) => !isSameFile(record, other))
+    const older = Object.entries(state.lease_artifacts ?? {}).filter(
+      ([key, artifact]) => key !== `${record.endpoint}::${record.id}` || artifact?.kubeconfig_path !== record.path,
+    )
+    const kubeconfigs = change === 'add' ? [...others, record] : others
+    saveFile(
+      path,
+      `${JSON.stringify({ ...state, lease_artifacts: Object.fromEntries(older), kubeconfigs }, null, 2)}\n`,
+    )
+  })
+}

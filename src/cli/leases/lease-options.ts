@@ -1,0 +1,137 @@
+/** Request options shared by `kobe lease` and `kobe with-lease`. */
+
+import { resolve } from 'node:path'
+import type { KobeApi } from '../../client/api.ts'
+import type { KobeError } from '../../client/errors.ts'
+import type { LeaseClusterOptions } from '../../client/lease-cluster.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  durationText,
+  type OptionDefinition,
+  pairsOption,
+  stringOption,
+} from '../define-command.ts'
+import { warnIfOutdated } from './show-lease.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
+
+export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--ttl <duration>', description: 'lease duration, such as 30m, 1.5h or 1d (default: set by the pool)' },
+  { flags: '--name <alias>', description: 'alias for the lease (a-z, 0-9 and -), unique among your active leases' },
+  {
+    flags: '--from <lease>',
+    description: 'start with a copy of the cluster of one of your leases (ID or alias); backend embedded only',
+    complete: 'lease',
+  },
+  {
+    flags: '--from-file <file>',
+    description: 'start with the objects in a file of `kobe save`; backend embedded only',
+    complete: 'file',
+  },
+  { flags: '--fresh', description: "accept only clusters built from the pool's current template" },
+  { flags: '--wait-for-quota', description: 'at your limit of leases, wait for one to end instead of failing' },
+  {
+    flags: '--verified',
+    description: 'require proof that the cluster is fully destroyed afterwards (cleanup mode VerifiedDestroy)',
+  },
+  {
+    flags: '--diagnostics',
+    description: 'capture events, resources and logs when the lease ends; see `kobe diagnostics`',
+  },
+  { flags: '--metadata <name=value>', description: 'attach metadata to the lease; may be repeated', repeatable: true },
+]
+
+export type LeaseRequestOptions = Pick<
+  LeaseClusterOptions,
+  'ttl' | 'name' | 'from' | 'fresh' | 'waitForQuota' | 'verified' | 'diagnostics' | 'metadata'
+>
+
+/** Validates locally, so that a typo does not use up a cluster. */
+export function requestOptions(input: CommandInput): LeaseRequestOptions {
+  const metadata = pairsOption(input, 'metadata', (text) =>
+    usageError(`--metadata ${text} is not a name=value pair`, 'for example: --metadata commit=1a2b3c'),
+  )
+  return {
+    ttl: durationText(input, 'ttl'),
+    name: aliasOption(input),
+    from: stringOption(input, 'from'),
+    fresh: input.options['fresh'] === true,
+    waitForQuota: input.options['waitForQuota'] === true,
+    verified: input.options['verified'] === true,
+    // Undefined leaves the decision to the pool.
+    diagnostics: input.options['diagnostics'] === true ? true : undefined,
+    ...(metadata === undefined ? {} : { metadata }),
+  }
+}
+
+/** Loads the file of `--from-file` into a new lease, and says if the file is outdated. */
+export type OpenFile = (lease: { readonly id: string; readonly kubeconfig: string }, api: KobeApi) => Promise<void>
+
+/** Reads and checks the file of `--from-file`. */
+export async function fileOption(
+  { cwd, signal, output }: CommandContext,
+  input: CommandInput,
+): Promise<OpenFile | undefined> {
+  const path = stringOption(input, 'fromFile')
+  if (path === undefined) return undefined
+  // With the last two, the command could hand out a cluster that it has not loaded.
+  const { from, ensure, wait } = input.options
+  const [other] = Object.entries({ from, ensure, 'no-wait': wait === false }).find(([, value]) => value) ?? []
+  if (other !== undefined) throw usageError(`--from-file cannot be combined with --${other}`, 'remove one of them')
+  const { openClusterFile, readClusterFile } = await import('../../client/cluster-file.ts')
+  const file = await readClusterFile(resolve(cwd, path))
+  const isFresh = input.options['fresh'] === true
+  return async (lease, api) => {
+    const { pool_spec_hash: current, profile } = await api.call('getLease', { params: { id: lease.id } }, { signal })
+    const doubt = whyNotCurrent(file.specHash, current, `the current template of pool ${profile}`)
+    if (isFresh && doubt !== undefined && file.specHash !== undefined)
+      throw new UserError(`${path} ${doubt}`, { fix: 'save it again from a fresh cluster, or leave out --fresh' })
+    if (doubt !== undefined) output.note(`kobe: warning: ${path} ${doubt}`)
+    await openClusterFile(file, lease, signal)
+  }
+}
+
+/** Loads the file, if there is one, and warns if the cluster's content is outdated. A file replaces all of that content. */
+export async function takeCluster(
+  context: CommandContext,
+  api: KobeApi,
+  lease: Parameters<OpenFile>[0] & Parameters<typeof warnIfOutdated>[1],
+  openFile: OpenFile | undefined,
+): Promise<void> {
+  if (openFile === undefined) warnIfOutdated(context, lease)
+  else await openFile(lease, api)
+}
+
+function whyNotCurrent(saved: string | undefined, current: string | undefined, template: string): string | undefined {
+  if (current === undefined || saved === current) return undefined
+  return saved === undefined
+    ? `was saved by an earlier release, so it may not be of ${template}`
+    : `is outdated: its cluster was not built from ${template}`
+}
+
+/** Reports the wait of `--wait-for-quota`. The client reports its other retries itself. */
+export const reportQuotaWait =
+  ({ output }: CommandContext) =>
+  ({ reason, message, why }: KobeError): void => {
+    if (reason === 'quota_exhausted') output.progress(`waiting for quota - ${message}: ${why}`)
+  }
+
+const LONGEST_ALIAS = 63
+
+/** An invalid alias is refused, not corrected: later commands name the lease by it, and two names could become one. */
+function aliasOption(input: CommandInput): string | undefined {
+  const alias = stringOption(input, 'name')
+  if (alias === undefined) return undefined
+  const valid = alias
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9-]+/g, '-')
+    .replace(/^-+/, '')
+    .slice(0, LONGEST_ALIAS)
+    .replace(/-+$/, '')
+  if (valid === alias && alias !== '') return alias
+  throw new UserError(`--name '${alias}' is not a valid alias`, {
+    why: `an alias has 1 to ${LONGEST_ALIAS} lowercase letters, digits and hyphens, and neither starts nor ends with a hyphen`,
+    fix: valid === '' ? 'use a name such as job-42' : `use --name ${valid}`,
+    exitCode: EXIT.usage,
+  })
+}

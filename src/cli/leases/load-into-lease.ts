@@ -1,0 +1,59 @@
+/** Loads image archives into a leased cluster, for `kobe load` and `kobe with-lease --load`. */
+import { MACHINE_LABEL } from '../../api/node-api.ts'
+import { plural } from '../../base/plural.ts'
+import type { KobeApi } from '../../client/api.ts'
+import { accessOf } from '../../client/keep-alive.ts'
+import { type GuestNode, type Load, loadableNodesOf, loadImages } from '../../client/load-images.ts'
+import { targetOf } from '../../client/probe-cluster.ts'
+import type { CommandContext } from '../define-command.ts'
+import { EXIT, UserError } from '../user-error.ts'
+
+interface Loader {
+  readonly nodes: readonly string[]
+  /** Returns the names of the images that are new or changed. */
+  load(archives: readonly Load['archive'][]): Promise<string[]>
+}
+
+/** @throws UserError if the cluster cannot take images */
+export async function openLoader(
+  { output, signal }: CommandContext,
+  api: KobeApi,
+  { id, kubeconfig, member }: Readonly<Record<'id' | 'kubeconfig' | 'member', string>>,
+): Promise<Loader> {
+  const cluster = targetOf(accessOf({ kubeconfig }))
+  const nodes = await loadableNodesOf(cluster, member, signal)
+  if (nodes.length === 0) {
+    throw new UserError(`${id} has no nodes to load images on`, {
+      why: 'only members of the backend k3s, and those of --containers, have nodes that Kobe can put an image on',
+      fix: 'push the image to a registry that the cluster pulls from, or lease from such a pool',
+      exitCode: EXIT.refused,
+    })
+  }
+  for (const node of nodes) requireUsable(node)
+  return {
+    nodes: nodes.map(({ metadata }) => metadata.name),
+    async load(archives) {
+      const images: string[] = []
+      output.progress(`${id}: loading on ${plural(nodes.length, 'node')}`)
+      for (const archive of archives)
+        images.push(...(await loadImages({ api, cluster, member, nodes, archive, signal })))
+      output.progressDone()
+      return images
+    },
+  }
+}
+
+function requireUsable({ metadata: { name, labels }, status }: GuestNode): void {
+  const version = status?.nodeInfo?.kubeletVersion ?? ''
+  // Older API servers cannot pass on the end of a command's input over a WebSocket.
+  if (!labels?.[MACHINE_LABEL] && /^v1\.[12]\d\./.test(version)) {
+    const fix = 'lease from a pool of version 1.30 or later'
+    throw new UserError(`node ${name} runs ${version}, which is too old to load images`, {
+      fix,
+      exitCode: EXIT.refused,
+    })
+  }
+  if (status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True')) return
+  const fix = 'run the command again when `kubectl get nodes` shows it Ready'
+  throw new UserError(`node ${name} is not Ready, so nothing was loaded`, { fix, exitCode: EXIT.unavailable })
+}

@@ -1,0 +1,114 @@
+/** The options that shape the pool of a Kobe on this machine. */
+
+import { resolve } from 'node:path'
+import { DEFAULT_KUBERNETES, exactKubernetes, KUBERNETES_FORMS, MAX_REAL_NODES } from '../../api/kubernetes-versions.ts'
+import { DECLARATION_PATTERNS } from '../../api/simulation-report.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from '../define-command.ts'
+import type { CheckChoice, PoolChoice } from './seed.ts'
+import type {} from './up-options.ts'
+import { usageError } from '../user-error.ts'
+
+export const POOL_CHOICE_OPTIONS = [
+  {
+    flags: '--pool-file <file>',
+    description: 'use this embedded ClusterPool, with its addons and nodes, instead of the default pool',
+    complete: 'file',
+  },
+  { flags: '--strict', description: 'let pods of that pool wait where Kubernetes would not start them' },
+  {
+    flags: '--containers',
+    description: 'experimental: really run pods, under Docker or Podman; a lease is root on this machine',
+  },
+  {
+    flags: '--kubernetes <version>',
+    description: `implies --containers: run Kubernetes' own control plane, such as 1.33, 1.33.4, or default for ${DEFAULT_KUBERNETES}`,
+  },
+  {
+    flags: '--nodes <count>',
+    description: `with --kubernetes: up to ${MAX_REAL_NODES} nodes, of which the first is the control node`,
+  },
+] as const
+
+export const CHECK_OPTIONS = [
+  {
+    flags: '--assume-present <kind/name>',
+    description: 'declare that a program would create this object; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--assume-ready <crd>',
+    description: 'mark the objects of this CRD Ready; may be repeated',
+    repeatable: true,
+  },
+  { flags: '--declared-only', description: 'do not guess which objects a hook or operator would create' },
+  {
+    flags: '--fail-on-references',
+    description: 'implies --strict: fail if an object refers to something that does not exist',
+  },
+] as const
+
+const FORMS = {
+  assumePresent: 'a kind and a name in lower case, such as secret/shop-tls',
+  assumeReady: 'the name of a CRD, such as widgets.example.com',
+}
+
+function declarations(input: CommandInput, name: keyof typeof FORMS): string[] | undefined {
+  const entries = listOption(input, name).flatMap((text) => text.split(','))
+  const wrong = entries.find((entry) => !new RegExp(DECLARATION_PATTERNS[name]).test(entry))
+  if (wrong !== undefined)
+    throw usageError(`${flagOf(name)} does not accept ${JSON.stringify(wrong)}`, `pass ${FORMS[name]}`)
+  return entries.length > 0 ? entries : undefined
+}
+
+function upstreamChoice(input: CommandInput): Pick<PoolChoice, 'kubernetes' | 'nodes'> {
+  const given = stringOption(input, 'kubernetes')
+  const count = stringOption(input, 'nodes')
+  if (given === undefined) {
+    if (count !== undefined)
+      throw usageError('--nodes needs --kubernetes', 'add `--kubernetes default`; for simulated nodes, use --pool-file')
+    return {}
+  }
+  const kubernetes = given === 'default' ? DEFAULT_KUBERNETES : exactKubernetes(given)
+  if (kubernetes === undefined) {
+    const quotes = /^1\.\d$/.test(given) ? `; YAML reads ${given}0 as ${given} unless it is quoted` : ''
+    throw usageError(`--kubernetes does not accept ${JSON.stringify(given)}`, `pass ${KUBERNETES_FORMS}${quotes}`)
+  }
+  if (count === undefined) return { kubernetes }
+  if (/^[1-9]\d*$/.test(count) && Number(count) <= MAX_REAL_NODES) return { kubernetes, nodes: Number(count) }
+  throw usageError(`--nodes does not accept ${JSON.stringify(count)}`, `pass a number from 1 to ${MAX_REAL_NODES}`)
+}
+
+export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
+  const file = stringOption(input, 'poolFile')
+  const upstream = upstreamChoice(input)
+  const real = ['kubernetes', 'containers'].find((name) => input.options[name] !== undefined)
+  const checks: CheckChoice = omitUndefined({
+    assumePresent: declarations(input, 'assumePresent'),
+    assumeReady: declarations(input, 'assumeReady'),
+    declaredOnly: input.options['declaredOnly'] === true || undefined,
+    failOnReferences: input.options['failOnReferences'] === true || undefined,
+  })
+  const simulated = ['strict', 'fromFile', ...Object.keys(checks)].find((name) => input.options[name] !== undefined)
+  if (real && simulated !== undefined)
+    throw usageError(
+      `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,
+      `leave out ${flagOf(simulated)}, which is for simulated pods`,
+    )
+  return {
+    ...upstream,
+    ...(real && { containers: true }),
+    ...(file !== undefined && { poolFile: resolve(cwd, file) }),
+    ...((input.options['strict'] === true || checks.failOnReferences) && { strict: true }),
+    ...(Object.keys(checks).length > 0 && { checks }),
+  }
+}
+
+export function refusePoolChoice(choice: PoolChoice): void {
+  const [name] = Object.keys(choice.checks ?? choice)
+  if (name === undefined) return
+  const mode = { containers: 'workloads: containers', kubernetes: 'controlPlane: upstream' }[name] ?? 'strict: true'
+  const setting = choice.checks ? name : mode
+  const fix = `add --local; on a server, the pool's own spec decides, such as \`backend.embedded.${setting}\``
+  throw usageError(`${flagOf(name)} needs --local`, fix)
+}

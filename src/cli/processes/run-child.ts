@@ -1,0 +1,116 @@
+/** Runs a command in this terminal and returns its exit code. After a signal: forward it, wait for the grace period, kill. */
+import type { ChildProcess } from 'node:child_process'
+import { constants } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import spawn from 'cross-spawn'
+import { formatDuration } from '../../api/duration.ts'
+import { errorMessage } from '../../base/error-message.ts'
+import { processEnv } from '../../config.ts'
+import type { CommandContext } from '../define-command.ts'
+import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
+import type { Output } from '../terminal/output.ts'
+import { trackProcessTree } from './process-tree.ts'
+import { UserError } from '../user-error.ts'
+
+export const DEFAULT_GRACE_PERIOD_MS = 10_000
+
+const CANNOT_BE_RUN = 126
+const NOT_FOUND = 127
+const POLL_MS = 100
+/** Node fires longer timers immediately. */
+const MAX_TIMER_MS = 2 ** 31 - 1
+
+interface ChildOptions {
+  readonly variables: Readonly<Record<string, string>>
+  readonly gracePeriodMs: number
+  /** Stops the command as SIGTERM does. */
+  readonly stop?: AbortSignal
+}
+
+export async function runChild(
+  { cwd, onSignal, output }: Pick<CommandContext, 'cwd' | 'onSignal' | 'output'>,
+  [program = '', ...args]: readonly string[],
+  { variables, gracePeriodMs, stop }: ChildOptions,
+): Promise<number> {
+  let child: ChildProcess
+  try {
+    // On Windows, Node.js itself neither finds nor starts a batch file such as npm.cmd.
+    child = spawn(program, args, { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' })
+  } catch (error) {
+    output.note(`kobe: ${program} cannot be run: ${errorMessage(error)}`)
+    return CANNOT_BE_RUN
+  }
+  if (child.pid === undefined) return await exitCodeOf(child, program, output)
+  const shutdown = createShutdown({ child, pid: child.pid, program }, gracePeriodMs, output)
+  const unsubscribe = onSignal(shutdown.onSignal)
+  stop?.addEventListener('abort', shutdown.stop)
+  try {
+    return await exitCodeOf(child, program, output)
+  } finally {
+    stop?.removeEventListener('abort', shutdown.stop)
+    await shutdown.stopDescendants()
+    unsubscribe()
+  }
+}
+
+function exitCodeOf(child: ChildProcess, program: string, output: Output): Promise<number> {
+  return new Promise((resolve, reject) => {
+    child.on('error', (error: NodeJS.ErrnoException) => {
+      if (error.syscall?.startsWith('spawn') !== true) {
+        reject(new UserError(`cannot signal ${program}`, { why: error.message, cause: error }))
+        return
+      }
+      output.note(`kobe: ${program} cannot be run: ${error.code === 'ENOENT' ? 'command not found' : error.message}`)
+      resolve(error.code === 'ENOENT' ? NOT_FOUND : CANNOT_BE_RUN)
+    })
+    child.on('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]))
+  })
+}
+
+interface Started {
+  readonly child: ChildProcess
+  readonly pid: number
+  readonly program: string
+}
+
+function createShutdown({ child, pid, program }: Started, gracePeriodMs: number, output: Output) {
+  const tree = trackProcessTree(pid)
+  let signals = 0
+  let killed = false
+  let graceTimer: NodeJS.Timeout | undefined
+  const kill = (why: string) => {
+    output.note(`kobe: ${why}; killing ${program} and its subprocesses`)
+    killed = true
+    tree.kill('SIGKILL')
+    child.kill('SIGKILL')
+  }
+  const forward = (signal: EndingSignal, verb = 'forwarded') => {
+    if (process.platform === 'win32') {
+      kill(`Windows cannot send ${signal}`)
+      return
+    }
+    tree.refresh()
+    child.kill(signal)
+    if (graceTimer !== undefined) return
+    const grace = formatDuration(gracePeriodMs)
+    output.note(`kobe: ${verb} ${signal} to ${program}; waiting up to ${grace} for it to exit`)
+    graceTimer = setTimeout(() => kill(`still running after ${grace}`), Math.min(gracePeriodMs, MAX_TIMER_MS))
+  }
+  return {
+    stop: (): void => forward('SIGTERM', 'sent'),
+    onSignal(signal: EndingSignal): void {
+      signals += 1
+      if (signals >= SIGNALS_TO_FORCE) kill(`received ${signals} signals`)
+      // A terminal delivers Ctrl-C to the command itself, and an interactive command may rightly carry on.
+      else if (signal !== 'SIGINT' || process.stdin.isTTY !== true) forward(signal)
+      else if (signals === SIGNALS_TO_FORCE - 1) output.note(`kobe: press Ctrl-C again to kill ${program}`)
+    },
+    /** A shell that dies of the signal leaves its children running; they get the rest of the grace period. */
+    async stopDescendants(): Promise<void> {
+      if (graceTimer === undefined) return
+      tree.kill('SIGTERM')
+      while (!killed && tree.refresh().length > 0) await sleep(POLL_MS)
+      clearTimeout(graceTimer)
+    },
+  }
+}

@@ -1,0 +1,174 @@
+/** Shows a followed operation: redrawn in place, as log lines, as one JSON value per event, or only at its end. */
+
+import type { KobeError } from '../../../client/errors.ts'
+import type { OperationNote, OperationView } from '../../../client/follow-operation.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { Checklist, type Entry } from './checklist.ts'
+import { clockTime } from './elapsed.ts'
+import type { TurnWords } from './node-turn.ts'
+import { holdKind, isInFlight, reasonsShown } from './operation-view.ts'
+import { renderOperation } from './render-operation.ts'
+
+interface Presenter {
+  operation(operation: OperationView): void
+  note(note: OperationNote): void
+  /** Called with undefined when the connection is restored. */
+  trouble(error: KobeError | undefined): void
+  /** Called last, with the final state if the operation has ended. */
+  done(ended: OperationView | undefined): Promise<void>
+}
+
+interface Shown extends Omit<TurnWords, 'isWide'> {
+  /** The last line of the screen, while it is drawn. */
+  readonly footer: string
+  /** The warnings that the plan has printed. */
+  readonly forecast?: readonly OperationNote[] | undefined
+}
+
+export function createPresenter(context: CommandContext, shown: Shown): Presenter {
+  const { format } = context
+  if (context.quiet) {
+    const presenter = createPresenter({ ...context, quiet: false, terminal: undefined }, shown)
+    return {
+      ...presenter,
+      operation: () => undefined,
+      note: (note) => (note.level === 'Warning' ? presenter.note(note) : undefined),
+    }
+  }
+  if (format === 'json') return eventPresenter(context)
+  if (format === 'yaml') return endPresenter(context)
+  return textPresenter(context, shown)
+}
+
+const SECOND_MS = 1_000
+/** A note may arrive this long before or after the status that has the same cause. */
+const NOTE_LAG_MS = 2_000
+
+/** The line of a node, and the result, say what holds up a drain and why it was skipped. */
+const TOLD_BY_NODES = ['DrainPreview', 'DrainSkipped']
+
+const troubleText = ({ message, why }: KobeError): string =>
+  `not connected: ${message}${why === undefined ? '' : ` (${why})`}; trying again`
+
+/** Holds each warning back until it is known whether the status gives its cause too. */
+function createWarnings(forecast: readonly OperationNote[]) {
+  const shownAt = new Map<string, number>()
+  const told = new Set(forecast.map(({ message }) => message))
+  let waiting: (OperationNote & { readonly receivedAt: number })[] = []
+  return {
+    add(note: OperationNote, now: number): void {
+      if (note.level === 'Warning' && !TOLD_BY_NODES.includes(note.reason) && !told.has(note.message))
+        waiting.push({ ...note, receivedAt: now })
+      told.add(note.message)
+    },
+    due(operation: OperationView | undefined, now: number, isLast: boolean): OperationNote[] {
+      for (const reason of operation ? reasonsShown(operation) : []) shownAt.set(reason, now)
+      const ripe = waiting.filter(({ receivedAt }) => isLast || now - receivedAt >= NOTE_LAG_MS)
+      waiting = waiting.slice(ripe.length)
+      return ripe.filter(({ reason, receivedAt }) => (shownAt.get(reason) ?? 0) < receivedAt - NOTE_LAG_MS)
+    },
+  }
+}
+
+function textPresenter(
+  { output, format, terminal }: CommandContext,
+  { footer, forecast = [], ...words }: Shown,
+): Presenter {
+  const isWide = format === 'wide'
+  const checklist = new Checklist({ ...words, isWide })
+  const warnings = createWarnings(forecast)
+  let operation: OperationView | undefined
+  let isTroubled = false
+  const deleted = new Set<string>()
+  function print({ label, text, tone }: Entry): void {
+    if (terminal === undefined) output.say(`${clockTime(Date.now(), Date.now())}  ${label}`, text)
+    else if (tone !== undefined) output.say(label, text, tone)
+  }
+  function update(isLast = false): void {
+    const now = Date.now()
+    const current = operation
+    for (const { message } of warnings.due(current, now, isLast))
+      print({ label: 'warning: ', text: message, tone: 'busy' })
+    if (current === undefined) return
+    newDeletions(current, deleted).forEach(print)
+    checklist.push(current, now).forEach(print)
+    const turns = checklist.turns.filter(({ node }) => isInFlight(node))
+    if (terminal)
+      output.live((size) =>
+        isLast || current.ended ? [] : renderOperation({ operation: current, turns, footer }, now, size),
+      )
+  }
+  // Times advance, and lines fall due, without any event.
+  const ticking = setInterval(update, SECOND_MS).unref()
+  return {
+    operation(next) {
+      operation = next
+      // The last notes follow the end, and `done` prints both in order.
+      if (!next.ended) update()
+    },
+    note(note) {
+      if (isWide) print({ label: `${note.reason}  `, text: note.message, tone: 'faint' })
+      else warnings.add(note, Date.now())
+    },
+    trouble(error) {
+      if (error !== undefined && !isTroubled) output.note(`kobe: ${troubleText(error)}`)
+      if (error === undefined && isTroubled) output.note('kobe: connected again')
+      isTroubled = error !== undefined
+    },
+    async done(ended) {
+      clearInterval(ticking)
+      operation = ended ?? operation
+      update(true)
+      // A timeout or Ctrl-C must not erase what the operation waits for. The error of a freeze has its cause.
+      if (terminal && operation?.phase === 'Running') for (const line of waitLines(operation, checklist)) print(line)
+    },
+  }
+}
+
+/** Returns a warning for each pod of a forced drain that is not in `told` yet, and adds it there. */
+function newDeletions({ forcedPods = [] }: OperationView, told: Set<string>): Entry[] {
+  const news = forcedPods.filter(({ uid }) => !told.has(uid))
+  for (const { uid } of news) told.add(uid)
+  return news.map(({ name, budget }) => ({
+    label: 'warning: ',
+    text: `deleted ${name} despite budget ${budget}`,
+    tone: 'bad',
+  }))
+}
+
+function waitLines(operation: OperationView, { turns }: Checklist): Entry[] {
+  if (holdKind(operation)) return [{ label: '', text: operation.message ?? '', tone: 'busy' }]
+  return turns
+    .filter(({ obstacle }) => obstacle)
+    .map((turn) => ({ label: turn.label, text: turn.describe(operation), tone: 'busy' }))
+}
+
+function eventPresenter({ output }: CommandContext): Presenter {
+  let last: OperationView | undefined
+  return {
+    operation(operation) {
+      last = operation
+      output.event({ event: 'operation', operation })
+    },
+    note: (note) => output.event({ event: 'note', note }),
+    trouble(error) {
+      if (error !== undefined) output.note(troubleText(error))
+    },
+    async done(ended) {
+      output.event(ended === undefined ? { event: 'detached', operation: last } : { event: 'end', operation: ended })
+    },
+  }
+}
+
+function endPresenter({ output }: CommandContext): Presenter {
+  return {
+    operation: () => undefined,
+    note: () => undefined,
+    trouble(error) {
+      if (error !== undefined) output.note(`kobe: ${troubleText(error)}`)
+    },
+    async done(ended) {
+      if (ended !== undefined) await output.data(ended, 'yaml')
+    },
+  }
+}

@@ -1,0 +1,142 @@
+/** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
+
+import { withoutCodes } from '../../../api/causes.ts'
+import { resumeCommand } from '../../../api/remedy.ts'
+import { describeBasis } from '../../../client/describe-report.ts'
+import { KobeError } from '../../../client/errors.ts'
+import { followOperation, type OperationNote, type OperationView } from '../../../client/follow-operation.ts'
+import type { CommandContext } from '../../define-command.ts'
+import { interruptCode } from '../../interrupt.ts'
+import { EXIT, type ExitCode, UserError } from '../../user-error.ts'
+import { printGaps } from './gap-table.ts'
+import { hasRemarks, nextStep, outageText, phaseText } from './operation-view.ts'
+import { createPresenter } from './presenter.ts'
+
+export interface Watched {
+  readonly operation: Pick<OperationView, 'name' | 'cluster' | 'type'>
+  readonly timeoutMs: number | undefined
+  /** The warnings that the plan has printed. */
+  readonly forecast?: readonly OperationNote[] | undefined
+  /** The user asked for the cancellation, so `Cancelled` counts as success. */
+  readonly isCancelWanted?: boolean
+  readonly exitOnFreeze?: boolean
+  readonly failOnLeftOut?: boolean
+}
+
+/** Returns the exit code. Throws `UserError` if the operation did not succeed, and `KobeError` on a timeout or an API error. */
+export async function watchOperation(
+  context: CommandContext,
+  { operation, timeoutMs, forecast, exitOnFreeze = false, ...wishes }: Watched,
+): Promise<ExitCode> {
+  const { signal, output } = context
+  const footer = `Ctrl-C stops watching, not the ${operation.type}.`
+  const presenter = createPresenter(context, { footer, forecast })
+  const frozen = new AbortController()
+  let ended: OperationView | undefined
+  try {
+    ended = await followOperation(await context.api(), operation.name, {
+      signal: AbortSignal.any([signal, frozen.signal]),
+      timeoutMs,
+      onOperation(view) {
+        presenter.operation(view)
+        if (exitOnFreeze && view.phase === 'Frozen') frozen.abort(view)
+      },
+      onNote: presenter.note,
+      onTrouble: presenter.trouble,
+    })
+  } catch (error) {
+    if (!signal.aborted && !frozen.signal.aborted) throw withWayOn(error, operation)
+  } finally {
+    await presenter.done(ended)
+  }
+  printResult(context, ended ?? frozen.signal.reason)
+  if (ended === undefined && frozen.signal.aborted) throw frozenError(frozen.signal.reason)
+  if (ended !== undefined) return judged(context, ended, wishes)
+  output.note(`stopped watching; ${goesOn(operation)}`)
+  return interruptCode(signal)
+}
+
+function frozenError(operation: OperationView): UserError {
+  const { type, name, cluster, message, hold } = operation
+  return new UserError(`${type} ${name} of ${cluster} is frozen`, {
+    why: hold?.cause ?? message,
+    fix: [nextStep(operation), `\`kobe node cancel ${cluster}\` ends it`].filter(Boolean).join('; '),
+    exitCode: EXIT.stalled,
+  })
+}
+
+const leftOutError = (operation: OperationView): UserError =>
+  new UserError(`${operation.type} ${operation.name} of ${operation.cluster} has left nodes out`, {
+    why: operation.message,
+    fix: `remove the cause, then run \`${resumeCommand(operation)}\``,
+    exitCode: EXIT.operationFailed,
+  })
+
+/** The counts do not say which nodes were removed or left out, nor what was interrupted. */
+function resultLine(ended: OperationView): string | undefined {
+  const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
+  if (ended.phase === 'Succeeded' && saysMore) return ended.message
+  return [ended.phase !== 'Succeeded' && outageText(ended), ended.result?.headline]
+    .flatMap((part) => (part ? `${part}.` : []))
+    .join(' ')
+}
+
+/** The message of an ended operation, without the headline and the gaps that `printResult` has printed. */
+export function causeText(
+  { format }: CommandContext,
+  { message, result }: Partial<OperationView> = {},
+): string | undefined {
+  if (format !== 'text' || message === undefined) return message
+  return withoutCodes(result?.cause || message)
+}
+
+export function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
+  if (ended === undefined || format === 'json' || format === 'yaml') return
+  const line = resultLine(ended)
+  if (line) output.say('', line, 'strong')
+  const basis = describeBasis(ended)
+  if (basis) output.say('', `${basis}.`)
+  printGaps(output, ended)
+}
+
+/** How to watch it again, and how to end it. */
+export const goesOn = ({ cluster, name }: Watched['operation']): string =>
+  `${name} goes on: \`kobe node status ${cluster} --follow\` watches it, \`kobe node cancel ${cluster}\` ends it`
+
+function withWayOn(error: unknown, operation: Watched['operation']): unknown {
+  if (!(error instanceof KobeError) || !['timeout', 'unreachable'].includes(error.code)) return error
+  return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
+}
+
+function judged(
+  context: CommandContext,
+  operation: OperationView,
+  { isCancelWanted, failOnLeftOut }: Partial<Watched>,
+): ExitCode {
+  const { phase } = operation
+  if (failOnLeftOut && phase === 'Succeeded' && operation.progress?.skipped) throw leftOutError(operation)
+  if (phase === 'Succeeded' || (isCancelWanted && phase === 'Cancelled')) return EXIT.ok
+  throw failureOf(context, operation)
+}
+
+const howToResume = (operation: OperationView): string | undefined =>
+  operation.type === 'Rollout' || operation.type === 'Upgrade'
+    ? `\`${resumeCommand(operation)}\` resumes it`
+    : undefined
+
+function failureOf(context: CommandContext, operation: OperationView): UserError {
+  const { phase, type, name, cluster, refused, lastError } = operation
+  const message = causeText(context, operation)
+  if (phase === 'Failed') {
+    return new UserError(`${type} ${name} of ${cluster} ${refused ? phaseText(operation) : 'failed'}`, {
+      why: operation.result ? message : (lastError ?? message),
+      fix: refused ? nextStep(operation) : `${nextStep(operation)}. \`kobe node explain ${name}\` says more`,
+      exitCode: EXIT.operationFailed,
+    })
+  }
+  return new UserError(`${type} ${name} of ${cluster} ${phaseText(operation)}`, {
+    why: message,
+    fix: nextStep(operation) ?? howToResume(operation),
+    exitCode: EXIT.operationCancelled,
+  })
+}

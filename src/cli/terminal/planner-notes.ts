@@ -1,0 +1,68 @@
+/** What `kobe plan` and `kobe explain` share: a planner's notes and deadlines, and the arguments. */
+
+import { shortDuration } from '../../base/short-duration.ts'
+import { someOf } from '../../base/some-of.ts'
+import type { Answer } from '../../client/api.ts'
+import type { ArgumentDefinition } from '../define-command.ts'
+import { clockTime } from './live/elapsed.ts'
+import type { Output } from './output.ts'
+
+type PlannerNote = Answer<'planPool'>['notes'][number]
+
+export function printNotes(output: Output, notes: readonly PlannerNote[], details: boolean): void {
+  const shown = shownNotes(notes, details)
+  output.section(
+    ['REASON', 'OBJECT', 'MESSAGE'],
+    shown.map(({ reason, about = '-', message }) => [reason, about, message]),
+  )
+}
+
+const withObjects = (text: string, names: readonly string[]): string =>
+  names.length === 0 ? text : `${text} (${someOf(names)})`
+
+/** Prints each message once, followed by its objects. `told` are the reasons that are explained above, so only notes about another object may repeat them. */
+export function printCauses(
+  output: Output,
+  notes: readonly PlannerNote[],
+  told: readonly (string | undefined)[],
+  describe = ({ reason, message }: PlannerNote): string => `${reason}: ${message}`,
+): void {
+  const byMessage = new Map<string, PlannerNote[]>()
+  for (const note of notes.filter(({ reason, about }) => about !== undefined || !told.includes(reason))) {
+    const text = describe(note)
+    byMessage.set(text, [...(byMessage.get(text) ?? []), note])
+  }
+  if (byMessage.size > 0) output.line()
+  for (const [text, same] of byMessage) {
+    const objects = same.map(({ about = '' }) => about).filter((name) => !text.includes(name))
+    const { at, level } = same[0] ?? {}
+    const label = at === undefined ? '- ' : `${clockTime(at, Date.now())}  `
+    output.wrap(label, withObjects(text, objects), level === 'Warning' ? 'busy' : 'plain')
+  }
+}
+
+/** Without `details` the notes of level Debug are left out. */
+export const shownNotes = (notes: readonly PlannerNote[], details: boolean): PlannerNote[] =>
+  notes.filter(({ level }) => details || level !== 'Debug')
+
+/** Prints the upcoming deadlines of a lease. */
+export function printMoments(
+  output: Output,
+  { at: now, upcoming }: Pick<Answer<'planLease'>, 'at' | 'upcoming'>,
+): void {
+  output.section(
+    ['EVENT', 'AT', 'IN', 'MEANING'],
+    upcoming.map(({ kind, at, message }) => [kind, at, shortDuration(Date.parse(at) - Date.parse(now)), message]),
+  )
+}
+
+/** The `<kind> <name>` arguments of `kobe plan` and `kobe explain`. */
+export const SUBJECT_ARGUMENTS: readonly ArgumentDefinition[] = [
+  { name: 'kind', description: 'resource type', required: true, choices: ['pool', 'lease'] },
+  {
+    name: 'name',
+    description: 'name of the pool; id, alias or pool of the lease',
+    required: true,
+    complete: 'lease',
+  },
+]

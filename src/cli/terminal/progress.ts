@@ -1,0 +1,88 @@
+/** Progress on stderr: redrawn in place on a terminal, a few lines in a log, JSON events for programs. */
+import { shortDuration } from '../../base/short-duration.ts'
+import { jsonLine } from './printable.ts'
+
+export interface Sink {
+  write(text: string): unknown
+  readonly isTTY?: boolean
+  readonly columns?: number
+  readonly rows?: number
+}
+
+export interface Progress {
+  show(text: string, facts?: object): void
+  done(): void
+}
+
+export const NO_PROGRESS: Progress = { show: () => undefined, done: () => undefined }
+
+/** Suffix that names a command's own deadline, if it has one. */
+export function describeTimeLeft(leftMs: number): string {
+  return Number.isFinite(leftMs) ? ` - giving up in ${shortDuration(leftMs)}` : ''
+}
+
+export function createJsonProgress(stderr: Sink): Progress {
+  let last = ''
+  return {
+    show(text, facts = {}) {
+      if (text === last) return
+      last = text
+      stderr.write(jsonLine({ event: 'progress', message: text, ...facts }))
+    },
+    done: () => {
+      last = ''
+    },
+  }
+}
+
+const FIRST_REPEAT_MS = 30_000
+/** Below the ten minutes of silence after which CI systems commonly kill a job. */
+const MAX_REPEAT_MS = 300_000
+
+/** Prints a new message at once. One that differs only in its numbers is repeated at growing intervals. */
+export function createLogProgress(stderr: Sink, now = () => performance.now()): Progress {
+  const printed = new Set<string>()
+  let intervalMs = FIRST_REPEAT_MS
+  let printedAt = 0
+  return {
+    show(text) {
+      const wording = text.replaceAll(/(\d+[hms]? ?)+/g, '')
+      if (printed.has(wording)) {
+        if (now() - printedAt < intervalMs) return
+        intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS)
+      }
+      printed.add(wording)
+      printedAt = now()
+      stderr.write(`${text}\n`)
+    },
+    done() {
+      printed.clear()
+      intervalMs = FIRST_REPEAT_MS
+    },
+  }
+}
+
+const ERASE_ROW = '\r\u001b[2K'
+const ROW_UP = '\u001b[1A'
+const MAX_ROWS = 6
+
+/** Wraps the text itself, because it must know how many rows to erase. */
+export function createTerminalProgress(stderr: Sink): Progress {
+  let rows = 0
+  const erase = () => ERASE_ROW + (ROW_UP + ERASE_ROW).repeat(Math.max(0, rows - 1))
+  return {
+    show(text) {
+      const width = Math.max(1, (stderr.columns || 80) - 1)
+      const wrapped = (text.match(new RegExp(`(?=\\S)(.{1,${width}}(?=\\s|$)|.{${width}})`, 'g')) ?? []).slice(
+        0,
+        MAX_ROWS,
+      )
+      stderr.write(erase() + wrapped.join('\n'))
+      rows = wrapped.length
+    },
+    done() {
+      if (rows > 0) stderr.write(erase())
+      rows = 0
+    },
+  }
+}
