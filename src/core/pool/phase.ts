@@ -7,7 +7,7 @@ import { PoolPhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import { cannotCreate } from './notice.ts'
-import { inBackoff } from './rules/rule-2-backoff.ts'
+import { inBackoff } from './rules/backoff.ts'
 
 /** After this many consecutive creation failures, a pool without a usable member is Failing. */
 export const FAILING_AFTER = 3

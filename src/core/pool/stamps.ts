@@ -3,7 +3,7 @@ import type { Origin } from '../instance/instance-status.ts'
 import type { PoolAction } from './action.ts'
 import { EMPTY_DRAFT, type PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
-import { restoredOrigin } from './rules/rule-6-scale-up.ts'
+import { restoredOrigin } from './rules/scale-up-rule.ts'
 import { goldenOrigin } from './snapshots/golden-rule.ts'
 
 export function stamps(facts: PoolFacts): PoolAction[] {

@@ -11,9 +11,9 @@ import { awaitsResume } from './facts.ts'
 import type { Member } from './member.ts'
 import { healthyAt } from './phase.ts'
 import { currentRevision } from './revisions/history.ts'
-import { ownWritesUnseen } from './rules/rule-0-expectations.ts'
-import { inBackoff } from './rules/rule-2-backoff.ts'
-import { isDriftRecycle } from './rules/rule-4-drifted-ready.ts'
+import { ownWritesUnseen } from './rules/expectations.ts'
+import { inBackoff } from './rules/backoff.ts'
+import { isDriftRecycle } from './rules/drifted-ready-rule.ts'
 
 export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undefined {
   const { observed, by, withdrawn, trial, now } = facts

@@ -13,7 +13,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'own writes that are not seen yet are taken for seen',
     breaks: 'R0',
-    file: `${RULES}/rule-0-expectations.ts`,
+    file: `${RULES}/expectations.ts`,
     find: '!facts.observed.expectationsMet',
     replace: 'facts.now < 0',
     worlds: ['small-fill-lag'],
@@ -21,7 +21,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a failed member stays while creation is in backoff',
     breaks: 'R1',
-    file: `${RULES}/rule-1-unhealthy.ts`,
+    file: `${RULES}/unhealthy-rule.ts`,
     find: 'inBackoff: true',
     replace: 'inBackoff: false',
     worlds: ['small-fail'],
@@ -29,7 +29,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'there is no backoff',
     breaks: 'R2',
-    file: `${RULES}/rule-2-backoff.ts`,
+    file: `${RULES}/backoff.ts`,
     find: 'now < failures.nextAttemptAt',
     replace: 'now < 0',
     worlds: ['small-fail'],
@@ -37,7 +37,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'members are created in backoff',
     breaks: 'R2',
-    file: `${RULES}/rule-6-scale-up.ts`,
+    file: `${RULES}/scale-up-rule.ts`,
     find: 'inBackoff: false',
     replace: 'inBackoff: true',
     worlds: ['small-fail'],
@@ -53,7 +53,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a drifted Creating member waits for its timeout',
     breaks: 'R3',
-    file: `${RULES}/rule-3-drifted-creating.ts`,
+    file: `${RULES}/drifted-creating-rule.ts`,
     find: '!member.fallback',
     replace: 'member.failed',
     worlds: ['small-roll-back', 'small-bad'],
@@ -61,7 +61,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'maxRecycling does not bind',
     breaks: 'R4',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'limit: options.maxRecycling, inFlight',
     replace: 'limit: 99, inFlight',
     worlds: ['small-roll-dark'],
@@ -69,7 +69,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'members that are still Recycling do not count against maxRecycling',
     breaks: 'R4',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'const inFlight = driftInFlight(facts).length + recycledNow',
     replace: 'const inFlight = recycledNow',
     worlds: ['small-roll-dark'],
@@ -77,7 +77,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the youngest drifted member goes first',
     breaks: 'R4',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'oldestFirst(left, right)',
     replace: 'oldestFirst(right, left)',
     worlds: ['small-roll'],
@@ -85,7 +85,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a member that a lease has chosen goes for drift',
     breaks: 'R4',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'member.drifted && !facts.claimed.has(member.uid)',
     replace: 'member.drifted',
     worlds: ['roll-verified'],
@@ -93,7 +93,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the floor does not hold back a drift recycle',
     breaks: 'I5',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'floor: Math.max(options.floor, keep)',
     replace: 'floor: keep',
     worlds: ['small-roll'],
@@ -109,7 +109,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the last Ready member does not wait for its replacement',
     breaks: 'I5',
-    file: `${RULES}/rule-4-drifted-ready.ts`,
+    file: `${RULES}/drifted-ready-rule.ts`,
     find: 'mustKeepOne(facts, draft) ? 1 : 0',
     replace: 'mustKeepOne(facts, draft) ? 0 : 0',
     worlds: ['small-roll-one'],
@@ -133,7 +133,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the ceiling does not count members that are going',
     breaks: 'I4',
-    file: `${RULES}/rule-6-scale-up.ts`,
+    file: `${RULES}/scale-up-rule.ts`,
     find: 'room: options.ceiling - taken,',
     replace: 'room: options.ceiling - taken + by.recycling.length,',
     worlds: ['small-full-house', 'small-roll-ceiling'],
@@ -181,7 +181,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'one create too many',
     breaks: 'R6',
-    file: `${RULES}/rule-6-scale-up.ts`,
+    file: `${RULES}/scale-up-rule.ts`,
     find: 'const missing = missingCurrent(facts, draft)',
     replace: 'const missing = missingCurrent(facts, draft) + 1',
     worlds: ['small-fail'],
@@ -189,7 +189,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'surplus goes while a Ready member is drifted',
     breaks: 'R7',
-    file: `${RULES}/rule-7-scale-down.ts`,
+    file: `${RULES}/scale-down-rule.ts`,
     find: 'return mayHaveOutdated || inBackoff(facts) ?',
     replace: 'return inBackoff(facts) ?',
     worlds: ['pause-and-resume', 'small-roll'],
@@ -197,7 +197,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'surplus of a scaling pool does not wait for its idle time',
     breaks: 'R7',
-    file: `${RULES}/rule-7-scale-down.ts`,
+    file: `${RULES}/scale-down-rule.ts`,
     find: 'due(member) <= now',
     replace: 'due(member) > 0',
     worlds: ['small-scaling'],
@@ -205,7 +205,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'surplus of a fixed pool stays',
     breaks: 'Convergence',
-    file: `${RULES}/rule-7-scale-down.ts`,
+    file: `${RULES}/scale-down-rule.ts`,
     find: '!options.scales || place < atOnce || due(member) <= now',
     replace: 'due(member) <= now',
     worlds: ['small-shrink'],
@@ -213,7 +213,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'nobody wakes the pool when surplus is due',
     breaks: 'Wake',
-    file: `${RULES}/rule-7-scale-down.ts`,
+    file: `${RULES}/scale-down-rule.ts`,
     find: 'wakeAt: surplus.map(due).filter(Number.isFinite)',
     replace: 'wakeAt: []',
     worlds: ['small-scaling'],

@@ -29,7 +29,7 @@ export const TEMPLATE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a Creating member of the fallback is recycled for drift',
     breaks: 'Fallback',
-    file: 'src/core/pool/rules/rule-3-drifted-creating.ts',
+    file: 'src/core/pool/rules/drifted-creating-rule.ts',
     find: ' && !member.fallback',
     replace: '',
     worlds: ['small-fallback'],
@@ -101,7 +101,7 @@ export const TEMPLATE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a paused pool ignores a smaller size',
     breaks: 'Size',
-    file: 'src/core/pool/rules/rule-7-scale-down.ts',
+    file: 'src/core/pool/rules/scale-down-rule.ts',
     find: 'history.pause !== undefined || ',
     replace: '',
     worlds: ['pause-shrunk'],

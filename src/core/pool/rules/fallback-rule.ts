@@ -4,7 +4,7 @@ import { plural } from '../../../base/plural.ts'
 import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
 import { missingCurrent } from '../target.ts'
-import { createMembers } from './rule-6-scale-up.ts'
+import { createMembers } from './scale-up-rule.ts'
 
 export const fallbackRule: PoolRule = {
   name: 'fallback',

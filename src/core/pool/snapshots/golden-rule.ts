@@ -6,7 +6,7 @@ import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../../instance/instance-status.ts'
 import { awaitsResume, type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
 import { recycle } from '../recycle.ts'
-import { createMembers } from '../rules/rule-6-scale-up.ts'
+import { createMembers } from '../rules/scale-up-rule.ts'
 import { type Golden, isCurrent, isStaying } from './gather.ts'
 import { createsGolden, hasSpareRoom, missingMembers, placesTaken, unservedLeases } from './room.ts'
 

@@ -13,7 +13,7 @@ import { isOfCurrentRevision, type Member } from '../member.ts'
 import { recycle } from '../recycle.ts'
 import { currentRevision } from '../revisions/history.ts'
 import { targetOf } from '../target.ts'
-import { inBackoff } from './rule-2-backoff.ts'
+import { inBackoff } from './backoff.ts'
 
 export const scaleDownRule: PoolRule = {
   name: 'scale-down',
