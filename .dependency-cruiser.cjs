@@ -1,4 +1,6 @@
-/** Which part may import which: DESIGN of the layers as rules. A finding names the rule; its comment says where the code belongs. */
+/** Says which part of src/ may import which. A finding names the rule, whose comment says where the code belongs. */
+
+/** Returns a rule that lets the files matching `from` import only each other, base/ and what `allowed` matches. */
 const only = (name, comment, from, allowed) => ({
   name,
   comment,
@@ -32,6 +34,15 @@ const neverReaches = (name, comment, from, to) => ({
 
 /** The files directly in src/: the entry point, the environment and the version. */
 const TOP = '^src/[^/]+$'
+const EMBEDDED = '^src/embedded-kubernetes/'
+const CONTAINER_ENGINE = 'backends/embedded/container-engine'
+
+/** The code in cli/ that starts a server or talks to a cluster itself. A `command.ts` never does, because the help loads it. */
+const SERVING_COMMANDS = [
+  'local-kobe/',
+  'host/',
+  'commands/(up|down|backup|demo|operator|doctor|with-lease/local|node/(check|drill|maintain))/(?!command\\.ts$)',
+].join('|')
 const SCHEMA_PACKAGES = 'node_modules/(@sinclair/typebox|ajv)/'
 
 module.exports = {
@@ -83,9 +94,21 @@ module.exports = {
       '^src/api/',
     ]),
     only(
+      'embedded-kubernetes-stands-alone',
+      "Kobe's own Kubernetes knows nothing of pools, leases or node operations.",
+      EMBEDDED,
+      [
+        '^src/(kube|net|pki|core/(dns|placement|sync))/',
+        '^src/api/(?!v1alpha1/)',
+        // A cluster of kobe/control-plane has the same simulated nodes as a member of a pool.
+        '^src/backends/embedded/programs/(member-nodes|workloads-on-demand)\\.ts$',
+        TOP,
+      ],
+    ),
+    only(
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
-      '^src/embedded-kubernetes/control-plane/',
+      `${EMBEDDED}control-plane/`,
       ['^src/(pki|net|api/builtin/generated)/'],
     ),
     only(
@@ -97,7 +120,7 @@ module.exports = {
     only(
       'workload-controllers',
       'these controllers drive real pods, so they know nothing of the simulation.',
-      '^src/embedded-kubernetes/workload-controllers/',
+      `${EMBEDDED}workload-controllers/`,
       ['^src/(api|kube|pki|core/placement)/'],
     ),
     only('backend-parts', 'what backends share knows no single backend.', '^src/backends/parts/', [
@@ -107,38 +130,46 @@ module.exports = {
     only(
       'simulation',
       'the simulated world is a client like any other: api, kube and the scheduling filters, nothing else of Kobe.',
-      '^src/embedded-kubernetes/simulation/',
-      ['^src/api/', '^src/kube/', '^src/core/placement/', '^src/embedded-kubernetes/workload-controllers/'],
+      `${EMBEDDED}simulation/`,
+      ['^src/(api|kube|core/placement)/', `${EMBEDDED}workload-controllers/`],
     ),
     only(
       'syncer',
       'the syncer runs in every vkobe member, so it loads little: no schemas, no operator.',
-      '^src/embedded-kubernetes/vkobe/syncer/',
-      ['^src/api/(?!v1alpha1/)', '^src/(core/sync|cluster-dns|kube|net)/'],
+      `${EMBEDDED}vkobe/syncer/`,
+      ['^src/(api|core/sync|kube|net)/', `${EMBEDDED}cluster-dns/`],
     ),
     only(
       'guest-server',
       'vkobe/server/ only wires the control plane, its controllers and the syncer into one process.',
-      '^src/embedded-kubernetes/vkobe/server/',
-      ['^src/(control-plane|workload-controllers|vkobe/syncer|kube|api|core/sync)/'],
+      `${EMBEDDED}vkobe/server/`,
+      ['^src/(kube|api|core/sync)/', `${EMBEDDED}(control-plane|workload-controllers|vkobe/syncer)/`],
     ),
-    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', '^src/embedded-kubernetes/cluster-dns/', [
+    only('cluster-dns', 'cluster-dns/ serves vkobe and containers.', `${EMBEDDED}cluster-dns/`, [
       '^src/(api|kube|core/dns)/',
     ]),
-    only('container-engine', 'container-engine/ only calls Docker or Podman.', '^src/backends/embedded/container-engine/', [
+    only('container-engine', 'container-engine/ only calls Docker or Podman.', `^src/${CONTAINER_ENGINE}/`, [
       '^src/(net/|api/kubernetes-versions)',
       TOP,
     ]),
-    only('container-node', 'container-node/ runs inside a member, and knows no operator.', '^src/backends/embedded/container-node/', [
-      '^src/(api|kube|pki|control-plane|workload-controllers|cluster-dns|backends/embedded/records)/',
-      '^src/backends/embedded/git-version',
-    ]),
-    only('envtest', "envtest/ only starts the control plane from envtest's flags.", '^src/embedded-kubernetes/envtest/', [
-      '^src/(standalone|net)/',
+    only(
+      'container-node',
+      'container-node/ runs inside a member, and knows no operator.',
+      '^src/backends/embedded/container-node/',
+      [
+        '^src/(api|kube|pki|backends/embedded/records)/',
+        '^src/backends/embedded/git-version',
+        `${EMBEDDED}(control-plane|workload-controllers|cluster-dns)/`,
+      ],
+    ),
+    only('envtest', "envtest/ only starts the control plane from envtest's flags.", `${EMBEDDED}envtest/`, [
+      '^src/net/',
+      `${EMBEDDED}standalone/`,
       TOP,
     ]),
-    only('standalone', "standalone/ only adds a member's simulation to the control plane.", '^src/embedded-kubernetes/standalone/', [
-      '^src/(control-plane|simulation|backends/embedded/programs)/',
+    only('standalone', "standalone/ only adds a member's simulation to the control plane.", `${EMBEDDED}standalone/`, [
+      '^src/backends/embedded/programs/',
+      `${EMBEDDED}(control-plane|simulation)/`,
     ]),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',
@@ -151,27 +182,32 @@ module.exports = {
       '^src/api/',
       '^src/core/',
       '^src/kube/',
-      '^src/(simulation|workload-controllers)/',
+      `${EMBEDDED}(simulation|workload-controllers)/`,
     ]),
-    only('backends', 'a backend sees api, core and kube; only embedded/ may see the control plane.', '^src/backends/', [
-      '^src/api/',
-      '^src/core/',
-      '^src/kube/',
-      '^src/(pki/|package-root)',
-      '^src/(backend-parts|container-engine|control-plane|net|simulation|workload-controllers)/',
+    only('backends', 'a backend sees api, core and kube.', '^src/backends/', [
+      '^src/(api|core|kube|net|pki)/',
+      `${EMBEDDED}(control-plane|simulation|workload-controllers|cluster-dns)/`,
+      TOP,
     ]),
     {
       name: 'only-embedded-sees-control-plane',
       severity: 'error',
-      from: { path: '^src/backends/(?!embedded/)', pathNot: '\\.test\\.ts$' },
-      to: { path: '^src/(control-plane|simulation)/' },
+      from: { path: '^src/backends/(?!embedded/)' },
+      to: { path: `${EMBEDDED}(control-plane|simulation)/` },
+    },
+    {
+      name: 'container-node-is-a-program',
+      comment: 'It runs in a container. Move what the backend needs too into backends/embedded/records/.',
+      severity: 'error',
+      from: { pathNot: '^src/backends/embedded/container-node/' },
+      to: { path: '^src/backends/embedded/container-node/' },
     },
     {
       name: 'one-door-to-control-plane',
       comment: 'Import control-plane/index.ts; export from there what is missing.',
       severity: 'error',
-      from: { pathNot: '^src/embedded-kubernetes/control-plane/' },
-      to: { path: '^src/embedded-kubernetes/control-plane/(?!index\\.ts$)' },
+      from: { pathNot: `${EMBEDDED}control-plane/` },
+      to: { path: `${EMBEDDED}control-plane/(?!index\\.ts$)` },
     },
     only('http', 'http/ writes objects and reads caches; it never calls a controller.', '^src/http/', [
       '^src/net/',
@@ -189,9 +225,13 @@ module.exports = {
     ]),
     only(
       'cli',
-      'commands know only the HTTP API, through client/; cli/up/ and cli/operator/ start servers.',
-      '^src/cli/(?!up/|operator/)',
-      ['^src/(api|cli|client|container-engine|diagnostics|envtest|operator/(start|tls)|vkobe)/', TOP],
+      'a command knows only the HTTP API, through client/, unless SERVING_COMMANDS lists it.',
+      `^src/cli/(?!${SERVING_COMMANDS})`,
+      [
+        `^src/(api|cli|client|diagnostics|operator/(start|tls)|${CONTAINER_ENGINE})/`,
+        `${EMBEDDED}(envtest|vkobe)/`,
+        TOP,
+      ],
     ),
     {
       name: 'nothing-imports-cli',
@@ -203,9 +243,14 @@ module.exports = {
     neverReaches('controllers-know-no-adapter', 'operator/ chooses the adapters.', '^src/controllers/', {
       path: '^src/(backends|providers)/[^/]+/',
     }),
-    neverReaches('small-programs-load-no-schemas', 'Schemas are slow to load.', '^src/(client|vkobe/syncer)/', {
-      path: SCHEMA_PACKAGES,
-    }),
+    neverReaches(
+      'small-programs-load-no-schemas',
+      'Schemas are slow to load.',
+      `^src/client/|${EMBEDDED}vkobe/syncer/`,
+      {
+        path: SCHEMA_PACKAGES,
+      },
+    ),
     neverReaches('page-runs-in-browsers', 'A browser has no built-ins of Node.js.', '^src/page/', {
       path: '^(node:)?(crypto|fs|https?|net|os|path|tls)$',
     }),

@@ -109,7 +109,10 @@ const nameOf = (id: string): string => RENAMED[id] ?? id.slice(id.lastIndexOf('.
 
 function schemaOf(id: string): Schema {
   const dot = id.lastIndexOf('.')
-  const file = new URL(`../../src/embedded-kubernetes/control-plane/generated/schemas/${id.slice(0, dot)}.json`, import.meta.url)
+  const file = new URL(
+    `../../src/embedded-kubernetes/control-plane/generated/schemas/${id.slice(0, dot)}.json`,
+    import.meta.url,
+  )
   return JSON.parse(readFileSync(file, 'utf8'))[id.slice(dot + 1)]
 }
 

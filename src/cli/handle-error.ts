@@ -1,8 +1,8 @@
 /** The only place where the CLI reports an error. */
 
+import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
-import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './terminal/output.ts'
 import { renderNote } from './terminal/output.ts'

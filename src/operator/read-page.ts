@@ -1,7 +1,7 @@
-import { PACKAGE_ROOT } from '../package-root.ts'
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PACKAGE_ROOT } from '../package-root.ts'
 
 /** Returns the built web page, or undefined in a clone that has not built it. */
 export async function readPage(): Promise<string | undefined> {

@@ -1,6 +1,10 @@
 /** The two servers that scenarios are sent to. */
 import { join } from 'node:path'
-import { type ControlPlaneOptions, createPki, startControlPlane } from '../../src/embedded-kubernetes/control-plane/index.ts'
+import {
+  type ControlPlaneOptions,
+  createPki,
+  startControlPlane,
+} from '../../src/embedded-kubernetes/control-plane/index.ts'
 import { startRealPair } from '../support/harness/real-pair.ts'
 import { start } from '../support/run.ts'
 import type { Endpoint } from './transport.ts'

@@ -1,9 +1,9 @@
 /** Turns what Cluster API reports about a Cluster into a cause that a person can act on. Pure. */
 import { type CapiCluster, capiCondition, isPaused } from '../../api/cluster-api.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { held, retrying } from '../parts/pods/causes.ts'
 import type { KubeError } from '../../kube/errors.ts'
 import type { MemberProblem } from '../backend.ts'
+import { held, retrying } from '../parts/pods/causes.ts'
 
 /** Cluster API reports progress and trouble alike, so its conditions become a warning only after this time. */
 const QUIET_MS = 30_000

@@ -2,8 +2,8 @@
 import { SECRETS } from '../../api/builtin/core.ts'
 import { CLUSTER_NAME_LABEL, type ClusterApiKinds } from '../../api/cluster-api.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
-import type { HostDeps } from '../parts/pods/host-namespace.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
+import type { HostDeps } from '../parts/pods/host-namespace.ts'
 import { instanceOfKubeconfig } from './render.ts'
 
 export interface MemberWatch {

@@ -2,11 +2,11 @@
 import { NAMESPACES, type Namespace } from '../../api/builtin/core.ts'
 import type { CapiCluster, ClusterApiKinds } from '../../api/cluster-api.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
-import { instanceUidOf } from '../parts/pods/host-namespace.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem, MemberTarget } from '../backend.ts'
+import { instanceUidOf } from '../parts/pods/host-namespace.ts'
 import { refusalCause } from './causes.ts'
 import { clusterNameOf, hasOwnNamespace, namespaceOf, renderCluster } from './render.ts'
 

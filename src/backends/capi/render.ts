@@ -9,10 +9,10 @@ import {
 import type { Draft } from '../../api/resource.ts'
 import type { CapiSettings } from '../../api/v1alpha1/backend-capi.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { labelsOf, type Manifest, metadataOf, type RenderTarget } from '../parts/render/manifest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { sha256Hex } from '../../base/sha256.ts'
 import type { MemberTarget } from '../backend.ts'
+import { labelsOf, type Manifest, metadataOf, type RenderTarget } from '../parts/render/manifest.ts'
 
 export type CapiTemplate = Pick<MemberTarget, 'backend' | 'cluster'>
 type CapiInput = RenderTarget & CapiTemplate

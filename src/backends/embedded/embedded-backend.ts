@@ -13,7 +13,6 @@ import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { runsContainers, runsUpstream } from '../../api/v1alpha1/runs-containers.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { imageWithVersion } from './container-engine/node-image.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import {
@@ -23,6 +22,7 @@ import {
   type MemberState,
   type MemberTarget,
 } from '../backend.ts'
+import { imageWithVersion } from './container-engine/node-image.ts'
 import { VersionImages } from './containers/version-images.ts'
 import { createCopies, listSnapshots, removeSnapshot, snapshotPath } from './copies.ts'
 import { ignoredSettings, NOT_ALLOWED, unsupportedSettings, unsupportedWithContainers } from './ignored-settings.ts'

@@ -1,9 +1,9 @@
 /** Backend `k3s`: each member is a set of privileged pods on the host cluster, with a kubelet and containerd of its own. */
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import type { Backend } from '../backend.ts'
 import { createHostBackend, type HostBackendOptions } from '../parts/pods/host-backend.ts'
 import { MEMBER_KINDS } from '../parts/pods/kinds.ts'
 import type { HostDriver } from '../parts/pods/member.ts'
-import type { Backend } from '../backend.ts'
 import { databaseName, removeDatabase } from './datastore.ts'
 import { k3sRenderer } from './k3s-renderer.ts'
 import { provision } from './provision.ts'

@@ -1,7 +1,7 @@
 /** What a k3s pool would run: its part of the spec hash. */
 import type { ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
-import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
 import type { Backend } from '../backend.ts'
+import { FINGERPRINT_TARGET } from '../parts/render/manifest.ts'
 import { k3sWorkload } from './render/manifests.ts'
 
 export const k3sRenderer: Pick<Backend, 'type' | 'fingerprint' | 'defaultGates'> = {

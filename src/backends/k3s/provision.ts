@@ -3,6 +3,7 @@ import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import { SERVICES } from '../../api/builtin/core.ts'
 import { NETWORK_POLICIES } from '../../api/builtin/networking.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { inRange } from '../../net/in-range.ts'
 import { failed } from '../parts/pods/causes.ts'
 import { findOwn, type HostMember, MemberProblemError, secretValue } from '../parts/pods/member.ts'
 import {
@@ -14,7 +15,6 @@ import {
   updateBudget,
 } from '../parts/pods/provision.ts'
 import { claimNames } from '../parts/render/claim.ts'
-import { inRange } from '../../net/in-range.ts'
 import { newAuthorities, newTokens } from './credentials.ts'
 import { createDatabase, newConnection } from './datastore.ts'
 import { registryFiles } from './registries.ts'

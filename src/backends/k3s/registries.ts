@@ -1,11 +1,11 @@
 /** A member's `registries.yaml` with the logins and CAs of `backend.k3s.registries`. */
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { held } from '../parts/pods/causes.ts'
-import { type HostMember, MemberProblemError } from '../parts/pods/member.ts'
 import { canonicalHost, dockerLogin } from '../../kube/docker-login.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
+import { held } from '../parts/pods/causes.ts'
+import { type HostMember, MemberProblemError } from '../parts/pods/member.ts'
 import { type K3sInput, mirrorsOf, settingsOf } from './render/input.ts'
 import { REGISTRIES_DIR } from './render/volumes.ts'
 

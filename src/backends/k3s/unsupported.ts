@@ -1,8 +1,8 @@
 /** Settings that the schema accepts and the k3s backend refuses or ignores. */
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
-import { ignoredForPods, unsupportedForPods } from '../parts/pods/unsupported.ts'
 import { plural } from '../../base/plural.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
+import { ignoredForPods, unsupportedForPods } from '../parts/pods/unsupported.ts'
 import { disablesPodCgroups, isUpstreamImage } from './render/input.ts'
 
 type Template = Pick<MemberTarget, 'backend' | 'cluster'>

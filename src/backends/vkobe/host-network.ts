@@ -1,12 +1,12 @@
 /** What the network policies of vkobe members need to know about the host, and the policy that only Cilium needs. */
 import { SERVICES } from '../../api/builtin/core.ts'
 import { CILIUM_POLICIES, ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
-import { type HostDeps, instanceUidOf } from '../parts/pods/host-namespace.ts'
-import type { HostMember } from '../parts/pods/member.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { hostHas } from '../../kube/host-traits.ts'
+import { type HostDeps, instanceUidOf } from '../parts/pods/host-namespace.ts'
+import type { HostMember } from '../parts/pods/member.ts'
 import type { HostFacts } from './render/input.ts'
 
 type HostNetwork = Pick<HostFacts, 'hostApi' | 'hostApiService' | 'hasCilium'>

@@ -4,12 +4,12 @@ import { PODS } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { failed, retrying } from '../parts/pods/causes.ts'
-import type { HostMember } from '../parts/pods/member.ts'
 import { HOST_PROBLEM } from '../../core/sync/names.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { MemberProblem } from '../backend.ts'
+import { failed, retrying } from '../parts/pods/causes.ts'
+import type { HostMember } from '../parts/pods/member.ts'
 
 /** The guest's administrator can write the annotation too. */
 const LONGEST_REPORT = 300

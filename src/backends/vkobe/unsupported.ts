@@ -1,9 +1,9 @@
 /** Settings that the schema accepts and the vkobe backend refuses or ignores. */
 import { DEFAULT_CONTROLLERS, VKOBE_DEFAULTS } from '../../api/v1alpha1/backend-vkobe.ts'
-import { ignoredForPods, unsupportedForPods } from '../parts/pods/unsupported.ts'
-import { usesClaim } from '../parts/render/claim.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION } from '../embedded/git-version.ts'
+import { ignoredForPods, unsupportedForPods } from '../parts/pods/unsupported.ts'
+import { usesClaim } from '../parts/render/claim.ts'
 import { isEmbedded, METRICS_API_PORT, PORTS, settingsOf, usesStore } from './render/input.ts'
 import { RELEASES, releaseOf, versionOf } from './versions.ts'
 

@@ -4,9 +4,9 @@ import { openMemberFolder } from '../../backends/embedded/records/member-folder.
 import { shellQuoted } from '../../base/shell-quoted.ts'
 import type { OpenBackends } from '../../operator/start/backends.ts'
 import { memberNames } from '../../operator/start/state-dir.ts'
-import { EXIT, UserError } from '../user-error.ts'
 import type { UpSettings } from '../local-kobe/settings.ts'
 import type { UpContext } from '../local-kobe/up-options.ts'
+import { EXIT, UserError } from '../user-error.ts'
 
 type Start = Pick<UpContext, 'options' | 'dir'>
 

@@ -6,8 +6,8 @@ import type { ClosableKubeClient, KubeClientOptions } from '../../kube/client/ku
 import { parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
 import { isKubeError, type KubeErrorCode } from '../../kube/errors.ts'
-import type { CommandContext } from '../define-command.ts'
 import type { ClusterChoice } from '../commands/node/kubeconfig-options.ts'
+import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 import { connectWith, explainingKubeconfig } from './connect-host.ts'
 

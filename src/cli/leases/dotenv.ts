@@ -6,8 +6,8 @@ import { decodeText } from '../../base/text-encoding.ts'
 import type { LeaseDetail } from '../../client/api.ts'
 import { contentOf, saveFile, writing } from '../../client/save-file.ts'
 import type { CommandContext } from '../define-command.ts'
-import { readRecords } from './file-records.ts'
 import { UserError, usageError } from '../user-error.ts'
+import { readRecords } from './file-records.ts'
 
 /** Environment variables for commands that use the cluster. */
 export function leaseVariables(

@@ -4,8 +4,8 @@ import type { CallOptions, LeaseSummary } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
 import { countDown } from '../../client/retry.ts'
-import { choose } from '../terminal/choose.ts'
 import type { CommandContext } from '../define-command.ts'
+import { choose } from '../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
 
 const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])

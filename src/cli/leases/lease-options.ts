@@ -12,8 +12,8 @@ import {
   pairsOption,
   stringOption,
 } from '../define-command.ts'
-import { warnIfOutdated } from './show-lease.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
+import { warnIfOutdated } from './show-lease.ts'
 
 export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--ttl <duration>', description: 'lease duration, such as 30m, 1.5h or 1d (default: set by the pool)' },

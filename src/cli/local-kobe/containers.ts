@@ -1,19 +1,18 @@
 /** What `--containers` needs before Kobe starts. */
 
-import { PACKAGE_ROOT } from '../../package-root.ts'
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { isBuildCurrent } from '../../backends/embedded/processes/clone-build.ts'
-import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import { describeRemote } from '../../backends/embedded/container-engine/examine-engine.ts'
 import { provideNodeImage, provideVersion } from '../../backends/embedded/container-engine/node-image.ts'
 import type { SuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
 import { findSuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
+import { isBuildCurrent } from '../../backends/embedded/processes/clone-build.ts'
+import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import type { CommandContext } from '../define-command.ts'
 import type { PoolChoice } from './seed.ts'
-
 
 /** @throws EngineError */
 export async function prepareContainers(

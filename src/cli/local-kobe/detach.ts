@@ -1,6 +1,5 @@
 /** `kobe up --detach`: starts `kobe up` in the background, and returns when it is ready. */
 
-import { PACKAGE_ROOT } from '../../package-root.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -11,6 +10,7 @@ import type { ClientFile } from '../../client/target.ts'
 import { processEnv } from '../../config.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { markStateDir, openStateDir, type StateDir } from '../../operator/start/state-dir.ts'
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import type { CommandContext } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { type RunningKobe, runningProcess } from './run-lock.ts'

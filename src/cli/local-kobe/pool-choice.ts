@@ -5,9 +5,9 @@ import { DEFAULT_KUBERNETES, exactKubernetes, KUBERNETES_FORMS, MAX_REAL_NODES }
 import { DECLARATION_PATTERNS } from '../../api/simulation-report.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from '../define-command.ts'
+import { usageError } from '../user-error.ts'
 import type { CheckChoice, PoolChoice } from './seed.ts'
 import type {} from './up-options.ts'
-import { usageError } from '../user-error.ts'
 
 export const POOL_CHOICE_OPTIONS = [
   {

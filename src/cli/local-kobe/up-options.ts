@@ -2,9 +2,9 @@
 
 import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
+import type { SuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
 import type { NodeRuntime } from '../../backends/embedded/records/member-record.ts'
 import type { LogLevel } from '../../config.ts'
-import type { SuitableEngine } from '../../backends/embedded/container-engine/suitable-engine.ts'
 import type { Log } from '../../kube/log.ts'
 import type { StateDir } from '../../operator/start/state-dir.ts'
 import type { TlsContext } from '../../operator/tls/authority/ensure-authority.ts'

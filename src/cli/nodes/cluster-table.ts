@@ -1,8 +1,8 @@
 /** Managed clusters in a row each, and one of them in full. */
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
-import { since } from '../terminal/live/elapsed.ts'
 import { printFields } from '../leases/show-lease.ts'
+import { since } from '../terminal/live/elapsed.ts'
 import { settingsText } from './settings-options.ts'
 
 export type ClusterView = Answer<'listClusters'>['clusters'][number]

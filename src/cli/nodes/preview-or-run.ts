@@ -1,6 +1,7 @@
 /** Prints the plan of an operation and, unless this is a dry run, starts and follows it. */
-import { askBeforeHarm, YES_OPTION } from '../terminal/choose.ts'
+
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
+import { askBeforeHarm, YES_OPTION } from '../terminal/choose.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
 import { isToldInShort, printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'

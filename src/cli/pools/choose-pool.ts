@@ -1,7 +1,7 @@
 /** Picks the pool when none is given: the only one, or the one the user selects. */
 import type { CallOptions } from '../../client/api.ts'
-import { choose } from '../terminal/choose.ts'
 import type { ArgumentDefinition, CommandContext, CommandInput } from '../define-command.ts'
+import { choose } from '../terminal/choose.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 export async function choosePool(

@@ -9,8 +9,8 @@ import { processEnv } from '../../config.ts'
 import type { CommandContext } from '../define-command.ts'
 import { type EndingSignal, SIGNALS_TO_FORCE } from '../interrupt.ts'
 import type { Output } from '../terminal/output.ts'
-import { trackProcessTree } from './process-tree.ts'
 import { UserError } from '../user-error.ts'
+import { trackProcessTree } from './process-tree.ts'
 
 export const DEFAULT_GRACE_PERIOD_MS = 10_000
 

@@ -1,10 +1,10 @@
 /** The questions that commands ask on a terminal. Without one, nothing is selected: scripts must be explicit. */
 
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
 import { folded, textColumns } from './live/line.ts'
 import { printable } from './printable.ts'
 import { renderTable } from './table.ts'
-import { EXIT, UserError, usageError } from '../user-error.ts'
 
 /** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */
 export async function choose(

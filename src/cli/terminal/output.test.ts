@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { handleError } from '../handle-error.ts'
+import { UserError } from '../user-error.ts'
 import { piece } from './live/line.ts'
 import { createOutput, type Sink } from './output.ts'
 import { createLogProgress } from './progress.ts'
 import { renderTable } from './table.ts'
-import { UserError } from '../user-error.ts'
 
 function sink(isTTY: boolean): Sink & { text: string } {
   return {

@@ -11,9 +11,9 @@ import { awaitsResume } from './facts.ts'
 import type { Member } from './member.ts'
 import { healthyAt } from './phase.ts'
 import { currentRevision } from './revisions/history.ts'
-import { ownWritesUnseen } from './rules/expectations.ts'
 import { inBackoff } from './rules/backoff.ts'
 import { isDriftRecycle } from './rules/drifted-ready-rule.ts'
+import { ownWritesUnseen } from './rules/expectations.ts'
 
 export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undefined {
   const { observed, by, withdrawn, trial, now } = facts

@@ -149,7 +149,10 @@ interface Schema {
 }
 
 const SCHEMAS: Record<string, Schema> = JSON.parse(
-  readFileSync(new URL('../../embedded-kubernetes/control-plane/generated/schemas/io.k8s.api.core.v1.json', import.meta.url), 'utf8'),
+  readFileSync(
+    new URL('../../embedded-kubernetes/control-plane/generated/schemas/io.k8s.api.core.v1.json', import.meta.url),
+    'utf8',
+  ),
 )
 const STRINGS: Schema = { type: 'array', items: { type: 'string' } }
 SCHEMAS['LabelSelector'] = {

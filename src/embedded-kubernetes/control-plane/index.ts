@@ -4,7 +4,13 @@
  */
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 
-export { createPki, issueClientCertificate, issueServingCertificate, type Pki, renderKubeconfig } from '../../pki/index.ts'
+export {
+  createPki,
+  issueClientCertificate,
+  issueServingCertificate,
+  type Pki,
+  renderKubeconfig,
+} from '../../pki/index.ts'
 export { servedRelease } from './builtin/tables.ts'
 export type { ControlPlane, ControlPlaneOptions, DamagedObject, TokenRecord } from './options.ts'
 export { ADMISSION_PLUGINS } from './options.ts'

@@ -1,9 +1,10 @@
 /** The process of a stand-in. Its arguments are those that `stand-ins.ts` writes, followed by envtest's flags. */
-import { PACKAGE_ROOT } from '../../package-root.ts'
+
 import { appendFileSync, existsSync } from 'node:fs'
 import { enableCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
+import { PACKAGE_ROOT } from '../../package-root.ts'
 import { parseFlags } from './flags.ts'
 import { LOG_FILE, type Report, Unsupported } from './setup.ts'
 

@@ -1,6 +1,10 @@
 import { expect, it } from 'vitest'
 import { at, meta, pod } from '../../../test/support/fixtures/workloads.ts'
-import { DEFAULT_CLASS_ANNOTATION, type PersistentVolume, type PersistentVolumeClaim } from '../../api/builtin/storage.ts'
+import {
+  DEFAULT_CLASS_ANNOTATION,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+} from '../../api/builtin/storage.ts'
 import { planVolume } from '../workload-controllers/volumes/plan-volumes.ts'
 import { planSimulatedClaim as planClaim } from './volumes.ts'
 

@@ -1,8 +1,8 @@
 /** The members' compile cache: in node_modules, where setup warms it, or else in the state directory. */
-import { PACKAGE_ROOT } from '../../package-root.ts'
+
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
-
+import { PACKAGE_ROOT } from '../../package-root.ts'
 
 export function compileCacheDir(stateDir: string): string {
   const modules = join(PACKAGE_ROOT, 'node_modules')

@@ -2,10 +2,10 @@
 
 import { NODES } from '../../api/builtin/node.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../../embedded-kubernetes/simulation/annotations.ts'
 import { type NodeSpec, renderNode } from '../../embedded-kubernetes/simulation/node-spec.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import type { MachineRecord } from './machine-life.ts'
 
 /** Requested, but not done yet. */

@@ -1,9 +1,9 @@
 /** The two sides of the comparison: Kobe's controllers on its API server, and kube-controller-manager on kube-apiserver. */
 import { join } from 'node:path'
 import { NODES } from '../../../src/api/builtin/node.ts'
+import { createManager, WORKLOAD_CONTROLLERS } from '../../../src/embedded-kubernetes/workload-controllers/manager.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
-import { createManager, WORKLOAD_CONTROLLERS } from '../../../src/embedded-kubernetes/workload-controllers/manager.ts'
 import { EMBEDDED_HOST } from '../../support/harness/host-under-test.ts'
 import { startRealPair } from '../../support/harness/real-pair.ts'
 import { eventually, start } from '../../support/run.ts'

@@ -1,10 +1,10 @@
 /** What a kubelet or a user does to a pod. `status.reason` keeps the name of the last event, for the pod's description. */
 import { PODS, type Pod } from '../../../src/api/builtin/pod.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import { pinnedNode } from '../../../src/embedded-kubernetes/workload-controllers/daemon-set/daemon-pod.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { objectPath, refOf } from '../../../src/kube/client/request-path.ts'
 import { ignoreNotFound } from '../../../src/kube/get-if-present.ts'
-import { pinnedNode } from '../../../src/embedded-kubernetes/workload-controllers/daemon-set/daemon-pod.ts'
 import type { PodEvent } from './scenario.ts'
 
 /** No backoff and no `minReadySeconds` lasts from then until now. */

@@ -3,7 +3,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { isRecord } from '../../../src/base/is-record.ts'
 import { builtinResources } from '../../../src/embedded-kubernetes/control-plane/builtin/index.ts'
 import { REF_PREFIX } from '../../../src/embedded-kubernetes/control-plane/builtin/schemas.ts'
-import { apiVersionOf, type ResourceDefinition } from '../../../src/embedded-kubernetes/control-plane/registry/resource-definition.ts'
+import {
+  apiVersionOf,
+  type ResourceDefinition,
+} from '../../../src/embedded-kubernetes/control-plane/registry/resource-definition.ts'
 import { outcomeOf, readManifests } from '../manifests/survey.ts'
 import { type Answer, type Endpoint, Transport } from '../transport.ts'
 import { changesOf } from './changes.ts'

@@ -4,8 +4,8 @@ import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
-import { KubeError } from '../../../src/kube/errors.ts'
 import { NODE_ANNOTATIONS, POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import { KubeError } from '../../../src/kube/errors.ts'
 import { pinnedTo, RESTART, startServicesWorld } from '../../support/harness/services-world.ts'
 
 const SLOW = { [POD_ANNOTATIONS.readyDelay]: '700ms' }

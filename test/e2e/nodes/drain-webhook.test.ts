@@ -1,9 +1,9 @@
 /** Evictions through a real kube-apiserver that calls a real admission webhook. */
 import { expect, onTestFinished, test } from 'vitest'
 import { PODS } from '../../../src/api/builtin/pod.ts'
-import { createPki } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { endPod, tryEviction } from '../../../src/controllers/node-operation/drain/evict.ts'
 import { refOfPod } from '../../../src/core/drain/pod.ts'
+import { createPki } from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { sendJson, startScriptedServer } from '../../support/fakes/scripted-server.ts'
 import { REAL_HOST } from '../../support/harness/host-under-test.ts'
 import { needs } from '../../support/needs.ts'

@@ -6,9 +6,9 @@ import { NODES } from '../../../src/api/builtin/node.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import type { Hook } from '../../../src/api/v1alpha1/node-jobs.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
-import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { NAMESPACE, startNodesWorld } from '../../support/harness/nodes-world.ts'
 
 const MOMENTS = ['BeforeOperation', 'BeforeDrain', 'AfterDrain', 'AfterNode'] as const

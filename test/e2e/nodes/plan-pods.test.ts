@@ -6,11 +6,11 @@ import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { ResourceType } from '../../../src/api/resource.ts'
 import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import type { RolloutRequest } from '../../../src/core/nodes/state/cluster-insight.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { replicaIdentity } from '../../../src/operator/replica-identity.ts'
-import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { localVolume } from '../../support/fixtures/placement.ts'
 import {
   NAMESPACE,

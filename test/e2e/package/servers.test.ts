@@ -76,7 +76,9 @@ const PROGRAMS: Record<string, (stack: AsyncDisposableStack) => Promise<string>>
     return readFileSync(kubeconfigPath, 'utf8')
   },
   'kobe/control-plane': async (stack) => {
-    const library: typeof import('../../../src/embedded-kubernetes/standalone/index.ts') = await import(inDist('standalone', 'index.js'))
+    const library: typeof import('../../../src/embedded-kubernetes/standalone/index.ts') = await import(
+      inDist('standalone', 'index.js')
+    )
     const { caCert, servingCert: cert, servingKey: key } = await library.createPki({ hosts: ['127.0.0.1'] })
     const tokens = [{ token: 'admin', user: 'admin', groups: ['system:masters'] }]
     const server = await library.startControlPlane({

@@ -9,10 +9,14 @@ import { ROLE_BINDINGS, ROLES } from '../../../src/api/builtin/rbac.ts'
 import { VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { kindsOf, type ResourceType } from '../../../src/api/resource.ts'
 import { renderKubeconfig } from '../../../src/embedded-kubernetes/control-plane/index.ts'
+import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
+import {
+  CLOUD_CONTROLLERS,
+  startSimulatedWorld,
+  WORLD_CONTROLLERS,
+} from '../../../src/embedded-kubernetes/simulation/world.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
-import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
-import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../src/embedded-kubernetes/simulation/world.ts'
 import { startOurs } from '../../conformance/servers.ts'
 import { FAST, isPodReady } from '../../support/harness/simulation/sim.ts'
 import { until } from '../../support/run.ts'

@@ -1,6 +1,10 @@
 import { request } from 'node:https'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createPki, issueClientCertificate, renderKubeconfig } from '../../../src/embedded-kubernetes/control-plane/index.ts'
+import {
+  createPki,
+  issueClientCertificate,
+  renderKubeconfig,
+} from '../../../src/embedded-kubernetes/control-plane/index.ts'
 import { CONFIGMAPS, startTestServer, type TestServer } from './harness.ts'
 
 /** Well formed, with claims such as ours, and signed with nobody's key. */

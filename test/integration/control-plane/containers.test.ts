@@ -6,7 +6,11 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { type ControlPlane, createPki, startControlPlane } from '../../../src/embedded-kubernetes/control-plane/index.ts'
+import {
+  type ControlPlane,
+  createPki,
+  startControlPlane,
+} from '../../../src/embedded-kubernetes/control-plane/index.ts'
 
 const PODS = '/api/v1/namespaces/default/pods'
 const received: IncomingMessage[] = []

@@ -11,9 +11,9 @@ import { NODES, type Node } from '../../../src/api/builtin/node.ts'
 import { PODS, type TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
+import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
-import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 
 const CONTROL = 'node-role.kubernetes.io/control-plane'
 

@@ -8,7 +8,10 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import { memoize } from '../../../src/base/memoize.ts'
 import { applyMergePatch } from '../../../src/embedded-kubernetes/control-plane/patch/merge-patch.ts'
-import { fieldSelectorMatches, parseFieldSelector } from '../../../src/embedded-kubernetes/control-plane/selectors/field-selector.ts'
+import {
+  fieldSelectorMatches,
+  parseFieldSelector,
+} from '../../../src/embedded-kubernetes/control-plane/selectors/field-selector.ts'
 import { parseLabelSelector } from '../../../src/embedded-kubernetes/control-plane/selectors/label-selector.ts'
 import type {
   DeleteOptions,

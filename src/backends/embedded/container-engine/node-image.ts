@@ -1,6 +1,5 @@
 /** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or else by building it there. */
 
-import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { hash } from 'node:crypto'
 import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -10,6 +9,7 @@ import { text } from 'node:stream/consumers'
 import { DEFAULT_KUBERNETES } from '../../../api/kubernetes-versions.ts'
 import { processEnv } from '../../../config.ts'
 import { tarOf } from '../../../net/tar.ts'
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { KOBE_VERSION } from '../../../version.ts'
 import { callEngine, type Engine, EngineError, feedEngine, type Work } from './engine.ts'
 import { fetchChecked, readRemote } from './fetch-file.ts'

@@ -1,18 +1,25 @@
 /** Kobe's own API server, controllers and scheduler, which run in this process. */
 
 import { IMAGE_PORT } from '../../../api/exec-protocol.ts'
-import { NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../records/member-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { type ControlPlaneOptions, renderKubeconfig, startControlPlane } from '../../../embedded-kubernetes/control-plane/index.ts'
-import type { KubeClient } from '../../../kube/client/client.ts'
-import { createKubeClient } from '../../../kube/client/kube-client.ts'
-import { reachService, serviceRanges } from '../../../kube/routed-services.ts'
+import {
+  type ControlPlaneOptions,
+  renderKubeconfig,
+  startControlPlane,
+} from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
 import type { ManagedController } from '../../../embedded-kubernetes/workload-controllers/engine/planned-controller.ts'
 import { WORKLOAD_CONTROLLERS } from '../../../embedded-kubernetes/workload-controllers/manager.ts'
-import { createNodeLifecycleController, createPodCollector } from '../../../embedded-kubernetes/workload-controllers/node-lifecycle/controller.ts'
+import {
+  createNodeLifecycleController,
+  createPodCollector,
+} from '../../../embedded-kubernetes/workload-controllers/node-lifecycle/controller.ts'
 import { createScheduler } from '../../../embedded-kubernetes/workload-controllers/scheduler/controller.ts'
 import { runSigner } from '../../../embedded-kubernetes/workload-controllers/signer.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { createKubeClient } from '../../../kube/client/kube-client.ts'
+import { reachService, serviceRanges } from '../../../kube/routed-services.ts'
+import { NODE_CONTAINER, STORAGE_LIMIT_BYTES } from '../records/member-record.ts'
 import { type Cluster, type NodeControlPlane, OWN_SERVICE } from './cluster.ts'
 import { endpointsAt } from './first-objects.ts'
 import { COMPONENT_RIGHTS, createIdentities } from './identities.ts'

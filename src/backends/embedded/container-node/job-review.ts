@@ -18,13 +18,13 @@ import {
   NO_FINDINGS,
   type SimulationReport,
 } from '../../../api/simulation-report.ts'
-import { EMBEDDED_VERSION, versionNotice } from '../git-version.ts'
-import type { NodeStart } from '../records/node-link.ts'
 import { fullName } from '../../../base/image-name.ts'
 import { labelsMatch } from '../../../base/label-selector.ts'
+import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
 import type { Informer } from '../../../kube/cache/informer.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
-import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
+import { EMBEDDED_VERSION, versionNotice } from '../git-version.ts'
+import type { NodeStart } from '../records/node-link.ts'
 import { imagesOnNode } from './images.ts'
 import { refusalOfRules } from './programs.ts'
 

@@ -10,7 +10,10 @@ import { DEFAULT_CLASS_ANNOTATION, type PersistentVolume, VOLUME_CLAIMS } from '
 import type { ManagerDeps } from '../../../embedded-kubernetes/workload-controllers/engine/deps.ts'
 import { NOTHING, only, type Plan } from '../../../embedded-kubernetes/workload-controllers/engine/plan.ts'
 import type { ManagedController } from '../../../embedded-kubernetes/workload-controllers/engine/planned-controller.ts'
-import { createClaimController, createVolumeController } from '../../../embedded-kubernetes/workload-controllers/volumes/controllers.ts'
+import {
+  createClaimController,
+  createVolumeController,
+} from '../../../embedded-kubernetes/workload-controllers/volumes/controllers.ts'
 import { classOf, SELECTED_NODE } from '../../../embedded-kubernetes/workload-controllers/volumes/matching.ts'
 import {
   type ObservedClaim,

@@ -3,12 +3,12 @@
  * member's process, so observing a running member needs no call of the engine.
  */
 
-import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { callEngine, causeIn, EngineError } from '../container-engine/engine.ts'
 import type { MemberObservation } from '../lifecycle/member-plan.ts'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
@@ -35,14 +35,7 @@ interface RunnerOptions {
   readonly onChange: OnChange
 }
 
-const LINK = join(
-  PACKAGE_ROOT,
-  'dist',
-  'backends',
-  'embedded',
-  'containers',
-  'link-process.js',
-)
+const LINK = join(PACKAGE_ROOT, 'dist', 'backends', 'embedded', 'containers', 'link-process.js')
 const READY_POLL_MS = 50
 const ENGINE_RETRY_MS = 1_000
 const EXIT_TIMEOUT_MS = 10_000

@@ -3,7 +3,6 @@
  * its code and settings, and forwards a loopback port to the API server. The container ends when this process does.
  */
 
-import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync } from 'node:fs'
@@ -11,9 +10,10 @@ import { type ClientHttp2Session, connect } from 'node:http2'
 import { type AddressInfo, createServer } from 'node:net'
 import { Duplex, Readable, type Writable } from 'node:stream'
 import { errorMessage } from '../../../base/error-message.ts'
+import { tarOf } from '../../../net/tar.ts'
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { commandOf, remoteAddress } from '../container-engine/engine.ts'
 import { hasMysqlProfile } from '../container-engine/examine-engine.ts'
-import { tarOf } from '../../../net/tar.ts'
 import type { LaunchedRecord } from '../lifecycle/member-runner.ts'
 import { openMemberFolder } from '../records/member-folder.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
@@ -96,7 +96,9 @@ async function main(): Promise<void> {
   const record = (await ownRecord()) ?? fail("the member's folder is gone")
   announceAwaited(`${nodeOf(record).engine.name} to start the container`)
   const { stdin, stdout } = startClient(record)
-  const names = globSync(['package.json', 'dist/**/*.*'], { cwd: PACKAGE_ROOT }).filter((name) => !/\.(map|d\.ts)$/.test(name))
+  const names = globSync(['package.json', 'dist/**/*.*'], { cwd: PACKAGE_ROOT }).filter(
+    (name) => !/\.(map|d\.ts)$/.test(name),
+  )
   const code: Buffer[] = await Readable.from(tarOf(PACKAGE_ROOT, names)).toArray()
   stdin.write(`${code.reduce((sum, { length }) => sum + length, 0)}\n`)
   for (const chunk of code) stdin.write(chunk)

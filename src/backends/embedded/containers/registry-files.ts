@@ -4,9 +4,9 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'smol-toml'
 import { errorMessage } from '../../../base/error-message.ts'
+import { systemCertificates } from '../../../net/system-ca.ts'
 import type { Engine } from '../container-engine/engine.ts'
 import { remoteAddress } from '../container-engine/engine.ts'
-import { systemCertificates } from '../../../net/system-ca.ts'
 import type { NodeSettings } from '../records/member-record.ts'
 
 /** containerd reads the layout in which both engines keep the CAs of registries. */

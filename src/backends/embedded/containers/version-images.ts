@@ -2,9 +2,9 @@
 
 import { DEFAULT_KUBERNETES } from '../../../api/kubernetes-versions.ts'
 import { errorMessage } from '../../../base/error-message.ts'
+import type { MemberState, MemberTarget } from '../../backend.ts'
 import { EngineError } from '../container-engine/engine.ts'
 import { provideVersion } from '../container-engine/node-image.ts'
-import type { MemberState, MemberTarget } from '../../backend.ts'
 import type { NodeRuntime } from '../records/member-record.ts'
 
 type Member = Pick<MemberTarget, 'name' | 'uid'>

@@ -1,10 +1,11 @@
 /** Starts detached processes, and reports when they are ready and when they exit. */
-import { PACKAGE_ROOT } from '../../../package-root.ts'
+
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { PACKAGE_ROOT } from '../../../package-root.ts'
 import { readyDescriptor } from '../programs/own-process.ts'
 import { isBuildCurrent } from './clone-build.ts'
 import { type Program, packageCopier, programIn } from './package-copy.ts'

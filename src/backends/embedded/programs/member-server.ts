@@ -7,7 +7,11 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NO_FINDINGS, type SimulationReport } from '../../../api/simulation-report.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../embedded-kubernetes/control-plane/index.ts'
+import type {
+  ControlPlane,
+  ControlPlaneOptions,
+  DamagedObject,
+} from '../../../embedded-kubernetes/control-plane/index.ts'
 import { renderKubeconfig, startControlPlane } from '../../../embedded-kubernetes/control-plane/index.ts'
 import { initialObjects } from '../../../embedded-kubernetes/simulation/initial-objects.ts'
 import type { ClusterReview } from '../../../embedded-kubernetes/simulation/review/review.ts'

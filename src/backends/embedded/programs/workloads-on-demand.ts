@@ -3,9 +3,9 @@ import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FINAL_WAIT_MS, type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ControlPlane } from '../../../embedded-kubernetes/control-plane/index.ts'
-import { type Clock, systemClock } from '../../../kube/clock.ts'
 import { ClusterReview } from '../../../embedded-kubernetes/simulation/review/review.ts'
 import type { SimulatedWorld } from '../../../embedded-kubernetes/simulation/world.ts'
+import { type Clock, systemClock } from '../../../kube/clock.ts'
 import type { runWorkloads, WorkloadsOptions, WorkloadsRun } from './workloads.ts'
 
 const TRIGGERS = [

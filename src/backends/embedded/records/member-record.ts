@@ -14,9 +14,10 @@
  *
  * This file is loaded by the members too: it imports nothing heavy.
  */
+
+import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { Engine } from '../container-engine/engine.ts'
 import type { PullSettings } from '../container-engine/suitable-engine.ts'
-import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 
 export type Isolation = 'process' | 'shared' | 'container'

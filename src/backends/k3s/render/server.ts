@@ -1,13 +1,7 @@
 /** The servers of a k3s member: StatefulSet, Service, disruption budget. */
 
 import { dataClaim, usesClaim } from '../../parts/render/claim.ts'
-import {
-  type Block,
-  disruptionBudget,
-  type Manifest,
-  metadataOf,
-  selectorOf,
-} from '../../parts/render/manifest.ts'
+import { type Block, disruptionBudget, type Manifest, metadataOf, selectorOf } from '../../parts/render/manifest.ts'
 import { serverPlacement } from '../../parts/render/placement.ts'
 import {
   API_PORT,

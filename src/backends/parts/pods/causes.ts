@@ -7,8 +7,8 @@ import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { causesOf, hasNoNode, type PodCause } from '../../../api/pod-causes.ts'
 import { findCondition } from '../../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import type { MemberProblem } from '../../backend.ts'
 import { isFatal, lastLogLine } from '../../../core/instance/last-log-line.ts'
+import type { MemberProblem } from '../../backend.ts'
 
 /** A replacement would meet the same obstacle, so the member waits instead of timing out. */
 export const held = (reason: Reason, message: string): MemberProblem => ({ state: 'Unschedulable', reason, message })

@@ -2,9 +2,9 @@
 import { isIPv6 } from 'node:net'
 import { NAMESPACES, type Namespace, SECRETS, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
-import { BackendError } from '../../backend.ts'
 import { createGuestClient } from '../../../kube/client/kube-client.ts'
 import { renderKubeconfig } from '../../../pki/index.ts'
+import { BackendError } from '../../backend.ts'
 import { findOwn, GUEST_KIND, type HostMember, recorded, secretValue } from './member.ts'
 
 const REQUEST_TIMEOUT_MS = 5000

@@ -1,7 +1,7 @@
 /** A backend whose members run in pods of the host cluster. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import type { Backend, DestroyState, MemberState, MemberTarget, ProbeResult } from '../../backend.ts'
 import { isKubeError } from '../../../kube/errors.ts'
+import type { Backend, DestroyState, MemberState, MemberTarget, ProbeResult } from '../../backend.ts'
 import { failed, held } from './causes.ts'
 import { guestAccess } from './guest.ts'
 import { type HostDeps, HostNamespace } from './host-namespace.ts'

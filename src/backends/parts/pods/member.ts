@@ -2,10 +2,10 @@
 import type { Secret } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { ManifestEntry } from '../../../api/v1alpha1/cluster-instance.ts'
-import type { Backend, MemberProblem, MemberTarget } from '../../backend.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { secretText } from '../../../kube/secret-data.ts'
+import type { Backend, MemberProblem, MemberTarget } from '../../backend.ts'
 import { type HostNamespace, instanceUidOf } from './host-namespace.ts'
 
 /** What differs between the backends whose members are pods. Each has a StatefulSet `<member>-server` and a Secret `<member>-authorities`. */

@@ -1,10 +1,10 @@
 /** Turns the BackupStorageLocation that a pool names into the place of one snapshot. */
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import type { SnapshotRef } from '../../backend.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
 import { secretText } from '../../../kube/secret-data.ts'
+import type { SnapshotRef } from '../../backend.ts'
 import { type SecretKey, SnapshotError, STORAGE_LOCATIONS, type StorageLocation, type VeleroHost } from './model.ts'
 
 export interface Place {

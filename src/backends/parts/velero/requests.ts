@@ -1,7 +1,7 @@
 /** What Velero is asked to do in a guest. Pure. */
 import { parseDuration } from '../../../api/duration.ts'
-import type { SnapshotRef } from '../../backend.ts'
 import { SYNCED_LABEL } from '../../../core/sync/names.ts'
+import type { SnapshotRef } from '../../backend.ts'
 
 /** Velero's namespace in a guest. One of its own would have to be deleted again, which waits for every aggregated API. */
 export const GUEST_NAMESPACE = 'kube-system'

@@ -1,10 +1,10 @@
 /** Takes one backup or restore a step further. */
 import type { ResourceType } from '../../../api/resource.ts'
-import type { CopyState, MemberTarget, SnapshotRef } from '../../backend.ts'
 import { assertNever } from '../../../base/assert-never.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
+import type { CopyState, MemberTarget, SnapshotRef } from '../../backend.ts'
 import { readErrors, readKeys } from './bucket.ts'
 import { apply, helperMetadata, inGuest, installHelper } from './guest.ts'
 import type { Place } from './location.ts'

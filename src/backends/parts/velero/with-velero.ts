@@ -1,10 +1,10 @@
 /** Gives a backend snapshots: for each backup and restore, a short-lived pod on the host runs Velero against the member. */
 
-import type { Backend, CopyState, DestroyState, MemberTarget, SnapshotRef } from '../../backend.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { createGuestClient } from '../../../kube/client/kube-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
+import type { Backend, CopyState, DestroyState, MemberTarget, SnapshotRef } from '../../backend.ts'
 import { wrongNamespace } from './location.ts'
 import { lossOf } from './losses.ts'
 import { SnapshotError, type VeleroSettings } from './model.ts'

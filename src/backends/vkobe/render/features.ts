@@ -1,8 +1,9 @@
 /** What a pool's `ingress` and `metricsApi` add to a member. Without them it is nothing, so other pools keep their hash. */
-import type { Block } from '../../parts/render/manifest.ts'
-import { podsOf } from '../../parts/render/network-rules.ts'
+
 import { memberHost } from '../../../core/lease/url.ts'
 import type { SyncerSettings } from '../../../core/sync/settings.ts'
+import type { Block } from '../../parts/render/manifest.ts'
+import { podsOf } from '../../parts/render/network-rules.ts'
 import { PKI_DIR } from './control-plane.ts'
 import { METRICS_API_PORT, settingsOf, type VkobeInput } from './input.ts'
 

@@ -1,9 +1,9 @@
 /** What a vkobe member is rendered from. */
 import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
 import type { Backend, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
+import { sha256Hex } from '../../../base/sha256.ts'
 import { usesClaim } from '../../parts/render/claim.ts'
 import { FINGERPRINT_NAME, type PodInput } from '../../parts/render/manifest.ts'
-import { sha256Hex } from '../../../base/sha256.ts'
 
 interface Listener {
   readonly addresses: readonly string[]

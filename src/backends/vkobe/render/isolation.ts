@@ -7,6 +7,7 @@ import { CILIUM_POLICIES, NETWORK_POLICIES } from '../../../api/builtin/networki
 import { quantityOf } from '../../../api/quantity.ts'
 import { apiVersionOf } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import type { SyncPolicy } from '../../../core/sync/settings.ts'
 import {
   type Block,
   labelsOf,
@@ -24,7 +25,6 @@ import {
   toHostDns,
   toPublic,
 } from '../../parts/render/network-rules.ts'
-import type { SyncPolicy } from '../../../core/sync/settings.ts'
 import { ingressController } from './features.ts'
 import { settingsOf, type VkobeInput } from './input.ts'
 

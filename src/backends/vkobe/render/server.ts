@@ -3,6 +3,9 @@
  * would exit if it had to wait for them. The embedded control plane runs in the syncer's process.
  */
 import { quantityOf } from '../../../api/quantity.ts'
+import { canonicalJson } from '../../../base/canonical-json.ts'
+import { SERVER_FILES, type ServerSettings } from '../../../core/sync/server-settings.ts'
+import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { CONTROL_PLANE_CONTAINER } from '../../parts/pods/observe.ts'
 import { dataClaim, usesClaim } from '../../parts/render/claim.ts'
 import {
@@ -14,9 +17,6 @@ import {
   selectorOf,
 } from '../../parts/render/manifest.ts'
 import { ARCH_LABEL, serverPlacement } from '../../parts/render/placement.ts'
-import { canonicalJson } from '../../../base/canonical-json.ts'
-import { SERVER_FILES, type ServerSettings } from '../../../core/sync/server-settings.ts'
-import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { releaseOf, versionOf } from '../versions.ts'
 import {
   apiServerCommand,

@@ -18,12 +18,12 @@ import { tarOf } from '../../../net/tar.ts'
 import { markStateDir, memberNames, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
 import { IGNORE_ALL, isKobeState } from '../../../operator/start/state-owner.ts'
 import type { CommandContext } from '../../define-command.ts'
-import { EXIT, UserError } from '../../user-error.ts'
 import { describeLeases, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
 import { entriesOfLosses } from '../../local-kobe/lost-writes.ts'
 import { describeOperations, readNodeWork } from '../../local-kobe/node-work.ts'
 import { runningProcess } from '../../local-kobe/run-lock.ts'
 import { readSettings, type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
+import { EXIT, UserError } from '../../user-error.ts'
 
 const ATTEMPTS = 5
 

@@ -9,12 +9,12 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
-import { printAccess, readKubeconfig, setUpAccess } from './cluster-access.ts'
 import { aboutCluster } from '../../nodes/cluster-argument.ts'
-import { type ClusterDescription, readDescription } from './cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
-import { PROVIDER_OPTIONS, providerOf } from './provider-options.ts'
 import { usageError } from '../../user-error.ts'
+import { printAccess, readKubeconfig, setUpAccess } from './cluster-access.ts'
+import { type ClusterDescription, readDescription } from './cluster-file.ts'
+import { PROVIDER_OPTIONS, providerOf } from './provider-options.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
 type GroupType = (typeof TYPES)[number]

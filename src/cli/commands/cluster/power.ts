@@ -1,4 +1,3 @@
-import { askBeforeHarm, isAttended, YES_OPTION } from '../../terminal/choose.ts'
 import {
   type CommandContext,
   type CommandDefinition,
@@ -7,6 +6,7 @@ import {
 } from '../../define-command.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { askBeforeHarm, isAttended, YES_OPTION } from '../../terminal/choose.ts'
 import { UserError, usageError } from '../../user-error.ts'
 
 interface Power {

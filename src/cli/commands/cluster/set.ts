@@ -1,10 +1,10 @@
 import { aboutFiles } from '../../about-files.ts'
 import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
-import { readKubeconfig } from './cluster-access.ts'
 import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import type { ClusterView } from '../../nodes/cluster-table.ts'
 import { SETTINGS_OPTIONS, settingsOptions, settingsText } from '../../nodes/settings-options.ts'
 import { usageError } from '../../user-error.ts'
+import { readKubeconfig } from './cluster-access.ts'
 
 export const setSettingsCommand = defineCommand({
   details: [

@@ -1,6 +1,6 @@
-import { COMPLETION_SCRIPTS, SHELLS } from './scripts.ts'
 import { defineCommand } from '../../define-command.ts'
 import { EXIT } from '../../user-error.ts'
+import { COMPLETION_SCRIPTS, SHELLS } from './scripts.ts'
 
 export const completionCommand = defineCommand({
   offline: true,

@@ -4,6 +4,8 @@ import { spawn } from 'node:child_process'
 import { resolve } from 'node:path'
 import { globalConfigPath, readGlobalConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { parseToken, readUserFile } from '../../../client/user-file.ts'
+import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
+import { EXIT, usageError } from '../../user-error.ts'
 import {
   readProjectConfig,
   readUserConfig,
@@ -11,8 +13,6 @@ import {
   writeProjectConfig,
   writeUserConfig,
 } from './config-store.ts'
-import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
-import { EXIT, usageError } from '../../user-error.ts'
 
 const GLOBAL = { flags: '--global', description: "use your user config instead of the project's .kobe.toml" }
 

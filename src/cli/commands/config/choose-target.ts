@@ -1,8 +1,8 @@
 /** `kobe config list | current | use | view`. */
 import { ignoreError } from '../../../client/errors.ts'
 import { configFiles, findTarget, resolveTarget } from '../../../client/target.ts'
-import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from './config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
+import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from './config-store.ts'
 
 export const listTargetsCommand = defineCommand({
   offline: true,

@@ -5,8 +5,8 @@ import { dirname, resolve } from 'node:path'
 import { plural } from '../../../base/plural.ts'
 import { CONFIG_FIELDS, globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { parseJson, readUserFile } from '../../../client/user-file.ts'
-import { readUserConfig, saveConfig, writeUserConfig } from './config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
+import { readUserConfig, saveConfig, writeUserConfig } from './config-store.ts'
 
 const FILE = { name: 'path', description: 'a file, or `-`', required: false, complete: 'file' } as const
 

@@ -13,10 +13,10 @@ import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { stateDirAt } from '../../../operator/start/state-dir.ts'
 import type { CommandContext } from '../../define-command.ts'
-import type { Tone } from '../../terminal/live/line.ts'
-import { EXIT, UserError } from '../../user-error.ts'
 import { LAUNCHER } from '../../local-kobe/detach.ts'
 import type { OnStop } from '../../local-kobe/with-stops.ts'
+import type { Tone } from '../../terminal/live/line.ts'
+import { EXIT, UserError } from '../../user-error.ts'
 
 /** These would lead a command to the user's own Kobe, clusters or files. */
 const FOREIGN_VARIABLE = /^(KOBE_|KUBE|GITHUB_|OPERATOR_NAMESPACE$)/

@@ -2,9 +2,9 @@ import { resolve } from 'node:path'
 import { plural } from '../../../base/plural.ts'
 import type { Answer } from '../../../client/api.ts'
 import { KobeError } from '../../../client/errors.ts'
-import { printAttention } from '../../terminal/attention-list.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { requireCurrentNode } from '../../host/listener-options.ts'
+import { printAttention } from '../../terminal/attention-list.ts'
 import { aligned, piece, type Tone } from '../../terminal/live/line.ts'
 import { EXIT, type ExitCode, usageError, userErrorOf } from '../../user-error.ts'
 
@@ -49,7 +49,9 @@ export const doctorCommand = defineCommand({
 
 async function examine(context: CommandContext, input: CommandInput): Promise<Report> {
   if (input.options['containers'] === true)
-    return { findings: await (await import('../../../backends/embedded/container-engine/examine-engine.ts')).examineEngine() }
+    return {
+      findings: await (await import('../../../backends/embedded/container-engine/examine-engine.ts')).examineEngine(),
+    }
   const [kubeconfig, namespace] = [stringOption(input, 'kubeconfig'), stringOption(input, 'namespace')]
   if (kubeconfig !== undefined) {
     requireCurrentNode('doctor --kubeconfig')

@@ -17,8 +17,8 @@ import { CA_FILE, endOf } from '../../../operator/tls/authority/authority.ts'
 import { certificateEnds } from '../../../operator/tls/certificate-ends.ts'
 import { CA_SECRET, SERVICE } from '../../../operator/tls/stateless/names.ts'
 import { KOBE_VERSION } from '../../../version.ts'
-import { EXIT, UserError } from '../../user-error.ts'
 import { connectHost } from '../../host/connect-host.ts'
+import { EXIT, UserError } from '../../user-error.ts'
 
 const ADMINISTRATOR = "pass an administrator's kubeconfig whose current context is the cluster that Kobe runs in"
 const ASK_THE_OPERATOR = 'run `kobe doctor` without --kubeconfig when the operator answers'

@@ -3,8 +3,8 @@ import { dirname, join, resolve } from 'node:path'
 import { shellQuoted } from '../../../base/shell-quoted.ts'
 import { findUpwards, LOCK_FILE } from '../../../client/config-files.ts'
 import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
-import { cleanUpAfterKobe } from '../../leases/lease-files.ts'
 import { requireServerRuntime } from '../../host/listener-options.ts'
+import { cleanUpAfterKobe } from '../../leases/lease-files.ts'
 import { usageError } from '../../user-error.ts'
 
 export const downCommand = defineCommand({

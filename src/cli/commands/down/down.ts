@@ -1,7 +1,10 @@
 /** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
 
 import { existsSync } from 'node:fs'
-import { describeRunningContainers, removeContainersOf } from '../../../backends/embedded/containers/state-containers.ts'
+import {
+  describeRunningContainers,
+  removeContainersOf,
+} from '../../../backends/embedded/containers/state-containers.ts'
 import { isAlive, type ProcessIdentity, signalProcess } from '../../../backends/embedded/processes/process-identity.ts'
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'
@@ -9,14 +12,14 @@ import { shellQuoted } from '../../../base/shell-quoted.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { refuseForeignEntries, removeStateDir, type StateDir, stateDirAt } from '../../../operator/start/state-dir.ts'
 import { isKobeState } from '../../../operator/start/state-owner.ts'
-import { confirm } from '../../terminal/choose.ts'
 import type { CommandContext } from '../../define-command.ts'
-import { EXIT, UserError, usageError } from '../../user-error.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
-import { stopLeftovers } from './leftovers.ts'
 import { describeStop, readNodeWork } from '../../local-kobe/node-work.ts'
 import { runningProcess } from '../../local-kobe/run-lock.ts'
 import { type HeldLease, settingsIfReadable, type UpSettings } from '../../local-kobe/settings.ts'
+import { confirm } from '../../terminal/choose.ts'
+import { EXIT, UserError, usageError } from '../../user-error.ts'
+import { stopLeftovers } from './leftovers.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 const LEFT_ON_HOST =

@@ -3,9 +3,9 @@ import { shortDuration } from '../../../base/short-duration.ts'
 import type { Answer } from '../../../client/api.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { findLease } from '../../leases/find-lease.ts'
-import { printCauses, printMoments, SUBJECT_ARGUMENTS, shownNotes } from '../../terminal/planner-notes.ts'
-import { explainPool } from '../../pools/explain-pool.ts'
 import { printFields } from '../../leases/show-lease.ts'
+import { explainPool } from '../../pools/explain-pool.ts'
+import { printCauses, printMoments, SUBJECT_ARGUMENTS, shownNotes } from '../../terminal/planner-notes.ts'
 
 type LeaseExplanation = Answer<'explainLease'>
 

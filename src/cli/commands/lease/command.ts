@@ -5,7 +5,6 @@ import { DEFAULT_IDLE_TIMEOUT } from '../../../client/keep-alive.ts'
 import { requestLease } from '../../../client/lease-cluster.ts'
 import { countDown } from '../../../client/retry.ts'
 import { adviceAfterTimeout, type UsableLease, waitForLease } from '../../../client/wait-for-lease.ts'
-import { choosePool } from '../../pools/choose-pool.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -15,7 +14,6 @@ import {
   stringOption,
 } from '../../define-command.ts'
 import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../../leases/dotenv.ts'
-import { extendIfAsked, findByAlias } from './ensure-lease.ts'
 import { findLease } from '../../leases/find-lease.ts'
 import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../../leases/lease-files.ts'
 import {
@@ -28,7 +26,9 @@ import {
   takeCluster,
 } from '../../leases/lease-options.ts'
 import { reportWaiting, type ShownLease, showLease } from '../../leases/show-lease.ts'
+import { choosePool } from '../../pools/choose-pool.ts'
 import { EXIT, usageError } from '../../user-error.ts'
+import { extendIfAsked, findByAlias } from './ensure-lease.ts'
 
 export const leaseCommand = defineCommand({
   details: [

@@ -1,6 +1,6 @@
+import { engineArchives } from '../../../backends/embedded/container-engine/save-image.ts'
 import { plural } from '../../../base/plural.ts'
 import { openImageArchive } from '../../../client/image-archive.ts'
-import { engineArchives } from '../../../backends/embedded/container-engine/save-image.ts'
 import { defineCommand, listOption } from '../../define-command.ts'
 import { boundLease, findLease } from '../../leases/find-lease.ts'
 import { openLoader } from '../../leases/load-into-lease.ts'

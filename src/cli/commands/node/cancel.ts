@@ -1,8 +1,8 @@
 import { ignoreError } from '../../../client/errors.ts'
 import { type CommandContext, defineCommand, durationOption } from '../../define-command.ts'
-import { watchOperation } from '../../terminal/live/watch-operation.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
+import { watchOperation } from '../../terminal/live/watch-operation.ts'
 
 export const cancelCommand = defineCommand({
   details: [

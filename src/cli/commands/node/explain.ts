@@ -1,8 +1,8 @@
 import { defineCommand } from '../../define-command.ts'
-import { reasonsShown } from '../../terminal/live/operation-view.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation } from '../../nodes/find-operation.ts'
 import { printOperation } from '../../nodes/operation-table.ts'
+import { reasonsShown } from '../../terminal/live/operation-view.ts'
 import { printCauses, shownNotes } from '../../terminal/planner-notes.ts'
 
 type Notes = ReturnType<typeof shownNotes>

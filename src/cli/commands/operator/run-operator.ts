@@ -15,9 +15,9 @@ import { type ListenerOptions, openFileTls } from '../../../operator/tls/listene
 import type { StatelessFlags } from '../../../operator/tls/stateless/exposure.ts'
 import { openStatelessTls } from '../../../operator/tls/stateless/stateless-tls.ts'
 import { createTlsContext, refreshTls, type TlsSource } from '../../../operator/tls/tls-refresh.ts'
-import { otherHostError } from '../../host/same-host.ts'
 import { connectHost, type HostOptions } from '../../host/connect-host.ts'
 import { listenError, slowHostError } from '../../host/listen-error.ts'
+import { otherHostError } from '../../host/same-host.ts'
 
 interface OperatorCommandOptions extends ListenerOptions, HostOptions {
   readonly namespace: string

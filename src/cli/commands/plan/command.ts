@@ -3,8 +3,8 @@ import { shortDuration } from '../../../base/short-duration.ts'
 import type { Answer } from '../../../client/api.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { findLease } from '../../leases/find-lease.ts'
-import { printMoments, printNotes, SUBJECT_ARGUMENTS } from '../../terminal/planner-notes.ts'
 import { printFields } from '../../leases/show-lease.ts'
+import { printMoments, printNotes, SUBJECT_ARGUMENTS } from '../../terminal/planner-notes.ts'
 
 type PoolPlan = Answer<'planPool'>
 type LeasePlan = Answer<'planLease'>

@@ -1,9 +1,10 @@
 /** `kobe pool undo`, `pause`, `resume` and `restart`. */
-import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
+
 import type { CommandDefinition, CommandInput } from '../../define-command.ts'
 import { stringOption } from '../../define-command.ts'
-import { followOptions, showUntilResult, UPGRADE_WAIT_OPTIONS } from './show-upgrade.ts'
+import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import { usageError } from '../../user-error.ts'
+import { followOptions, showUntilResult, UPGRADE_WAIT_OPTIONS } from './show-upgrade.ts'
 
 type Verb = 'undo' | 'pause' | 'resume' | 'restart'
 

@@ -1,8 +1,8 @@
 /** The commands that also have the spellings `kobe pools`, `kobe explain pool`, `kobe plan pool` and `kobe wait pool`. */
 
-import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import type { CommandDefinition } from '../../define-command.ts'
 import { defineCommand } from '../../define-command.ts'
+import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import { explainCommand } from '../explain/command.ts'
 import { planCommand } from '../plan/command.ts'
 import { poolsCommand } from '../pools/command.ts'

@@ -2,8 +2,8 @@
 
 import { shortDuration } from '../../../base/short-duration.ts'
 import { changesOf, describeJobs, remarksOn } from '../../../client/describe-revision.ts'
-import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import { defineCommand } from '../../define-command.ts'
+import { POOL_ARGUMENT, poolArgument } from '../../pools/choose-pool.ts'
 import { followOptions, printUpgrade, showUntilResult, UPGRADE_WAIT_OPTIONS } from './show-upgrade.ts'
 
 export const statusCommand = defineCommand({

@@ -1,9 +1,16 @@
 import type { LeaseSummary } from '../../../client/api.ts'
 import { releaseLease } from '../../../client/end-lease.ts'
-import { confirm, YES_OPTION } from '../../terminal/choose.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { isActive } from '../../leases/find-lease.ts'
-import { type Cleanup, cleanUp, filesOf, orphansAmong, recordedFiles, warnOfStaleKubeconfig } from '../../leases/lease-files.ts'
+import {
+  type Cleanup,
+  cleanUp,
+  filesOf,
+  orphansAmong,
+  recordedFiles,
+  warnOfStaleKubeconfig,
+} from '../../leases/lease-files.ts'
+import { confirm, YES_OPTION } from '../../terminal/choose.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
 
 export const purgeCommand = defineCommand({

@@ -1,11 +1,11 @@
 /** `kobe up --demo node-pools`: an old pool with workloads, and an empty new pool in which one node has a bad image. */
 import { NODES } from '../../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
-import type { KubeClient } from '../../../kube/client/client.ts'
-import { systemClock } from '../../../kube/clock.ts'
 import { NODE_ANNOTATIONS } from '../../../embedded-kubernetes/simulation/annotations.ts'
 import type { NodeSpec } from '../../../embedded-kubernetes/simulation/node-spec.ts'
 import type { SimulatedWorld } from '../../../embedded-kubernetes/simulation/world.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { systemClock } from '../../../kube/clock.ts'
 import { hasDemoStarted, seedWorkloads } from '../../local-kobe/demo-nodes.ts'
 
 export const OLD_POOL: readonly NodeSpec[] = ['old-1', 'old-2'].map((name) => ({ name, labels: { pool: 'old' } }))

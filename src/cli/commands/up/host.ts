@@ -11,9 +11,9 @@ import { isLoopback } from '../../../net/proxy.ts'
 import { compileCacheDir } from '../../../operator/start/compile-cache.ts'
 import type { StateDir } from '../../../operator/start/state-dir.ts'
 import { slowHostError } from '../../host/listen-error.ts'
-import { EXIT, UserError } from '../../user-error.ts'
 import type { UpSettings } from '../../local-kobe/settings.ts'
 import { EMBEDDED_VERSION, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
+import { EXIT, UserError } from '../../user-error.ts'
 
 export type Storage = 'sqlite' | 'memory'
 

@@ -1,15 +1,15 @@
 /** What `kobe up` asks on a terminal. The questions come before the start, because a Kobe in the background has no terminal. */
 
 import { stateDirAt } from '../../../operator/start/state-dir.ts'
-import { confirm } from '../../terminal/choose.ts'
 import type { CommandContext, CommandInput } from '../../define-command.ts'
-import { UserError } from '../../user-error.ts'
 import { describeLeases, expiredAmong } from '../../local-kobe/held-leases.ts'
 import { hasNewLoss } from '../../local-kobe/lost-writes.ts'
 import { describeOperations } from '../../local-kobe/node-work.ts'
 import { runningProcess } from '../../local-kobe/run-lock.ts'
 import { settingsIfReadable } from '../../local-kobe/settings.ts'
 import type { UpOptions } from '../../local-kobe/up-options.ts'
+import { confirm } from '../../terminal/choose.ts'
+import { UserError } from '../../user-error.ts'
 
 /** Returns the input with the options that the answers stand for. */
 export async function askBeforeStart(

@@ -13,14 +13,20 @@ import type { RunningOperator } from '../../../operator/operator.ts'
 import type { OpenBackends } from '../../../operator/start/backends.ts'
 import { endOf } from '../../../operator/tls/authority/authority.ts'
 import { refreshTls } from '../../../operator/tls/tls-refresh.ts'
-import type { Storage } from './host.ts'
 import type { PoolFile } from '../../local-kobe/pool-file.ts'
 import { printNextSteps, printSummary, type ScreenFacts, shellSetup } from '../../local-kobe/screen.ts'
-import { chosenFields, ensureFirstPool, ensureLocalAdmin, firstPoolName, type PoolChoice } from '../../local-kobe/seed.ts'
+import {
+  chosenFields,
+  ensureFirstPool,
+  ensureLocalAdmin,
+  firstPoolName,
+  type PoolChoice,
+} from '../../local-kobe/seed.ts'
 import { type UpSettings, writeSettings } from '../../local-kobe/settings.ts'
-import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
 import { comparableOptions, EMBEDDED_VERSION, servingFlags, type UpContext } from '../../local-kobe/up-options.ts'
 import { type PoolSummary, waitWarm } from '../../local-kobe/wait-warm.ts'
+import type { Storage } from './host.ts'
+import { recordLeases, recordNodeWork, untilStopped } from './stopping.ts'
 
 export interface RunningServices {
   readonly host: HostHandle

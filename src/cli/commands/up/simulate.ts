@@ -1,9 +1,10 @@
 /** `kobe up --simulate-nodes N` and `--demo`: a simulated world on the host API, in this process. */
+
+import type { NodeSpec } from '../../../embedded-kubernetes/simulation/node-spec.ts'
+import type { SimulatedWorld, WorldControllerName } from '../../../embedded-kubernetes/simulation/world.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
-import type { NodeSpec } from '../../../embedded-kubernetes/simulation/node-spec.ts'
-import type { SimulatedWorld, WorldControllerName } from '../../../embedded-kubernetes/simulation/world.ts'
 import type { UpOptions } from '../../local-kobe/up-options.ts'
 
 interface Simulation {

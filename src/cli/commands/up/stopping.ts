@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { systemClock } from '../../../kube/clock.ts'
 import type { RunningOperator } from '../../../operator/operator.ts'
 import { interruptCode } from '../../interrupt.ts'
-import { EXIT } from '../../user-error.ts'
 import { describeLeases, isInMemory, listHeldLeases, withHost } from '../../local-kobe/held-leases.ts'
 import { cachedNodeWork, describeStop, followNodeWork } from '../../local-kobe/node-work.ts'
 import { readSettings, writeSettings } from '../../local-kobe/settings.ts'
 import type { UpContext } from '../../local-kobe/up-options.ts'
+import { EXIT } from '../../user-error.ts'
 
 /** npm forwards a Ctrl-C that this process has also received from the terminal. */
 const DUPLICATE_SIGNAL_MS = 500

@@ -5,11 +5,14 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { describeRunningContainers, removeContainersOf } from '../../../backends/embedded/containers/state-containers.ts'
+import { examineEngine } from '../../../backends/embedded/container-engine/examine-engine.ts'
+import {
+  describeRunningContainers,
+  removeContainersOf,
+} from '../../../backends/embedded/containers/state-containers.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { writePrivate } from '../../../client/save-file.ts'
 import { processEnv, readChartSettings } from '../../../config.ts'
-import { examineEngine } from '../../../backends/embedded/container-engine/examine-engine.ts'
 import { createLoginLinks } from '../../../http/page/login-links.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
@@ -24,23 +27,28 @@ import { createTlsContext } from '../../../operator/tls/tls-refresh.ts'
 import { KOBE_VERSION } from '../../../version.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { listenError } from '../../host/listen-error.ts'
+import { requireEmbeddedHost, requireSameGivenHost } from '../../host/same-host.ts'
 import { prepareContainers } from '../../local-kobe/containers.ts'
-import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { keepLeasesAfterLoss, settleExpiredLeases } from '../../local-kobe/held-leases.ts'
-import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
-import { hasNewLoss, lostWritesAttention, retireUnleasedMembers, watchForLostWrites } from '../../local-kobe/lost-writes.ts'
+import {
+  hasNewLoss,
+  lostWritesAttention,
+  retireUnleasedMembers,
+  watchForLostWrites,
+} from '../../local-kobe/lost-writes.ts'
 import { settleOperations } from '../../local-kobe/node-work.ts'
 import { readPoolFile } from '../../local-kobe/pool-file.ts'
-import { choosePorts } from './ports.ts'
 import { acquireRunLock } from '../../local-kobe/run-lock.ts'
-import { requireEmbeddedHost, requireSameGivenHost } from '../../host/same-host.ts'
 import { ensureNamespace } from '../../local-kobe/seed.ts'
-import { seedAndServe } from './serve.ts'
 import { readSettings, type UpSettings } from '../../local-kobe/settings.ts'
 import { printingSetupWarnings } from '../../local-kobe/setup-warnings.ts'
-import { startSimulation } from './simulate.ts'
 import { servingFlags, type UpContext, type UpOptions } from '../../local-kobe/up-options.ts'
 import { type OnStop, withStops } from '../../local-kobe/with-stops.ts'
+import { BYTES_TO_START, diskAttention, diskFullError, watchDiskSpace } from './disk-space.ts'
+import { givenHostError, startHostFor, storageOf, webhookAllowFor } from './host.ts'
+import { choosePorts } from './ports.ts'
+import { seedAndServe } from './serve.ts'
+import { startSimulation } from './simulate.ts'
 
 export async function runUp(options: UpOptions, given: CommandContext): Promise<void> {
   const notes: string[] = []

@@ -10,9 +10,9 @@ import {
 } from '../../define-command.ts'
 import { findLeaseToWaitFor } from '../../leases/find-lease.ts'
 import { writeLeaseFile } from '../../leases/lease-files.ts'
+import { reportWaiting, showLease, warnIfOutdated } from '../../leases/show-lease.ts'
 import { printPools } from '../../pools/pool-table.ts'
 import { parsePoolGoal, waitForPool } from '../../pools/wait-for-pool.ts'
-import { reportWaiting, showLease, warnIfOutdated } from '../../leases/show-lease.ts'
 import { EXIT, usageError } from '../../user-error.ts'
 
 export const POOL_WAIT_DETAILS = [

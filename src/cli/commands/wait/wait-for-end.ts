@@ -4,8 +4,8 @@ import type { KobeApi } from '../../../client/api.ts'
 import { ignoreError, isNotFound } from '../../../client/errors.ts'
 import { poll } from '../../../client/poll.ts'
 import type { CommandContext } from '../../define-command.ts'
-import { describeTimeLeft } from '../../terminal/progress.ts'
 import type { ShownLease } from '../../leases/show-lease.ts'
+import { describeTimeLeft } from '../../terminal/progress.ts'
 
 interface EndWait {
   readonly id: string

@@ -1,14 +1,13 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { engineArchives } from '../../../backends/embedded/container-engine/save-image.ts'
+import { findSuitableEngine } from '../../../backends/embedded/container-engine/suitable-engine.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { KobeApi } from '../../../client/api.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../../client/keep-alive.ts'
 import { leaseWith } from '../../../client/lease-cluster.ts'
 import type { LeasedCluster } from '../../../client/leased-cluster.ts'
 import { countDown } from '../../../client/retry.ts'
-import { engineArchives } from '../../../backends/embedded/container-engine/save-image.ts'
-import { findSuitableEngine } from '../../../backends/embedded/container-engine/suitable-engine.ts'
-import { choosePool } from '../../pools/choose-pool.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -19,11 +18,11 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
+import { asUserError, errorLines } from '../../handle-error.ts'
+import { requireServerRuntime } from '../../host/listener-options.ts'
+import { interruptCode } from '../../interrupt.ts'
 import { leaseVariables } from '../../leases/dotenv.ts'
 import { findLease } from '../../leases/find-lease.ts'
-import { asUserError, errorLines } from '../../handle-error.ts'
-import { interruptCode } from '../../interrupt.ts'
-import { reportJob, watchJob } from './job-report.ts'
 import {
   fileOption,
   type OpenFile,
@@ -32,13 +31,14 @@ import {
   requestOptions,
   takeCluster,
 } from '../../leases/lease-options.ts'
-import { requireServerRuntime } from '../../host/listener-options.ts'
-import { CHECK_OPTIONS, POOL_CHOICE_OPTIONS, poolChoice, refusePoolChoice } from '../../local-kobe/pool-choice.ts'
-import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../../processes/run-child.ts'
 import { reportWaiting } from '../../leases/show-lease.ts'
+import { CHECK_OPTIONS, POOL_CHOICE_OPTIONS, poolChoice, refusePoolChoice } from '../../local-kobe/pool-choice.ts'
 import type { PoolChoice } from '../../local-kobe/seed.ts'
 import type { LocalChoice } from '../../local-kobe/up-options.ts'
+import { choosePool } from '../../pools/choose-pool.ts'
+import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../../processes/run-child.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
+import { reportJob, watchJob } from './job-report.ts'
 import { WITH_LEASE_DETAILS } from './with-lease-help.ts'
 
 export const withLeaseCommand = defineCommand({

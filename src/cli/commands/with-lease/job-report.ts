@@ -4,8 +4,8 @@ import { resolve } from 'node:path'
 import type { LeasedCluster } from '../../../client/leased-cluster.ts'
 import type { CommandContext } from '../../define-command.ts'
 import { interruptCode } from '../../interrupt.ts'
-import { followSimulation, reportSimulation, STRICT_FAILURES, type Told } from './simulation-report.ts'
 import { EXIT } from '../../user-error.ts'
+import { followSimulation, reportSimulation, STRICT_FAILURES, type Told } from './simulation-report.ts'
 
 interface FailureOptions {
   readonly dir: string | undefined

@@ -1,6 +1,13 @@
 /** References that lead nowhere. Kubernetes accepts them, and no pod waits for them during an installation. */
 import { posix } from 'node:path'
-import { CONFIG_MAPS, NAMESPACES, SECRETS, SERVICE_ACCOUNTS, SERVICES, type Service } from '../../../api/builtin/core.ts'
+import {
+  CONFIG_MAPS,
+  NAMESPACES,
+  SECRETS,
+  SERVICE_ACCOUNTS,
+  SERVICES,
+  type Service,
+} from '../../../api/builtin/core.ts'
 import { MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS, type WebhookConfiguration } from '../../../api/builtin/extensions.ts'
 import type * as k8s from '../../../api/builtin/generated/types.ts'
 import { INGRESSES, type Ingress } from '../../../api/builtin/networking.ts'

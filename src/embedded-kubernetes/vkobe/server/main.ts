@@ -3,7 +3,6 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ControlPlaneOptions, StoreError, startControlPlane } from '../../control-plane/index.ts'
 import {
   FRONT_PROXY_USER,
   METRICS_SERVICE,
@@ -14,6 +13,7 @@ import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import type { Log } from '../../../kube/log.ts'
 import { reachService, serviceRanges } from '../../../kube/routed-services.ts'
+import { type ControlPlaneOptions, StoreError, startControlPlane } from '../../control-plane/index.ts'
 import { createManager, WORKLOAD_CONTROLLERS } from '../../workload-controllers/manager.ts'
 import { runSigner } from '../../workload-controllers/signer.ts'
 import { SyncerError } from '../syncer/frame.ts'

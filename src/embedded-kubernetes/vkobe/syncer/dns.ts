@@ -1,11 +1,11 @@
 /** The part of the syncer that is the guest's DNS server. */
 import { SERVICES } from '../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES } from '../../../api/builtin/networking.ts'
+import { clusterDomainOf } from '../../../core/sync/settings.ts'
 import { createResponder } from '../../cluster-dns/responder.ts'
 import { serveDns } from '../../cluster-dns/server.ts'
 import { type HostDns, readHostDns } from '../../cluster-dns/upstream.ts'
 import { zoneOf } from '../../cluster-dns/zone.ts'
-import { clusterDomainOf } from '../../../core/sync/settings.ts'
 import type { Frame, Part } from './frame.ts'
 
 export function createDnsPart(

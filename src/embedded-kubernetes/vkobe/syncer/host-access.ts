@@ -1,10 +1,10 @@
 /** Checks that the syncer can use the host's API and DNS. The answer goes into the guest, because the host may take no write. */
 import { NAMESPACES, type Namespace } from '../../../api/builtin/core.ts'
-import { askUpstream, type HostDns, readHostDns } from '../../cluster-dns/upstream.ts'
 import { HOST_PROBLEM } from '../../../core/sync/names.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { ReconcileLoop } from '../../../kube/controller/reconcile-loop.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
+import { askUpstream, type HostDns, readHostDns } from '../../cluster-dns/upstream.ts'
 import type { Frame, Part } from './frame.ts'
 
 const INTERVAL_MS = 15_000

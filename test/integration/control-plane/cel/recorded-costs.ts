@@ -1,7 +1,10 @@
 /** What a real server says that rules could cost, and how to ask it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { DYN } from '../../../../src/embedded-kubernetes/control-plane/cel/cel-type.ts'
-import { compileExpression, type Parts } from '../../../../src/embedded-kubernetes/control-plane/cel/compile-expression.ts'
+import {
+  compileExpression,
+  type Parts,
+} from '../../../../src/embedded-kubernetes/control-plane/cel/compile-expression.ts'
 import { declareType } from '../../../../src/embedded-kubernetes/control-plane/cel/declare.ts'
 import { estimateCost } from '../../../../src/embedded-kubernetes/control-plane/cel/estimate-cost.ts'
 import { COSTED, costDefinition, ITEM } from './cost-cases.ts'

@@ -13,7 +13,12 @@ import {
   type ProviderReference,
 } from '../../../../src/api/cluster-api.ts'
 import { type KubeObject, ownerReference, type ResourceType } from '../../../../src/api/resource.ts'
-import { createPki, renderKubeconfig, startControlPlane } from '../../../../src/embedded-kubernetes/control-plane/index.ts'
+import {
+  createPki,
+  renderKubeconfig,
+  startControlPlane,
+} from '../../../../src/embedded-kubernetes/control-plane/index.ts'
+import { startSimulatedWorld } from '../../../../src/embedded-kubernetes/simulation/world.ts'
 import { createInformer } from '../../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../../src/kube/client/client.ts'
 import { createKubeClient } from '../../../../src/kube/client/kube-client.ts'
@@ -21,7 +26,6 @@ import { refOf } from '../../../../src/kube/client/request-path.ts'
 import { isKubeError } from '../../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../../src/kube/get-if-present.ts'
 import { encodeSecretData } from '../../../../src/kube/secret-data.ts'
-import { startSimulatedWorld } from '../../../../src/embedded-kubernetes/simulation/world.ts'
 import { FAST } from '../simulation/sim.ts'
 import { IMAGE_LABEL, STAND_IN, type StandInObject, VERSION } from './stand-in-kinds.ts'
 

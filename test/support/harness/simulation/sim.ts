@@ -3,14 +3,14 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Pod } from '../../../../src/api/builtin/pod.ts'
-import type { ClosableKubeClient } from '../../../../src/kube/client/kube-client.ts'
-import type { Log } from '../../../../src/kube/log.ts'
 import {
   type SimulatedWorld,
   type SimulatedWorldOptions,
   startSimulatedWorld,
   type Timings,
 } from '../../../../src/embedded-kubernetes/simulation/world.ts'
+import type { ClosableKubeClient } from '../../../../src/kube/client/kube-client.ts'
+import type { Log } from '../../../../src/kube/log.ts'
 import { eventually, KUBECTL, kubectl, type Result, run } from '../../run.ts'
 import type { HostUnderTest } from '../host-under-test.ts'
 

@@ -7,10 +7,10 @@ import { acceptFindings, type ClusterCheck } from '../../../../core/nodes/previe
 import type { RolloutRequest } from '../../../../core/nodes/state/cluster-insight.ts'
 import { systemClock } from '../../../../kube/clock.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { type FindingRow, printGrouped } from '../../../nodes/grouped-section.ts'
-import type { ClusterChoice } from '../kubeconfig-options.ts'
-import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
 import { clusterError, connectUserCluster, describeCluster } from '../../../host/user-cluster.ts'
+import { type FindingRow, printGrouped } from '../../../nodes/grouped-section.ts'
+import { EXIT, type ExitCode, usageError } from '../../../user-error.ts'
+import type { ClusterChoice } from '../kubeconfig-options.ts'
 
 const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
 

@@ -1,6 +1,6 @@
 import { defineCommand, listOption } from '../../../define-command.ts'
-import { clusterChoice, KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
 import { SELECTOR_OPTIONS, scopeOf } from '../../../nodes/rollout-options.ts'
+import { clusterChoice, KUBECONFIG_OPTIONS } from '../kubeconfig-options.ts'
 
 export const checkNodesCommand = defineCommand({
   details: [

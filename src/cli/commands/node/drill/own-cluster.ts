@@ -3,10 +3,10 @@
 import { NODE_API } from '../../../../api/node-api.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
-import { clusterChoice } from '../kubeconfig-options.ts'
-import { EXIT, UserError } from '../../../user-error.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
 import { clusterError, connectUserCluster } from '../../../host/user-cluster.ts'
+import { EXIT, UserError } from '../../../user-error.ts'
+import { clusterChoice } from '../kubeconfig-options.ts'
 
 export async function withOwnCluster<T>(
   context: CommandContext,

@@ -7,7 +7,12 @@ import { MAX_LISTED } from '../../../../api/v1alpha1/operation-result.ts'
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
-import { describeOutcome, hasSucceeded, mayStillRun, withFinishedNodes } from '../../../../core/maintain/command-stage.ts'
+import {
+  describeOutcome,
+  hasSucceeded,
+  mayStillRun,
+  withFinishedNodes,
+} from '../../../../core/maintain/command-stage.ts'
 import { isSuspectOfRun, type NodeChanges, nodeChanges } from '../../../../core/maintain/node-changes.ts'
 import { staysCordoned } from '../../../../core/maintain/plan-release.ts'
 import { isFinished, type RunRecord, unfinishedCommands } from '../../../../core/maintain/record.ts'

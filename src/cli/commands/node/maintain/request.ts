@@ -8,9 +8,9 @@ import type { Resumption } from '../../../../core/maintain/resume.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../../define-command.ts'
-import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
+import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
 import { parseUntil } from './until-option.ts'
 
 export interface MaintainRequest extends Resumption {

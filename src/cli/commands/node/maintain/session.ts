@@ -13,10 +13,10 @@ import { systemClock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import type { UnreleasedNode } from '../../../../operator/maintain/node-marks.ts'
 import type { RunLock } from '../../../../operator/maintain/run-lock.ts'
-import { requireYes } from '../../../terminal/choose.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import type { UserCluster } from '../../../host/user-cluster.ts'
+import { requireYes } from '../../../terminal/choose.ts'
+import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import type { MaintainRequest } from './request.ts'
 
 export interface Session {

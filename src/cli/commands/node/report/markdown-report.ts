@@ -1,7 +1,14 @@
 /** The report of an operation as Markdown, for a change ticket. */
 
 import { formatTimestamp } from '../../../../api/timestamp.ts'
-import { describeBasis, gapsOf, requesterOf, type Span, spanLength, waitsOf } from '../../../../client/describe-report.ts'
+import {
+  describeBasis,
+  gapsOf,
+  requesterOf,
+  type Span,
+  spanLength,
+  waitsOf,
+} from '../../../../client/describe-report.ts'
 import { describeStages } from '../../../../client/node-steps.ts'
 import { plainMessage, progressText, shownPhase } from '../../../terminal/live/operation-view.ts'
 import { printable } from '../../../terminal/printable.ts'

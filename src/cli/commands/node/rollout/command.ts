@@ -2,8 +2,8 @@ import { defineCommand } from '../../../define-command.ts'
 import { FAIL_ON_LEFT_OUT } from '../../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../../nodes/cluster-argument.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../../nodes/preview-or-run.ts'
-import { resumedRequest } from './resume-rollout.ts'
 import { ROLLOUT_OPTIONS, rolloutRequest } from '../../../nodes/rollout-options.ts'
+import { resumedRequest } from './resume-rollout.ts'
 
 export const rolloutCommand = defineCommand({
   details: [

@@ -2,9 +2,9 @@
 
 import { restOfRollout, whyNotResumable } from '../../../../client/resume-rollout.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'
-import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import type { OperationAnswer } from '../../../nodes/find-operation.ts'
 import { type RolloutRequest, rolloutRequest } from '../../../nodes/rollout-options.ts'
+import { EXIT, UserError, usageError } from '../../../user-error.ts'
 
 const nothingToResume = (cluster: string, why: string, fix = 'start a rollout without --resume'): UserError =>
   new UserError(`${cluster} has no rollout to resume`, { why, fix, exitCode: EXIT.refused })

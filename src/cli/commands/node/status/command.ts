@@ -1,10 +1,10 @@
 import { type CommandContext, defineCommand, durationOption, stringOption } from '../../../define-command.ts'
-import { watchOperation } from '../../../terminal/live/watch-operation.ts'
 import { EXIT_ON_FREEZE } from '../../../nodes/begin-operation.ts'
 import { findOperation, type OperationAnswer } from '../../../nodes/find-operation.ts'
-import { showFleet } from './fleet-status.ts'
 import { printOperation, printOperations } from '../../../nodes/operation-table.ts'
+import { watchOperation } from '../../../terminal/live/watch-operation.ts'
 import { usageError } from '../../../user-error.ts'
+import { showFleet } from './fleet-status.ts'
 
 export const nodeStatusCommand = defineCommand({
   details: [

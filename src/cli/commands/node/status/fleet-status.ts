@@ -1,8 +1,8 @@
 /** `kobe node status --fleet`: the clusters of a fleet, wave by wave. */
 import { plural } from '../../../../base/plural.ts'
 import type { CommandContext } from '../../../define-command.ts'
-import { EXIT, UserError } from '../../../user-error.ts'
 import { type ClusterView, totalOf } from '../../../nodes/cluster-table.ts'
+import { EXIT, UserError } from '../../../user-error.ts'
 
 const waveOf = ({ policy }: ClusterView): number => policy?.wave ?? 0
 

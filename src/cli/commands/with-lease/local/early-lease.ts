@@ -23,8 +23,8 @@ import { type Guest, parseGuest } from '../../../../http/connect/guest.ts'
 import { renderLeaseKubeconfig } from '../../../../http/leases/lease-kubeconfig.ts'
 import { keyHash } from '../../../../http/leases/lease-request.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
-import { UserError } from '../../../user-error.ts'
 import { ADMIN } from '../../../local-kobe/seed.ts'
+import { UserError } from '../../../user-error.ts'
 
 type Request = Input<'createLease'>
 

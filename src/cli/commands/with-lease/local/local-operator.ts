@@ -13,12 +13,12 @@ import { systemClock as clock } from '../../../../kube/clock.ts'
 import type { Log } from '../../../../kube/log.ts'
 import { type RunningOperator, startOperator } from '../../../../operator/operator.ts'
 import { KOBE_VERSION } from '../../../../version.ts'
-import type { EarlyLease } from './early-lease.ts'
-import { LOOPBACK } from './local-front.ts'
 import type { PoolFile } from '../../../local-kobe/pool-file.ts'
 import { ensureLocalAdmin, ensureNamespace } from '../../../local-kobe/seed.ts'
 import { EMBEDDED_VERSION } from '../../../local-kobe/up-options.ts'
 import type { OnStop } from '../../../local-kobe/with-stops.ts'
+import type { EarlyLease } from './early-lease.ts'
+import { LOOPBACK } from './local-front.ts'
 
 export interface LocalParts {
   readonly namespace: string

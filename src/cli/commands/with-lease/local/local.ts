@@ -25,16 +25,16 @@ import { type Log, silentLog } from '../../../../kube/log.ts'
 import type { RunningOperator } from '../../../../operator/operator.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { cleanUpAfterKobe } from '../../../leases/lease-files.ts'
+import { firstPool, firstPoolName } from '../../../local-kobe/seed.ts'
+import { printingSetupWarnings } from '../../../local-kobe/setup-warnings.ts'
+import { EMBEDDED_VERSION, type LocalChoice } from '../../../local-kobe/up-options.ts'
+import { type OnStop, withStops } from '../../../local-kobe/with-stops.ts'
 import type { Output } from '../../../terminal/output.ts'
 import { UserError } from '../../../user-error.ts'
 import { cannotBeRefused, type EarlyLease, startEarlyLease } from './early-lease.ts'
 import { makeLocalFolder, noteKubeconfig } from './local-folder.ts'
 import { LOOPBACK, startFront } from './local-front.ts'
 import type { LocalParts } from './local-operator.ts'
-import { firstPool, firstPoolName } from '../../../local-kobe/seed.ts'
-import { printingSetupWarnings } from '../../../local-kobe/setup-warnings.ts'
-import { EMBEDDED_VERSION, type LocalChoice } from '../../../local-kobe/up-options.ts'
-import { type OnStop, withStops } from '../../../local-kobe/with-stops.ts'
 
 interface LocalKobe {
   readonly endpoint: string
@@ -65,7 +65,8 @@ export function withLocalKobe<T>(
 async function startLocalKobe(context: CommandContext, choice: LocalChoice, onStop: OnStop): Promise<LocalKobe> {
   const { output } = context
   const containers =
-    choice.engine && (await (await import('../../../local-kobe/containers.ts')).prepareContainers(context, choice, choice.engine))
+    choice.engine &&
+    (await (await import('../../../local-kobe/containers.ts')).prepareContainers(context, choice, choice.engine))
   const stateDir = await makeLocalFolder((error) =>
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
