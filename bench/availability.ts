@@ -20,7 +20,7 @@ import { compare } from './support/beside-baseline.ts'
 import { measureRollout } from './support/measure-rollout.ts'
 import { requireTools } from './support/tools.ts'
 
-const MOST_TIME = { ratio: 1.15 }
+const TIME_BOUND = { ratio: 1.15 }
 const READY_AT_ONCE = FIVE_SERVICES.map((service) => ({ ...service, startSeconds: 0 }))
 /** The default rolling update of six replicas lets one go at a time, so each pod waits for the successor of the one before. */
 const SPREAD: readonly Service[] = [{ name: 'web', kind: 'Deployment', pods: 6, startSeconds: 0 }]
@@ -77,7 +77,7 @@ async function compareTimes(services: readonly Service[]) {
     earlier.push((await withKobe(baseline.root, services)).seconds)
     present.push((await withKobe(ROOT, services)).seconds)
   }
-  return compare(earlier, present, MOST_TIME)
+  return compare(earlier, present, TIME_BOUND)
 }
 
 const slowStarts = {
@@ -99,7 +99,7 @@ console.log(
 )
 if (!passes) {
   console.error(
-    `expected no failed request, and at most ${MOST_TIME.ratio} times the baseline's time with pods that are Ready at once`,
+    `expected no failed request, and at most ${TIME_BOUND.ratio} times the baseline's time with pods that are Ready at once`,
   )
   process.exitCode = 1
 }

@@ -16,8 +16,8 @@ import { KUBECTL, NODE, ok, ROOT, run, start } from '../test/support/run.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
-const LARGEST_RATIOS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
-type Figures = typeof LARGEST_RATIOS
+const MAX_RATIOS = { cpuSeconds: 0.65, wallSeconds: 0.65, idleMiB: 0.5 }
+type Figures = typeof MAX_RATIOS
 /** The first two are of the real cluster's figures, and the third is of one node's. */
 const UPSTREAM_BOUNDS = { cpuFromNothing: 1.25, wallFromWarmLease: 0.45, cpuOfThreeNodes: 1.7 }
 
@@ -186,7 +186,7 @@ const ratios: Record<string, number> = {
   wallFromWarmLease: ratio(warmUpstream.wallSeconds, cold.realCluster.wallSeconds),
   cpuOfThreeNodes: ratio(cold.threeNodes.cpuSeconds, cold.upstream.cpuSeconds),
 }
-const largestRatios = { ...LARGEST_RATIOS, ...UPSTREAM_BOUNDS }
+const largestRatios = { ...MAX_RATIOS, ...UPSTREAM_BOUNDS }
 console.log(
   JSON.stringify(
     { bench: 'containers', ...cold, warmLease, warmUpstream, firstLoadOfNodeImage, ratios, largestRatios },

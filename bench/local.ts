@@ -16,7 +16,7 @@ import { compare } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
-const LARGEST_RATIO = 0.2
+const MAX_RATIO = 0.2
 const MAX_LIST_RATIO = 1.2
 const QUESTION = ['get', 'namespace', 'kube-system', '-o', 'name']
 const ANSWER = 'namespace/kube-system'
@@ -85,11 +85,11 @@ const figures = {
   kobe: warm('kobe'),
   kubeApiserverWithEtcd: warm('real'),
   ratio: ratioOf('kobe'),
-  largestRatio: LARGEST_RATIO,
+  largestRatio: MAX_RATIO,
   baseline: baseline && { commit: baseline.commit, kobe: warm('earlier'), ratio: ratioOf('earlier') },
   list:
     baseline &&
     compare(times.earlierList.slice(1).map(Math.round), times.list.slice(1).map(Math.round), { ratio: MAX_LIST_RATIO }),
 }
 console.log(JSON.stringify({ bench: 'local', unit: 'ms', ...figures }, null, 2))
-process.exitCode = figures.ratio <= LARGEST_RATIO && figures.list?.ok !== false ? 0 : 1
+process.exitCode = figures.ratio <= MAX_RATIO && figures.list?.ok !== false ? 0 : 1

@@ -10,7 +10,7 @@ const AT_A_TIME = Number(process.argv[3] ?? 20)
 const CONTROL = 3
 /** The milliseconds that the simulated world and its cloud take for off, power, boot and Ready. */
 const DOWN_MS = 30 + 30 + 100 + 50
-const MOST_WRITES = 8
+const MAX_WRITES = 8
 
 const counts = new Map<string, number>()
 
@@ -78,7 +78,7 @@ console.log(
 )
 await operator.stop()
 await world[Symbol.asyncDispose]()
-if (status?.phase !== 'Succeeded' || perNode > MOST_WRITES) {
-  console.error(`expected a rollout that succeeds with at most ${MOST_WRITES} writes per node`)
+if (status?.phase !== 'Succeeded' || perNode > MAX_WRITES) {
+  console.error(`expected a rollout that succeeds with at most ${MAX_WRITES} writes per node`)
   process.exitCode = 1
 }

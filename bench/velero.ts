@@ -16,7 +16,7 @@ import { compareWithBaseline } from './support/beside-baseline.ts'
 import { summarize } from './support/statistics.ts'
 import { requireTools } from './support/tools.ts'
 
-const MOST_PERCENT = 50
+const MAX_PERCENT = 50
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -90,13 +90,13 @@ async function measure(): Promise<Record<string, number>> {
 
 if (values.baseline === undefined) {
   const figures = await measure()
-  console.log(JSON.stringify({ bench: 'velero', figures, mostPercent: MOST_PERCENT }, null, 2))
-  process.exitCode = backends.every((pool) => Number(figures[`${pool}Percent`]) <= MOST_PERCENT) ? 0 : 1
+  console.log(JSON.stringify({ bench: 'velero', figures, mostPercent: MAX_PERCENT }, null, 2))
+  process.exitCode = backends.every((pool) => Number(figures[`${pool}Percent`]) <= MAX_PERCENT) ? 0 : 1
 } else {
   const boundsOf = (pool: string) => ({
     [`${pool}FreshMs`]: {},
     [`${pool}RestoredMs`]: {},
-    [`${pool}Percent`]: { value: MOST_PERCENT },
+    [`${pool}Percent`]: { value: MAX_PERCENT },
   })
   process.exitCode = compareWithBaseline({
     name: 'velero',

@@ -22,7 +22,7 @@ const HOSTNAME = 'kubernetes.io/hostname'
 
 export const LIMIT_MS = 1_000
 /** Ten times the size may cost this many times as much: a larger heap also misses the processor's caches more often. */
-const MOST_GROWTH = 15
+const MAX_GROWTH = 15
 
 /** Of ten workloads, one each has anti-affinity, a spread over zones, a spread over nodes, a node selector, and volumes. */
 function constraintsOf(workload: number, pod: string): PodInput {
@@ -90,7 +90,7 @@ export function placementTimes(): { readonly figures: object; readonly problems:
     ...(whole.p50 < LIMIT_MS
       ? []
       : [`placing a batch (${name}) took ${whole.p50} ms of CPU, not under ${LIMIT_MS} ms`]),
-    ...(whole.p50 <= tenth.p50 * MOST_GROWTH
+    ...(whole.p50 <= tenth.p50 * MAX_GROWTH
       ? []
       : [`placing a batch (${name}) grew from ${tenth.p50} ms to ${whole.p50} ms at ten times the size`]),
   ])

@@ -3,7 +3,7 @@ import { plural } from '../../src/base/plural.ts'
 import { summarize } from './statistics.ts'
 
 const LEASES_PER_MINUTE = 3000 / 45
-const MOST_GROWTH_PERCENT = 5
+const MAX_GROWTH_PERCENT = 5
 /** Each end of the last third is the median of this many samples, because idle connections come and go. */
 const SAMPLES_PER_END = 3
 
@@ -35,8 +35,8 @@ export function judgeSoak({ minutes, leases, errors, operatorMinutes, samples }:
     growth.length === 0 && 'there are too few samples to compare',
     ...growth.map(
       ({ figure, before, after }) =>
-        after > before * (1 + MOST_GROWTH_PERCENT / 100) &&
-        `${figure} grew from ${before} to ${after}, by more than ${MOST_GROWTH_PERCENT}%`,
+        after > before * (1 + MAX_GROWTH_PERCENT / 100) &&
+        `${figure} grew from ${before} to ${after}, by more than ${MAX_GROWTH_PERCENT}%`,
     ),
   ]
   return { growth, misses: misses.filter((miss) => miss !== false) }

@@ -12,7 +12,7 @@ export const NO_CONTROLLER = 'NoController'
 export const BROKEN_REFERENCE = 'BrokenReference'
 
 /** The limit of each list in a report. */
-export const MOST_FINDINGS = 1000
+export const MAX_FINDINGS = 1000
 
 export interface Finding {
   /** Such as `Deployment shop/web`. */

@@ -110,11 +110,11 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
 }
 
 /** Even a timeout of 0 gets one answer from a slow server. */
-const SHORTEST_ATTEMPT_MS = 5_000
+const MIN_ATTEMPT_MS = 5_000
 
 /** Ends just after the deadline, so that no further attempt fits in before it. */
 function attemptTimeoutMs(leftMs: number, timeoutMs = ANSWER_TIMEOUT_MS): number {
-  return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1000 + 0.1) * 1000))
+  return Math.min(timeoutMs, Math.max(MIN_ATTEMPT_MS, Math.ceil(leftMs / 1000 + 0.1) * 1000))
 }
 
 type Transfer = (limits: Pick<ApiRequest, 'signal' | 'timeoutMs'>) => Promise<ApiResponse>

@@ -4,14 +4,14 @@ import type { Answer } from './operations.ts'
 export type Attention = NonNullable<Answer<'getStatus'>['attention']>[number]
 
 const RANKS: Readonly<Record<Attention['severity'], number>> = { error: 0, warning: 1, note: 2 }
-const MOST_NAMED = 5
+const MAX_NAMED = 5
 
 export const mostUrgentFirst = (entries: readonly Attention[]): Attention[] =>
   entries.toSorted((a, b) => RANKS[a.severity] - RANKS[b.severity] || a.name.localeCompare(b.name))
 
 export function describeObjects({ objects }: Attention): string {
   const named = objects
-    .slice(0, MOST_NAMED)
+    .slice(0, MAX_NAMED)
     .map(({ kind, name }, index) => (kind === objects[index - 1]?.kind ? name : `${kind} ${name}`))
-  return `${named.join(', ')}${objects.length > MOST_NAMED ? ' and more' : ''}`
+  return `${named.join(', ')}${objects.length > MAX_NAMED ? ' and more' : ''}`
 }

@@ -23,10 +23,10 @@ export interface KeepAliveOptions {
 export const DEFAULT_IDLE_TIMEOUT = '2m'
 
 const BEATS_PER_TIMEOUT = 4
-const SHORTEST_PAUSE_MS = 500
+const MIN_PAUSE_MS = 500
 const RETRY_MS = 1_000
 /** Leaves time to retry an extension. */
-const SHORTEST_MARGIN_MS = 5_000
+const MIN_MARGIN_MS = 5_000
 /** API reasons that mean the lease has ended. */
 const ENDED_REASONS: ReadonlySet<unknown> = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
 const READ_INTERVAL_MS = 5_000
@@ -100,7 +100,7 @@ class LeaseKeeper {
       if (this.#lostResult !== undefined) throw this.#lostResult
       if (outage === undefined) return
       if (this.#clock.now() > deadline) throw this.#notReady('ended', outage)
-      await this.#clock.pause(SHORTEST_PAUSE_MS, {})
+      await this.#clock.pause(MIN_PAUSE_MS, {})
     }
   }
 
@@ -129,12 +129,12 @@ class LeaseKeeper {
   #renewalPauseMs(): number {
     const beatMs = this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT
     if (this.#isFailing) return Math.min(RETRY_MS, beatMs)
-    return Math.max(SHORTEST_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()))
+    return Math.max(MIN_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()))
   }
 
   #untilExtensionMs(): number {
     if (this.#extendBy === undefined || this.expiresAt === undefined) return Number.POSITIVE_INFINITY
-    const marginMs = Math.max(SHORTEST_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5)
+    const marginMs = Math.max(MIN_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5)
     return Date.parse(this.expiresAt) - marginMs - Date.now()
   }
 

@@ -5,9 +5,9 @@ import { isRecord } from '../base/is-record.ts'
 import { someOf } from '../base/some-of.ts'
 import type { Collected } from './collect.ts'
 
-const MOST_OBJECTS = 10
-const MOST_WARNINGS = 5
-const LONGEST_LINE = 240
+const MAX_OBJECTS = 10
+const MAX_WARNINGS = 5
+const MAX_LINE_LENGTH = 240
 const KEPT_END = 80
 /** A sound kubelet warns of these at its start. */
 const ROUTINE_WARNING = /^(CgroupV1|InvalidDiskCapacity)$/
@@ -43,7 +43,7 @@ export function summarize(
   // The simulation says "its pods are" where an Event names one pod.
   const known = told.map((cause) => cause.replace(/^its pods are/, ''))
   const isNews = (text: unknown): boolean => !known.some((cause) => cause !== '' && String(text).includes(cause))
-  const shown = troubled.slice(0, MOST_OBJECTS)
+  const shown = troubled.slice(0, MAX_OBJECTS)
   const causes = shown.map(({ kind, metadata, status, why }) => {
     const event = events.find((one) => isAbout(one, metadata))
     const cause =
@@ -64,7 +64,7 @@ export function summarize(
           )}: ${one.why}`
         : []
     })
-  const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : []
+  const more = troubled.length > MAX_OBJECTS ? [`not ready: ${troubled.length - MAX_OBJECTS} more`] : []
   // A correct pod often waits a moment for its claim.
   const isPlacedSince = (event: Fields): boolean =>
     event['reason'] === 'FailedScheduling' &&
@@ -80,14 +80,14 @@ export function summarize(
   return [
     ...lines,
     ...more,
-    ...unfinishedJobs(each(resources['pods']), logs).slice(0, MOST_WARNINGS),
-    ...others.slice(-MOST_WARNINGS).map(describeWarning),
+    ...unfinishedJobs(each(resources['pods']), logs).slice(0, MAX_WARNINGS),
+    ...others.slice(-MAX_WARNINGS).map(describeWarning),
   ].map((line) => shortened(line.replace(/\s+/g, ' ')))
 }
 
 /** A chain of errors ends with its cause, so the middle is cut. */
 const shortened = (line: string): string =>
-  line.length <= LONGEST_LINE ? line : `${line.slice(0, LONGEST_LINE - KEPT_END - 3)}...${line.slice(-KEPT_END)}`
+  line.length <= MAX_LINE_LENGTH ? line : `${line.slice(0, MAX_LINE_LENGTH - KEPT_END - 3)}...${line.slice(-KEPT_END)}`
 
 /** A test that hangs has pods that look healthy. */
 function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): string[] {

@@ -57,7 +57,7 @@ const PROBED = { keepAlive: true, keepAliveInitialDelay: PROBE_SILENT_MS }
 /** `/connect` must accept what an API server does, such as a megabyte of selectors. */
 const MAX_CONNECT_HEAD_BYTES = 2 << 20
 /** For all other routes. `/client/api` takes as much in its query as in its body. */
-const LONGEST_URL = 64 * 1024
+const MAX_URL_LENGTH = 64 * 1024
 /** Longer than clients keep an idle connection (90 s is common): the client closes first, so no request meets a closing socket. */
 const KEEP_ALIVE_MS = 120_000
 /** How long requests in progress may take after `close`. */
@@ -128,7 +128,7 @@ function withConnect(app: ServedApp): RequestListener {
   return (incoming, outgoing) => {
     const route = app.connectProxy.route(incoming)
     if (route === undefined)
-      return (incoming.url ?? '').length > LONGEST_URL ? refuseLongUrl(outgoing) : app.routing(incoming, outgoing)
+      return (incoming.url ?? '').length > MAX_URL_LENGTH ? refuseLongUrl(outgoing) : app.routing(incoming, outgoing)
     // The proxy handles expected errors itself. Anything else is a bug, which must not leak the socket.
     app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(toError(error)))
   }

@@ -13,14 +13,14 @@ export interface Clock {
 }
 
 /** Node fires a timer immediately if its delay overflows 32 bits, so longer waits are split. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 function setSystemTimer(ms: number, fn: () => void): () => void {
   const due = performance.now() + ms
   let timer: NodeJS.Timeout
   const arm = (): void => {
     const left = due - performance.now()
-    timer = left > LONGEST_TIMER_MS ? setTimeout(arm, LONGEST_TIMER_MS) : setTimeout(fn, Math.max(0, Math.ceil(left)))
+    timer = left > MAX_TIMER_MS ? setTimeout(arm, MAX_TIMER_MS) : setTimeout(fn, Math.max(0, Math.ceil(left)))
   }
   arm()
   return () => clearTimeout(timer)

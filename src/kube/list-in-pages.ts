@@ -7,7 +7,7 @@ import { ignoreNotFound } from './get-if-present.ts'
 
 const PAGE_SIZE = 500
 /** A token expires at the server's next compaction, so a list that starts again right then has minutes. */
-const MOST_ATTEMPTS = 3
+const MAX_ATTEMPTS = 3
 
 export type Selectors = Pick<ListOptions, 'labelSelector' | 'fieldSelector'>
 
@@ -37,7 +37,7 @@ export function resumableList<T extends KubeObject, R>(
       if (isKubeError(error, 'Unreachable', 'Timeout', 'TooManyRequests')) throw error
       items = []
       next = undefined
-      if (!isKubeError(error, 'Gone') || attempt >= MOST_ATTEMPTS) throw error
+      if (!isKubeError(error, 'Gone') || attempt >= MAX_ATTEMPTS) throw error
       return read(attempt + 1)
     })
   return read

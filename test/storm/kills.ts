@@ -41,7 +41,7 @@ export interface KillsReport {
 const USUAL_ROUNDS = 50
 const WEBHOOK_ROUNDS = 15
 const SELECTION = 'labelSelector=half'
-const MOST_WRITES = 400
+const MAX_WRITES = 400
 /** Roughly how long a start takes on a quiet machine. */
 const START_MS = 500
 const TOLD_WITHIN_MS = 30_000
@@ -175,7 +175,7 @@ class Kills {
       ca: this.#options.pki.caCert,
       ledger: this.#ledger,
       random: this.#random,
-      enough: 1 + Math.floor(this.#random() * MOST_WRITES),
+      enough: 1 + Math.floor(this.#random() * MAX_WRITES),
       onWrong: (sentence) => this.#report.wrong.push(sentence),
     })
     await load.enough

@@ -4,7 +4,7 @@ import { Writer, type WriterOptions } from './writer.ts'
 
 const WRITERS = 6
 /** A time limit, so that the load also ends on a busy machine. */
-const LONGEST_MS = 3000
+const MAX_MS = 3000
 
 export interface LoadOptions extends Pick<WriterOptions, 'ledger' | 'random' | 'onWrong'> {
   readonly name: string
@@ -26,7 +26,7 @@ export interface Load {
 
 export function startLoad({ name, url, ca, enough, ...options }: LoadOptions): Load {
   const reached = Promise.withResolvers<void>()
-  const timer = setTimeout(reached.resolve, LONGEST_MS)
+  const timer = setTimeout(reached.resolve, MAX_MS)
   let acknowledged = 0
   const onAcknowledged = (): void => {
     acknowledged += 1

@@ -25,7 +25,7 @@ const PARTS: ReadonlyMap<string, Part> = new Map([
   ['readers', readers],
   ['heavy', heavy],
 ])
-const MOST_SHOWN = 20
+const MAX_SHOWN = 20
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`)
@@ -75,8 +75,8 @@ async function run(name: string, surroundings: Surroundings): Promise<Outcome> {
   const outcome = await (PARTS.get(name) as Part)(surroundings)
   const seconds = Math.round((performance.now() - began) / 1000)
   say(`${name.padEnd(8)} ${outcome.summary}; ${seconds} s`)
-  for (const sentence of outcome.wrong.slice(0, MOST_SHOWN)) say(`  WRONG ${sentence}`)
-  if (outcome.wrong.length > MOST_SHOWN) say(`  ... and ${outcome.wrong.length - MOST_SHOWN} more`)
+  for (const sentence of outcome.wrong.slice(0, MAX_SHOWN)) say(`  WRONG ${sentence}`)
+  if (outcome.wrong.length > MAX_SHOWN) say(`  ... and ${outcome.wrong.length - MAX_SHOWN} more`)
   rmSync(surroundings.folder, { recursive: true, force: true })
   return outcome
 }

@@ -30,12 +30,12 @@ export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
 
 /** Limits on the claims stored in a lease. */
-export const MOST_CLAIMS = 16
-export const LONGEST_CLAIM = 512
+export const MAX_CLAIMS = 16
+export const MAX_CLAIM_LENGTH = 512
 
 const RequesterClaimSchema = object('One claim.', {
-  claim: name('Name of the claim.', { maxLength: LONGEST_CLAIM }),
-  value: text('Its value, or one of them.', { maxLength: LONGEST_CLAIM }),
+  claim: name('Name of the claim.', { maxLength: MAX_CLAIM_LENGTH }),
+  value: text('Its value, or one of them.', { maxLength: MAX_CLAIM_LENGTH }),
 })
 
 const RequesterSchema = object('Who asks.', {
@@ -50,7 +50,7 @@ const RequesterSchema = object('Who asks.', {
     list(
       "The requester's claims that the AccessPolicy matches on, used to find the rule again after a policy change. Omit it in a lease created with kubectl.",
       RequesterClaimSchema,
-      { maxItems: MOST_CLAIMS },
+      { maxItems: MAX_CLAIMS },
     ),
   ),
 })

@@ -12,10 +12,10 @@ import { failed, retrying } from '../parts/pods/causes.ts'
 import type { HostMember } from '../parts/pods/member.ts'
 
 /** The guest's administrator can write the annotation too. */
-const LONGEST_REPORT = 300
+const MAX_REPORT_LENGTH = 300
 
 export function reportedProblem({ metadata }: KubeObject): MemberProblem | undefined {
-  const why = metadata.annotations?.[HOST_PROBLEM]?.slice(0, LONGEST_REPORT)
+  const why = metadata.annotations?.[HOST_PROBLEM]?.slice(0, MAX_REPORT_LENGTH)
   return why === undefined ? undefined : retrying(Reason.HostRefused, `the member reports that ${why}`)
 }
 

@@ -21,7 +21,7 @@ export interface UserCluster {
 
 /** kubectl also repeats a throttled read ten times. */
 const READ_ATTEMPTS = 11
-const MOST_CONTEXTS = 10
+const MAX_CONTEXTS = 10
 
 function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeClientOptions & { context: string } {
   if (mayUsePod && !files.some((file) => existsSync(file))) return { inCluster: true, context: 'in-cluster' }
@@ -31,9 +31,7 @@ function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeCli
   if (known.includes(context)) return { context, kubeconfig: JSON.stringify({ ...config, 'current-context': context }) }
   throw usageError(
     `the kubeconfig ${files.join(', ')} has no ${context === '' ? 'current context' : `context ${context}`}`,
-    known.length === 0
-      ? 'name another with --kubeconfig'
-      : `choose one with --context: ${someOf(known, MOST_CONTEXTS)}`,
+    known.length === 0 ? 'name another with --kubeconfig' : `choose one with --context: ${someOf(known, MAX_CONTEXTS)}`,
   )
 }
 

@@ -116,7 +116,7 @@ export const reportQuotaWait =
     if (reason === 'quota_exhausted') output.progress(`waiting for quota - ${message}: ${why}`)
   }
 
-const LONGEST_ALIAS = 63
+const MAX_ALIAS_LENGTH = 63
 
 /** An invalid alias is refused, not corrected: later commands name the lease by it, and two names could become one. */
 function aliasOption(input: CommandInput): string | undefined {
@@ -126,11 +126,11 @@ function aliasOption(input: CommandInput): string | undefined {
     .toLowerCase()
     .replaceAll(/[^a-z0-9-]+/g, '-')
     .replace(/^-+/, '')
-    .slice(0, LONGEST_ALIAS)
+    .slice(0, MAX_ALIAS_LENGTH)
     .replace(/-+$/, '')
   if (valid === alias && alias !== '') return alias
   throw new UserError(`--name '${alias}' is not a valid alias`, {
-    why: `an alias has 1 to ${LONGEST_ALIAS} lowercase letters, digits and hyphens, and neither starts nor ends with a hyphen`,
+    why: `an alias has 1 to ${MAX_ALIAS_LENGTH} lowercase letters, digits and hyphens, and neither starts nor ends with a hyphen`,
     fix: valid === '' ? 'use a name such as job-42' : `use --name ${valid}`,
     exitCode: EXIT.usage,
   })

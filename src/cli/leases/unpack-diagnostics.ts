@@ -47,12 +47,12 @@ function logFile(log: unknown): BundleFile[] {
 
 const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 
-const LONGEST_PART = 80
+const MAX_PART_LENGTH = 80
 
 /** Keeps letters, digits, dashes and single non-leading dots, so that `..` and `a/b` cannot traverse directories. */
 export function plainName(name: unknown): string {
   const plain = String(name ?? '').replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, '_')
-  return plain.replace(/^[.-]+/, '_').slice(0, LONGEST_PART) || '_'
+  return plain.replace(/^[.-]+/, '_').slice(0, MAX_PART_LENGTH) || '_'
 }
 
 /** Sanitized names can collide, including on case-insensitive file systems. */

@@ -8,7 +8,7 @@ export interface FindingRow {
   readonly cells: readonly string[]
 }
 
-const LONGEST_RUN = 10
+const MAX_RUN_LENGTH = 10
 const EXAMPLES = 3
 const NAMES_PER_LINE = 4
 
@@ -20,7 +20,7 @@ export function printGrouped(
   mostNames = Number.POSITIVE_INFINITY,
 ): void {
   const runs = [...Map.groupBy(rows, ({ group }) => group)]
-    .filter(([, equal]) => format !== 'wide' && equal.length > LONGEST_RUN)
+    .filter(([, equal]) => format !== 'wide' && equal.length > MAX_RUN_LENGTH)
     .map(([group, equal]) => ({ group, rest: equal.slice(EXAMPLES) }))
   const hidden = new Set(runs.flatMap(({ rest }) => rest))
   output.section(

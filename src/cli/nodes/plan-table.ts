@@ -88,13 +88,13 @@ function emptyDirWarning(plan: RolloutPlan): string | undefined {
   return pods.length === 0 ? undefined : `these pods will lose their emptyDir data: ${few(pods)}`
 }
 
-const MOST_NODES = 30
-const MOST_NAMES = 11
+const MAX_NODES = 30
+const MAX_NAMES = 11
 
 function printBatches({ output, format }: CommandContext, plan: RolloutPlan): void {
   const rows = plan.batches.flatMap((batch, index) => batchRows(batch, index + 1, estimateOf(plan, batch)))
   const columns = format === 'wide' ? undefined : 4
-  const shown = format === 'wide' ? rows : rows.slice(0, MOST_NODES).map((row) => row.slice(0, columns))
+  const shown = format === 'wide' ? rows : rows.slice(0, MAX_NODES).map((row) => row.slice(0, columns))
   output.table(['BATCH', 'NODE', 'GROUP', 'REASON', 'BLOCKED BY', 'ESTIMATE'].slice(0, columns), shown)
   if (shown.length < rows.length) output.line(`and ${rows.length - shown.length} more: -o wide lists all`)
 }
@@ -128,7 +128,7 @@ const SHOWN = 2
 /** `default/web-1, default/web-2 and 3 more`. */
 const few = (names: readonly string[]): string => someOf(names, SHOWN)
 
-const MOST_PODS = 50
+const MAX_PODS = 50
 
 /** Pods that fit elsewhere are only counted. */
 function printPods({ output, format }: CommandContext, { batches }: RolloutPlan): void {
@@ -143,7 +143,7 @@ function printPods({ output, format }: CommandContext, { batches }: RolloutPlan)
       : all
           .filter(({ verdict }) => verdict !== 'Fits')
           .toSorted((a, b) => rank(a) - rank(b))
-          .slice(0, MOST_PODS),
+          .slice(0, MAX_PODS),
   )
   output.section(
     ['POD', 'FROM', 'VERDICT', 'TO', 'DETAILS'],
@@ -172,7 +172,7 @@ function printFindings(context: CommandContext, { batches }: RolloutPlan): void 
   const waits = batches.flatMap(({ waitsFor }, index) =>
     waitsFor.map((message) => ({ group: 'waits', cells: [`batch ${index + 1}`, 'waits', message] })),
   )
-  printGrouped(context, ['WHERE', 'WHAT', 'DETAILS'], [...rowsOf('note'), ...waits, ...rowsOf('blocked')], MOST_NAMES)
+  printGrouped(context, ['WHERE', 'WHAT', 'DETAILS'], [...rowsOf('note'), ...waits, ...rowsOf('blocked')], MAX_NAMES)
 }
 
 function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan): void {

@@ -5,10 +5,10 @@ import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../../ku
 /** Sizes in V8 on a 64-bit machine. `entry` covers an object's key and its places in the indexes. */
 const BYTES = { header: 24, slot: 8, entry: 350 }
 /** The parser shares strings up to this length. */
-const LONGEST_SHARED_STRING = 10
+const MAX_SHARED_STRING_LENGTH = 10
 
 function sizeOf(value: unknown, isCounted: (part: object) => boolean): number {
-  if (typeof value === 'string') return value.length > LONGEST_SHARED_STRING ? BYTES.header + value.length : 0
+  if (typeof value === 'string') return value.length > MAX_SHARED_STRING_LENGTH ? BYTES.header + value.length : 0
   if (typeof value !== 'object' || value === null || isCounted(value)) return 0
   let bytes = BYTES.header
   for (const [field, inner] of Object.entries(value))

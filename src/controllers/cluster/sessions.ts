@@ -148,7 +148,7 @@ function isUsable(held: OpenSession, now: number): boolean {
 }
 
 /** Reading a large cluster is costly, so a refusal lasts at least this long. */
-const SHORTEST_REFUSAL_MS = 60_000
+const MIN_REFUSAL_MS = 60_000
 
 async function open(
   { connect, recorderOf, memory, clock, log }: SessionsOptions,
@@ -174,7 +174,7 @@ async function open(
   const recorder = recorderOf(client)
   const otherwise =
     untrimmed.length === 0 ? '' : `, or remove the cel health checks that read ${untrimmed.join(' or ')}`
-  const fitsAgain = (): boolean => clock.monotonic() - openedAt >= SHORTEST_REFUSAL_MS && caches.isCurrent() && fits()
+  const fitsAgain = (): boolean => clock.monotonic() - openedAt >= MIN_REFUSAL_MS && caches.isCurrent() && fits()
   const opened: OpenSession = {
     connection,
     cluster,

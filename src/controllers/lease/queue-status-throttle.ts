@@ -16,7 +16,7 @@ export interface QueueStatusThrottle {
 /** Leases up to this position are never throttled. */
 const FIRST = 3
 const PER_PLACE_MS = 100
-const LONGEST_MS = 30_000
+const MAX_DELAY_MS = 30_000
 
 export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): QueueStatusThrottle {
   const writtenAt = new Map<string, number>()
@@ -36,7 +36,7 @@ export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): Queu
 }
 
 const pauseOf = (position: number): number =>
-  position <= FIRST ? 0 : Math.min(LONGEST_MS, (position - FIRST) * PER_PLACE_MS)
+  position <= FIRST ? 0 : Math.min(MAX_DELAY_MS, (position - FIRST) * PER_PLACE_MS)
 
 /** Whether the lease stays queued, with another reason or a better position. A worse position is written at once. */
 function isMinorUpdate(lease: ClusterLease, planned: LeaseStatus): boolean {

@@ -31,7 +31,7 @@ import type { OperationView } from './observe.ts'
 import { tryRestarts } from './restart-deployment.ts'
 
 /** Limits the notes in a large cluster to the most serious ones. */
-const MOST_NOTES = 20
+const MAX_NOTES = 20
 
 interface DrainsPreview {
   readonly findings: readonly Finding[]
@@ -159,7 +159,7 @@ async function previewRun(
 /** Nearly every pod has an emptyDir, so its loss is not worth reporting. */
 function notesOf({ findings, notes }: DrainsPreview): readonly Note[] {
   const news = findings.filter(({ kind }) => kind !== 'EmptyDir').toSorted(worstFirst)
-  return [...news.slice(0, MOST_NOTES).map(noteOf), ...notes]
+  return [...news.slice(0, MAX_NOTES).map(noteOf), ...notes]
 }
 
 const worstFirst = (a: Finding, b: Finding): number => Number(b.blocks) - Number(a.blocks)

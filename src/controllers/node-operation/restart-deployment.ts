@@ -28,9 +28,9 @@ export async function restartDeployment(client: KubeClient, { deployment, restar
 const MAX_AGE_MS = 15_000
 
 /** The maximum number of dry runs at a time. */
-const MOST_TRIALS = 50
+const MAX_TRIALS = 50
 
-const trialOf = memoize((_cached: Deployment): { at?: number; refusal?: string | undefined } => ({}))
+const lastDryRunOf = memoize((_cached: Deployment): { at?: number; refusal?: string | undefined } => ({}))
 
 /** Returns, by UID, why the cluster would refuse to restart these Deployments. */
 export async function tryRestarts(
@@ -38,17 +38,17 @@ export async function tryRestarts(
   workloads: readonly DeploymentWorkload[],
   now: number,
 ): Promise<Map<string, string>> {
-  const age = ({ object }: DeploymentWorkload): number => now - (trialOf(object).at ?? 0)
+  const age = ({ object }: DeploymentWorkload): number => now - (lastDryRunOf(object).at ?? 0)
   const due = workloads.filter((one) => age(one) >= MAX_AGE_MS)
   while (due.length > 0)
     await Promise.all(
-      due.splice(0, MOST_TRIALS).map(async ({ object }) => {
-        Object.assign(trialOf(object), { at: now, refusal: await tryRestart(client, object, now) })
+      due.splice(0, MAX_TRIALS).map(async ({ object }) => {
+        Object.assign(lastDryRunOf(object), { at: now, refusal: await tryRestart(client, object, now) })
       }),
     )
   return new Map(
     workloads.flatMap(({ uid, object }) => {
-      const { refusal } = trialOf(object)
+      const { refusal } = lastDryRunOf(object)
       return refusal === undefined ? [] : [[uid, refusal]]
     }),
   )

@@ -20,7 +20,7 @@ import { parseHelmIgnore } from './helm-ignore.ts'
 /** How often a pool looks at its local charts. An edit should be known before a `kobe lease --fresh` that follows it has started. */
 export const CHART_POLL_MS = 200
 /** The files are read on the operator's only thread. Helm stores a whole release in 1 MiB. */
-const MOST = { files: 5_000, bytes: 20 * 2 ** 20 }
+const MAX = { files: 5_000, bytes: 20 * 2 ** 20 }
 
 /** Helm stores every file of a chart in the release, where the next holder can read it. So Kobe's credentials are left out. */
 const isPrivateFolder = (path: string): boolean =>
@@ -44,7 +44,7 @@ export interface LocalCharts {
 
 /** Each function throws if the chart cannot be read. */
 export function createLocalCharts(): LocalCharts {
-  const known = new LRUCache<string, { readonly isPrivate: boolean; digest?: string }>({ max: 4 * MOST.files })
+  const known = new LRUCache<string, { readonly isPrivate: boolean; digest?: string }>({ max: 4 * MAX.files })
   const entryOf = (path: string, { ino, ctimeMs, size }: Stats) => {
     const version = `${path} ${ino} ${ctimeMs} ${size}`
     const entry = known.get(version) ?? { isPrivate: holdsCredentials(headOf(path, size)) }
@@ -99,11 +99,10 @@ function headOf(path: string, size: number): Buffer {
 }
 
 function createLimit(): (stats: Stats) => void {
-  const left = { ...MOST }
+  const left = { ...MAX }
   return ({ size }) => {
     left.bytes -= size
-    if (--left.files < 0 || left.bytes < 0)
-      throw new Error(`it has more than ${MOST.files} files or ${MOST.bytes} bytes`)
+    if (--left.files < 0 || left.bytes < 0) throw new Error(`it has more than ${MAX.files} files or ${MAX.bytes} bytes`)
   }
 }
 

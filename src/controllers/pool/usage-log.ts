@@ -10,8 +10,8 @@ import {
   entryId,
   type LeaseEntry,
   leaseEntry,
+  MAX_ENTRIES,
   type MemberEntry,
-  MOST_ENTRIES,
   memberEntry,
   mergeUsage,
   secondsAt,
@@ -159,7 +159,7 @@ export class UsageLog {
   #changed(pool: ClusterPool, seen: Seen): void {
     seen.isUnsaved = true
     seen.changesSinceTrim += 1
-    if (seen.changesSinceTrim < MOST_ENTRIES) return
+    if (seen.changesSinceTrim < MAX_ENTRIES) return
     seen.changesSinceTrim = 0
     const { since } = this.#merged(pool, undefined)
     if (since === seen.since) return

@@ -1,14 +1,14 @@
 /** The principal that an AccessPolicy derives from a verified credential, and how it is recorded on leases. */
 
 import type { AccessPolicy, AccessPolicySpec } from '../../api/v1alpha1/access-policy.ts'
-import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
+import { MAX_CLAIM_LENGTH, MAX_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { isIdentityWhole, isSingle, lackedByIdentity, renderIdentity, valueAt } from './identity.ts'
 import { type AppliedRule, applyRule, conditionsOf, firstRule, type GivesRoot } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
 
 /** A verified credential, and the policy that accepts it. */
-export interface Proof {
+export interface VerifiedCredential {
   readonly policy: AccessPolicy
   readonly method: AuthMethod
   /** What the rules of the policy match on. */
@@ -24,7 +24,10 @@ export interface Principal extends Readonly<Requester> {
 export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
 /** Returns undefined if the policy grants the credential nothing. */
-export function principalOf({ policy, method, claims }: Proof, givesRoot?: GivesRoot): Principal | undefined {
+export function principalOf(
+  { policy, method, claims }: VerifiedCredential,
+  givesRoot?: GivesRoot,
+): Principal | undefined {
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
   const rule = firstRule(policy, holds)
   const template = policy.spec.identity
@@ -42,13 +45,13 @@ export function principalOf({ policy, method, claims }: Proof, givesRoot?: Gives
   }
 }
 
-const LONGEST_VALUES = 80
+const MAX_VALUES_LENGTH = 80
 
 /**
  * Why `principalOf` finds nothing, judged by the rule that comes closest. The caller may read it, so it has only the names of claims and
  * the caller's own values, never the values that a rule accepts.
  */
-export function whyNoPrincipal({ policy, claims }: Proof): string {
+export function whyNoPrincipal({ policy, claims }: VerifiedCredential): string {
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
   const [unmet = []] = policy.spec.rules
     .map((rule) => conditionsOf(rule).filter((accepted) => !accepted.some(holds)))
@@ -57,24 +60,24 @@ export function whyNoPrincipal({ policy, claims }: Proof): string {
   return [...names].map((name) => describeClaim(claims, name)).join('; ') || 'the policy grants nothing'
 }
 
-function describeClaim(claims: Proof['claims'], name: string): string {
+function describeClaim(claims: VerifiedCredential['claims'], name: string): string {
   if (name === 'email' && String(claims['email_verified']) === 'false') return 'the claim `email` is not verified'
   const value = valueAt(claims, name)
   if (value === undefined) return `the claim \`${name}\` is missing`
-  return `the claim \`${name}\` is ${JSON.stringify(value).slice(0, LONGEST_VALUES)}, which is not accepted`
+  return `the claim \`${name}\` is ${JSON.stringify(value).slice(0, MAX_VALUES_LENGTH)}, which is not accepted`
 }
 
 /** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */
 export const requesterOf = ({ type, identity, claims = [] }: Principal): Requester => ({ type, identity, claims })
 
 /** A claim may be one value or a list of them, such as groups. */
-function valuesOf(claims: Proof['claims'], claim: string): string[] {
+function valuesOf(claims: VerifiedCredential['claims'], claim: string): string[] {
   const value = valueAt(claims, claim)
   return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
 
 /** Returns the claims that the rules refer to. Those that match a rule come first, in the order of `asked`. */
-function claimsToKeep(asked: readonly RequesterClaim[], claims: Proof['claims']): RequesterClaim[] {
+function claimsToKeep(asked: readonly RequesterClaim[], claims: VerifiedCredential['claims']): RequesterClaim[] {
   const held = [...new Set(asked.map(({ claim }) => claim))].flatMap((claim) =>
     valuesOf(claims, claim).map((value) => ({ claim, value })),
   )
@@ -83,7 +86,7 @@ function claimsToKeep(asked: readonly RequesterClaim[], claims: Proof['claims'])
     return index === -1 ? asked.length : index
   }
   return held
-    .filter(({ claim, value }) => claim.length <= LONGEST_CLAIM && value.length <= LONGEST_CLAIM)
+    .filter(({ claim, value }) => claim.length <= MAX_CLAIM_LENGTH && value.length <= MAX_CLAIM_LENGTH)
     .sort((left, right) => place(left) - place(right))
-    .slice(0, MOST_CLAIMS)
+    .slice(0, MAX_CLAIMS)
 }

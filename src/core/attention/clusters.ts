@@ -13,7 +13,7 @@ import { someOf } from '../../base/some-of.ts'
 import { freezeName } from '../nodes/state/freeze.ts'
 import { lockOf } from '../nodes/state/held-cluster.ts'
 import { isRefused, reasonOf, remedySubjectOf } from '../nodes/state/operation.ts'
-import { type Attention, MOST_OBJECTS } from './entry.ts'
+import { type Attention, MAX_OBJECTS } from './entry.ts'
 
 interface Subject {
   readonly cluster: ManagedCluster
@@ -48,7 +48,7 @@ export function clusterAttention(
         name: `cluster/${name}/${found.name}`,
         cluster: name,
         cause: withoutCodes(found.cause),
-        objects: found.objects.slice(0, MOST_OBJECTS),
+        objects: found.objects.slice(0, MAX_OBJECTS),
       }),
   )
 }

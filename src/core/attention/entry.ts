@@ -25,7 +25,7 @@ export interface Attention {
   readonly cluster?: string
 }
 
-export const MOST_OBJECTS = 50
+export const MAX_OBJECTS = 50
 
 export function maySeeAttention(rule: AccessRule, { pool, cluster, reason }: Attention): boolean {
   if (cluster !== undefined) return mayOnCluster(rule, 'view', cluster)

@@ -11,7 +11,7 @@ import { someOf } from '../../base/some-of.ts'
 import { recentQueueTimeouts } from '../pool/queue-timeouts.ts'
 import { describePause, describePin, describeReapplied, stallOf, undoCommand } from '../pool/revisions/history.ts'
 import { describeChanges, untouchedBy } from '../pool/spec-change.ts'
-import { type Attention, MOST_OBJECTS } from './entry.ts'
+import { type Attention, MAX_OBJECTS } from './entry.ts'
 
 /** A sound pool has these notices too. */
 const ROUTINE: ReadonlySet<string> = new Set([
@@ -205,7 +205,7 @@ function quarantine({ metadata: { name } }: ClusterPool, instances: readonly Clu
       title: `Pool ${name} has ${plural(names.length, 'quarantined member')}`,
       reason: Reason.Quarantined,
       cause: failed ? `the cleanup could not be verified: ${someOf(left)}` : 'the phase was set by hand',
-      objects: names.slice(0, MOST_OBJECTS).map((member) => ({ kind: 'ClusterInstance', name: member })),
+      objects: names.slice(0, MAX_OBJECTS).map((member) => ({ kind: 'ClusterInstance', name: member })),
       since: members.map(({ status }) => status?.quarantine?.since ?? status?.stateSince).sort()[0],
       advice: failed ? 'remove what is left' : 'finish your inspection',
       command: failed ? `kobe quarantine retry ${failed}` : `kobe quarantine release ${names[0]} --reason inspected`,

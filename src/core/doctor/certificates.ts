@@ -20,7 +20,7 @@ export function judgeCertificates(ends: { readonly [name in CertificateName]?: n
   })
 }
 
-const MOST_NAMED = 20
+const MAX_NAMED = 20
 
 /** A kubeconfig trusts the CAs that existed when it was fetched. `caSince` is when the CA that signs was created, in epoch milliseconds. */
 export function judgeLeaseTrust(leases: readonly ClusterLease[], caSince: number | undefined): Verdict[] {
@@ -29,7 +29,7 @@ export function judgeLeaseTrust(leases: readonly ClusterLease[], caSince: number
     .filter(({ status }) => status?.phase === 'Bound' && (parseTimestamp(status.boundAt) ?? caSince) < caSince)
     .map(({ metadata }) => metadata.name)
   if (names.length === 0) return []
-  const listed = `${names.slice(0, MOST_NAMED).join(', ')}${names.length > MOST_NAMED ? ' and more' : ''}`
+  const listed = `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ' and more' : ''}`
   return [
     warning(
       `the CA is newer than ${plural(names.length, 'bound lease')}, whose kubeconfigs fail unless they were fetched again: ${listed}`,

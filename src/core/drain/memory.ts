@@ -10,7 +10,7 @@ import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from
 /** A conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
 /** The longest backoff after server errors. A `Retry-After` may be longer. */
-const LONGEST_WAIT_MS = 30_000
+const MAX_WAIT_MS = 30_000
 /** Random share of the delay, so that drains do not retry in lockstep. */
 const JITTER = 0.2
 
@@ -69,7 +69,7 @@ function baseWaitMs(answer: Answer, attempts: number, policy: DrainPolicy): numb
     case 'Throttled':
     case 'NoAnswer':
     case 'ServerError':
-      return backoffMs(attempts, { baseMs: interval, maxMs: Math.max(LONGEST_WAIT_MS, interval) })
+      return backoffMs(attempts, { baseMs: interval, maxMs: Math.max(MAX_WAIT_MS, interval) })
     default:
       return assertNever(answer)
   }

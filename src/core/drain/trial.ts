@@ -11,13 +11,13 @@ import type { Finding, FindingKind, NodePreview } from './preview.ts'
 import { workloadOf } from './returning-pods.ts'
 
 /** The maximum number of dry-run evictions in one preview. */
-const MOST_TRIALS = 50
+const MAX_TRIALS = 50
 
 /** By UID of the pod. */
 export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
 
 /** Returns one pod of each workload first, in node order, because its other pods usually share budgets and webhooks. The rest follow. */
-export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS): readonly PodRef[] {
+export function podsToTry(previews: readonly NodePreview[], most = MAX_TRIALS): readonly PodRef[] {
   const pods = previews.flatMap(({ evicts }) => evicts)
   const firstOfEach = [...Map.groupBy(pods, workloadOf).values()].flatMap((own) => own.slice(0, 1))
   return [...new Set([...firstOfEach, ...pods])].slice(0, most).map(refOfPod)

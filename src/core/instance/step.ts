@@ -63,12 +63,12 @@ const COPY_POLL_MS = 1_000
 export const pollCopy = (action: InstanceAction, last: Look | undefined, now: number): Step =>
   pollSoon(action, last, COPY_POLL_MS, now)
 
-const SHORTEST_POLL_MS = 100
+const MIN_POLL_MS = 100
 
 /** Most waits are short. The interval is a fifth of the wait so far, so polling lengthens no wait by more than that. */
 export function pollSoon(action: InstanceAction, last: Look | undefined, longestMs: number, now: number): Step {
   const fifth = last?.since === undefined ? longestMs : Math.round((last.at - last.since) / 5)
-  const intervalMs = Math.min(Math.max(fifth, SHORTEST_POLL_MS), longestMs)
+  const intervalMs = Math.min(Math.max(fifth, MIN_POLL_MS), longestMs)
   return poll(action, last === undefined ? now : last.at + intervalMs, intervalMs, now)
 }
 

@@ -22,7 +22,7 @@ import type { InstanceObserved } from './observed.ts'
 import { pollSoon, type Step } from './step.ts'
 
 /** A workload that never starts is looked at for as long as its member is free. */
-const LONGEST_POLL_MS = { creating: 2_000, ready: 30_000 }
+const MAX_POLL_MS = { creating: 2_000, ready: 30_000 }
 
 const FIRST_RESULT_MS = 10_000
 
@@ -40,7 +40,7 @@ export function watchWorkloads(observed: InstanceObserved, now: number): Step {
     workloads === undefined
       ? awaitsAddons(pool) || pool.status?.excusedWorkloads !== undefined
       : workloads.error !== undefined || workloads.notStarted.length > 0
-  return isDue ? pollSoon({ kind: 'CheckWorkloads' }, observed.evidence.workloads, LONGEST_POLL_MS.ready, now) : {}
+  return isDue ? pollSoon({ kind: 'CheckWorkloads' }, observed.evidence.workloads, MAX_POLL_MS.ready, now) : {}
 }
 
 /**
@@ -57,12 +57,7 @@ export function proveInUse(observed: InstanceObserved, step: Step, now: number):
   if (haveStarted(pool.spec, status.workloads, excused)) return step
   if (haveStarted(pool.spec, found, excused))
     return { ...step, status: { ...status, workloads: { notStarted: awaitedWorkloads(pool.spec, found) } } }
-  const { actions = [], wakeAt = [] } = pollSoon(
-    { kind: 'CheckWorkloads' },
-    evidence.workloads,
-    LONGEST_POLL_MS.ready,
-    now,
-  )
+  const { actions = [], wakeAt = [] } = pollSoon({ kind: 'CheckWorkloads' }, evidence.workloads, MAX_POLL_MS.ready, now)
   return { ...step, actions: actions.concat(step.actions ?? []), wakeAt: wakeAt.concat(step.wakeAt ?? []) }
 }
 
@@ -82,7 +77,7 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
   const { activeBootstrap: _done, ...before } = statusOf(instance)
   const status = { ...before, provisioned: true, ...(workloads && { workloads }) }
   return {
-    ...pollSoon({ kind: 'CheckWorkloads' }, evidence.workloads, LONGEST_POLL_MS.creating, now),
+    ...pollSoon({ kind: 'CheckWorkloads' }, evidence.workloads, MAX_POLL_MS.creating, now),
     status: settle(instance, status, { reason: Reason.AddonsStarting, message, notice: Reason.AddonsStarting }, now),
   }
 }

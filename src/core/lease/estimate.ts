@@ -91,11 +91,11 @@ export function estimateWait(outlook: Outlook, position: number, now: number): E
   return { seconds: Math.max(1, Math.ceil((at - now) / 1000)), basis }
 }
 
-const LONGEST_PAUSE_SECONDS = 10
+const MAX_PAUSE_SECONDS = 10
 
 /** Returns when the client should poll again: no later than the estimate, and often enough to notice a wrong one. */
 export const retryAfterSeconds = (estimateSeconds: number | undefined): number =>
-  Math.min(LONGEST_PAUSE_SECONDS, Math.max(1, estimateSeconds ?? 1))
+  Math.min(MAX_PAUSE_SECONDS, Math.max(1, estimateSeconds ?? 1))
 
 const mean = (values: readonly number[]): number | undefined =>
   values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length
@@ -117,7 +117,7 @@ const isHeldUp = ({ status }: ClusterInstance): boolean =>
   HELD_UP.has(findCondition(status?.conditions, ConditionType.Notice)?.reason ?? '')
 
 /** A member that takes longer than this to go away is probably stuck, and promises no replacement. */
-const LONGEST_RECYCLING_MS = 300_000
+const MAX_RECYCLING_MS = 300_000
 
 function isReplacementDue(instance: ClusterInstance, now: number): boolean {
   const { status } = instance
@@ -125,7 +125,7 @@ function isReplacementDue(instance: ClusterInstance, now: number): boolean {
   // A Ready member that fails its probes either recovers or is replaced.
   if (bucket === 'ready') return (status?.healthFailures ?? 0) > 0
   const isLeaving = bucket === 'unhealthy' || bucket === 'recycling'
-  return isLeaving && now - (parseTimestamp(status?.stateSince) ?? now) < LONGEST_RECYCLING_MS
+  return isLeaving && now - (parseTimestamp(status?.stateSince) ?? now) < MAX_RECYCLING_MS
 }
 
 /** How much longer than the mean a creation may take before it is overdue. Timestamps have whole seconds. */

@@ -10,13 +10,13 @@ import type { LeaseObserved } from './observed.ts'
 
 const RECORDS_PER_TIMEOUT = 4
 /** Timestamps have whole seconds, and activity is stored up to four times per timeout. */
-const SHORTEST_IDLE_TIMEOUT_MS = 4_000
+const MIN_IDLE_TIMEOUT_MS = 4_000
 
 /** Returns undefined if the lease never ends for inactivity. */
 function idleTimeoutMs({ spec, status }: ClusterLease): number | undefined {
   if (status?.keptAt !== undefined) return undefined
   const asked = parseDuration(spec.idleTimeout ?? '')
-  return asked === undefined ? undefined : Math.max(asked, SHORTEST_IDLE_TIMEOUT_MS)
+  return asked === undefined ? undefined : Math.max(asked, MIN_IDLE_TIMEOUT_MS)
 }
 
 /** Returns when the lease ends unless it is used again, in epoch milliseconds, or undefined if it has no idle timeout. */

@@ -12,7 +12,7 @@ import type { Retirement } from '../nodes/state/retirement.ts'
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
 
 /** The record has to fit into a ConfigMap. */
-export const MOST_NODES = 2_000
+export const MAX_NODES = 2_000
 
 export interface RunOptions {
   /** Absent in a run of `kobe node maintain`. */

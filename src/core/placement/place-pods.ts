@@ -190,7 +190,7 @@ const shapeOf = ({ metadata, spec }: TrimmedPod): string =>
   JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
 
 /** After failed searches have checked this many nodes, speed matters more than an exact count of the reasons. */
-const MOST_LOOKS = 100_000
+const MAX_CHECKED_NODES = 100_000
 
 function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
   let { before } = search
@@ -201,7 +201,7 @@ function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search)
   for (const mover of movers) {
     const { pod } = mover.resident
     const known = failures.size === 0 ? undefined : failures.get(shapeOf(pod))
-    const shortlist = looks > MOST_LOOKS ? shortlistFor(pod) : undefined
+    const shortlist = looks > MAX_CHECKED_NODES ? shortlistFor(pod) : undefined
     const found = known ?? findPlace(snapshot, pod, { ...search, before, shortlist })
     mover.judgement = found.judgement
     if (found.host === undefined) {

@@ -16,7 +16,7 @@ import type { Preemption, SchedulingFacts } from './model.ts'
 import { type Host, type NodeCheck, type Resident, snapshotOf } from './snapshot.ts'
 
 /** The scheduler looks at a sample of the nodes too. */
-const MOST_CANDIDATES = 100
+const MAX_CANDIDATES = 100
 
 interface Context {
   readonly facts: SchedulingFacts
@@ -38,7 +38,7 @@ export function findPreemption(
   const check = checkIn(snapshot, pod, search)
   const hosts: Host[] = []
   for (const host of snapshot.hosts)
-    if (hosts.length < MOST_CANDIDATES && fitsByPreemption(pod, host, check)) hosts.push(host)
+    if (hosts.length < MAX_CANDIDATES && fitsByPreemption(pod, host, check)) hosts.push(host)
   const places = hosts.map((host) => {
     const leaving = residentsToPreempt(facts, pod, host, check)
     const victims = leaving

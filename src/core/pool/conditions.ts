@@ -10,7 +10,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import { type Finding, type Findings, withFindings } from '../findings.ts'
 import type { Note } from '../plan.ts'
-import type { Draft, PoolFacts } from './facts.ts'
+import type { PartialPlan, PoolFacts } from './facts.ts'
 import { cannotCreate, stalledCause } from './notice.ts'
 import { healthyAt } from './phase.ts'
 import { failedUpgrade, pausedPool } from './revisions/notices.ts'
@@ -18,7 +18,7 @@ import type { Target } from './target.ts'
 
 interface ConditionContext {
   readonly facts: PoolFacts
-  readonly draft: Draft
+  readonly planned: PartialPlan
   readonly notice: Note | undefined
   readonly phase: PoolPhase
   readonly target: Target
@@ -129,12 +129,12 @@ function capacityFinding({ facts, target }: ConditionContext): Finding {
   return no(Reason.AtTarget, 'there is capacity for every member')
 }
 
-function reconcilingFinding({ facts, draft, phase, upgrade }: ConditionContext): Finding | undefined {
+function reconcilingFinding({ facts, planned, phase, upgrade }: ConditionContext): Finding | undefined {
   const { observed, by, failures } = facts
   const { pool } = observed
   if (pool.metadata.deletionTimestamp !== undefined)
     return yes(Reason.PoolDeleting, 'waiting for the members to be deleted')
-  const blocked = cannotCreate(facts, draft)
+  const blocked = cannotCreate(facts, planned)
   if (blocked !== undefined) return asFinding(blocked)
   if (phase === PoolPhase.Backoff || phase === PoolPhase.Failing) {
     return yes(

@@ -8,7 +8,7 @@ import type { FailureAccount } from './failures.ts'
 import type { Fallback } from './fallback.ts'
 import type { Bucket, Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
-import type { Proof } from './proof.ts'
+import type { TemplateProof } from './proof.ts'
 import type { PoolOptions } from './resolve-options.ts'
 import type { History } from './revisions/history.ts'
 import type { Substitute } from './revisions/serving.ts'
@@ -37,7 +37,7 @@ export interface PoolFacts {
   readonly queueDepth: number
   /** Those of the current template. */
   readonly failures: FailureAccount
-  readonly proof: Proof
+  readonly proof: TemplateProof
   readonly history: History
   /** Set until the current template has worked. */
   readonly trial: Trial | undefined
@@ -62,8 +62,8 @@ export interface Trial extends TrialStatus {
 export const awaitsResume = ({ history, fallback }: PoolFacts): boolean =>
   history.pause !== undefined && fallback !== undefined
 
-/** The decisions of the rules so far. Each rule receives the draft of the earlier ones and returns its additions. */
-export interface Draft {
+/** The decisions of the rules so far. Each rule receives the planned of the earlier ones and returns its additions. */
+export interface PartialPlan {
   readonly actions: readonly PoolAction[]
   readonly notes: readonly Note[]
   /** Members that this pass recycles, with the reason. */
@@ -72,7 +72,7 @@ export interface Draft {
   readonly wakeAt: readonly (number | undefined)[]
 }
 
-export const EMPTY_DRAFT: Draft = { actions: [], notes: [], recycled: new Map(), wakeAt: [] }
+export const EMPTY_PLAN: PartialPlan = { actions: [], notes: [], recycled: new Map(), wakeAt: [] }
 
 export interface RuleOutcome {
   readonly actions?: readonly PoolAction[]
@@ -86,27 +86,27 @@ export interface PoolRule {
   readonly inBackoff: boolean
   /** Whether the rule runs while the operator's own writes are not in the cache yet (rule 0). */
   readonly unseenWrites: boolean
-  readonly apply: (facts: PoolFacts, draft: Draft) => RuleOutcome
+  readonly apply: (facts: PoolFacts, planned: PartialPlan) => RuleOutcome
 }
 
-export function addOutcome(draft: Draft, outcome: RuleOutcome): Draft {
+export function addOutcome(planned: PartialPlan, outcome: RuleOutcome): PartialPlan {
   const actions = outcome.actions ?? []
-  const recycled = new Map(draft.recycled)
+  const recycled = new Map(planned.recycled)
   for (const action of actions) if (action.kind === 'RecycleInstance') recycled.set(action.uid, action.reason)
   return {
-    actions: [...draft.actions, ...actions],
-    notes: [...draft.notes, ...(outcome.notes ?? [])],
+    actions: [...planned.actions, ...actions],
+    notes: [...planned.notes, ...(outcome.notes ?? [])],
     recycled,
-    wakeAt: [...draft.wakeAt, ...(outcome.wakeAt ?? [])],
+    wakeAt: [...planned.wakeAt, ...(outcome.wakeAt ?? [])],
   }
 }
 
 /** The managed members of a bucket that no earlier rule of this pass recycles. */
-export const remaining = (members: readonly Member[], draft: Draft): Member[] =>
-  members.filter((member) => member.unmanaged === undefined && !draft.recycled.has(member.uid))
+export const remaining = (members: readonly Member[], planned: PartialPlan): Member[] =>
+  members.filter((member) => member.unmanaged === undefined && !planned.recycled.has(member.uid))
 
 /** The highest number that a member has had, or gets in this pass. */
-export function highestIndex({ observed, members, snapshots }: PoolFacts, { actions }: Draft): number {
+export function highestIndex({ observed, members, snapshots }: PoolFacts, { actions }: PartialPlan): number {
   const created = actions.map((action) => (action.kind === 'CreateInstance' ? action.index : 0))
   const existing = [...members, ...snapshots.goldens].map((member) => member.index)
   return Math.max(observed.pool.status?.highestIndex ?? 0, ...existing, ...created)

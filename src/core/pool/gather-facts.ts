@@ -18,7 +18,7 @@ import { whyWithdrawn } from './revisions/history.ts'
 import { advanceHistory, withFindingsOfPass } from './revisions/record.ts'
 import type { Substitute } from './revisions/serving.ts'
 import { substituteOf } from './revisions/serving.ts'
-import { trialOf } from './revisions/trial.ts'
+import { revisionTrialOf } from './revisions/trial.ts'
 import { gatherSnapshots } from './snapshots/gather.ts'
 import { unsupportedParts } from './unsupported.ts'
 
@@ -67,7 +67,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
       gatherFallback(observed, { revision: substitute.revision.number, template }, { members, options, now }),
     unsupported: unsupportedParts(observed),
   }
-  return { ...facts, trial: trialOf(facts) }
+  return { ...facts, trial: revisionTrialOf(facts) }
 }
 
 /** A pause stops the replacement of members, except for the return to a pinned revision. */

@@ -12,7 +12,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
 import { addonNotStarted, addonsStarting, ignoredSources } from './addon-notice.ts'
-import type { Draft, PoolFacts } from './facts.ts'
+import type { PartialPlan, PoolFacts } from './facts.ts'
 import { failingFallback, withFallbackState } from './fallback-notice.ts'
 import { limitingSetting, sizeFields } from './limiting-setting.ts'
 import { isOfCurrentRevision, type Member } from './member.ts'
@@ -25,7 +25,7 @@ import { missingCurrent, targetOf } from './target.ts'
 import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
 
-type CauseFinder = (facts: PoolFacts, draft: Draft) => Note | undefined
+type CauseFinder = (facts: PoolFacts, planned: PartialPlan) => Note | undefined
 
 const CAUSES: readonly CauseFinder[] = [
   outdatedCrd,
@@ -52,9 +52,9 @@ const CAUSES: readonly CauseFinder[] = [
   ignoredSettings,
 ]
 
-export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
+export function poolNotice(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   for (const find of CAUSES) {
-    const cause = find(facts, draft)
+    const cause = find(facts, planned)
     if (cause !== undefined) return OF_THE_TEMPLATE.has(find) ? withFallbackState(cause, facts) : cause
   }
   return undefined
@@ -126,15 +126,15 @@ function unsupported(facts: PoolFacts): Note | undefined {
 }
 
 /** Returns why the pool cannot even try to create a member. */
-export function cannotCreate(facts: PoolFacts, draft: Draft): Note | undefined {
+export function cannotCreate(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { createRefusal } = facts.observed
   const cause = unsupported(facts) ?? missingBootstrap(facts)
   if (cause !== undefined) return cause
-  if (createRefusal === undefined || !needsMembers(facts, draft)) return undefined
+  if (createRefusal === undefined || !needsMembers(facts, planned)) return undefined
   return warning(Reason.CreateRefused, `the API server refuses to create ClusterInstances: ${createRefusal}`)
 }
 
-const needsMembers = (facts: PoolFacts, draft: Draft): boolean => missingCurrent(facts, draft) > 0
+const needsMembers = (facts: PoolFacts, planned: PartialPlan): boolean => missingCurrent(facts, planned) > 0
 
 const SETUP_REASONS: ReadonlySet<string> = new Set([Reason.GateNotReady, Reason.Bootstrapping, Reason.AddonsStarting])
 const isInSetup = ({ notice }: Member): boolean => SETUP_REASONS.has(notice?.reason ?? '')
@@ -144,10 +144,10 @@ function backendProblem({ by }: PoolFacts): Note | undefined {
   return member?.notice && warning(member.notice.reason, `${member.name}: ${member.notice.message}`)
 }
 
-function creationFailures(facts: PoolFacts, draft: Draft): Note | undefined {
+function creationFailures(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { consecutive, lastReason = 'no details' } = facts.failures
   if (consecutive === 0) return undefined
-  if (!inBackoff(facts) && facts.by.creating.length === 0 && !needsMembers(facts, draft)) return undefined
+  if (!inBackoff(facts) && facts.by.creating.length === 0 && !needsMembers(facts, planned)) return undefined
   return warning(
     Reason.CreateFailed,
     withUndo(`${lastReason} (${plural(consecutive, 'failure')} in a row; retrying with backoff)`, facts),
@@ -216,9 +216,9 @@ function pausedUpgrade(facts: PoolFacts): Note | undefined {
   return info(Reason.UpgradePaused, message)
 }
 
-function keptSurplus(facts: PoolFacts, draft: Draft): Note | undefined {
+function keptSurplus(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   if (facts.observed.pool.spec.upgradePolicy?.maxRecycling !== 0 || outdatedReady(facts) === 0) return undefined
-  const { total } = targetOf(facts, draft)
+  const { total } = targetOf(facts, planned)
   const ready = facts.by.ready.length - facts.claimed.size
   if (ready <= total) return undefined
   const message = `the pool keeps ${plural(ready, 'Ready member')} although it needs ${total}, because maxRecycling is 0 and ${plural(outdatedReady(facts), 'member is', 'members are')} outdated; set spec.upgradePolicy.maxRecycling above 0, or use \`kobe pool pause\` in its place`

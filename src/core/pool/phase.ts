@@ -5,30 +5,30 @@
 
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import type { Draft, PoolFacts } from './facts.ts'
+import type { PartialPlan, PoolFacts } from './facts.ts'
 import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/backoff.ts'
 
 /** After this many consecutive creation failures, a pool without a usable member is Failing. */
 export const FAILING_AFTER = 3
 
-export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
+export function poolPhase(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, observed } = facts
   if (by.quarantined.length > 0) return PoolPhase.Quarantined
   if (observed.pool.metadata.deletionTimestamp !== undefined) return PoolPhase.ScalingDown
-  if (isFailing(facts, draft, upgrading)) return PoolPhase.Failing
+  if (isFailing(facts, planned, upgrading)) return PoolPhase.Failing
   if (inBackoff(facts)) return PoolPhase.Backoff
   if (members.length === 0 && options.warm === 0 && queueDepth === 0) return PoolPhase.Idle
-  if (!upgrading && isScalingDown(facts, draft)) return PoolPhase.ScalingDown
+  if (!upgrading && isScalingDown(facts, planned)) return PoolPhase.ScalingDown
   return isWhole(facts, upgrading) ? PoolPhase.Healthy : PoolPhase.ScalingUp
 }
 
-function isFailing(facts: PoolFacts, draft: Draft, upgrading: boolean): boolean {
+function isFailing(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): boolean {
   const { by, failures, observed } = facts
   if (observed.crdProblem !== undefined) return true
   // A pool that is Failing refuses leases, and this one can serve them.
   if (facts.fallback !== undefined && facts.fallback.failures.consecutive < FAILING_AFTER) return false
-  if (cannotCreate(facts, draft) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
+  if (cannotCreate(facts, planned) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
   return failures.consecutive >= FAILING_AFTER && by.ready.length + by.leased.length === 0
 }
 
@@ -45,9 +45,9 @@ export function healthyAt({ options }: PoolFacts, upgrading: boolean): number {
   return upgrading ? Math.min(options.floor, target) : target
 }
 
-function isScalingDown({ by }: PoolFacts, draft: Draft): boolean {
+function isScalingDown({ by }: PoolFacts, planned: PartialPlan): boolean {
   const going = by.recycling.some((member) => member.recycleCause === Reason.ScalingDown)
   return (
-    going || draft.actions.some((action) => action.kind === 'RecycleInstance' && action.cause === Reason.ScalingDown)
+    going || planned.actions.some((action) => action.kind === 'RecycleInstance' && action.cause === Reason.ScalingDown)
   )
 }

@@ -15,9 +15,9 @@ import { requeueAt } from '../requeue.ts'
 import type { PoolAction } from './action.ts'
 import {
   addOutcome,
-  type Draft,
-  EMPTY_DRAFT,
+  EMPTY_PLAN,
   memberNote,
+  type PartialPlan,
   type PoolFacts,
   type PoolRule,
   type RuleOutcome,
@@ -67,18 +67,18 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   const restore = planRestore(observed, now)
   if (restore !== undefined) return restore
   const facts = gatherFacts(observed, now)
-  const draft = draftOf(facts)
-  const notice = poolNotice(facts, draft)
+  const planned = runRules(facts)
+  const notice = poolNotice(facts, planned)
   const requeueAfterMs = requeueAt(now, [
-    ...draft.wakeAt,
+    ...planned.wakeAt,
     bootstrapDeadline(facts),
     facts.trial?.deadline,
     ...startDeadlines(facts),
   ])
   return omitUndefined({
-    actions: draft.actions,
-    notes: [...notesOf(facts, draft, notice), ...endOfPinNotes(facts)],
-    status: poolStatus(facts, draft, notice),
+    actions: planned.actions,
+    notes: [...notesOf(facts, planned, notice), ...endOfPinNotes(facts)],
+    status: poolStatus(facts, planned, notice),
     requeueAfterMs,
   })
 }
@@ -87,25 +87,25 @@ const startDeadlines = ({ members }: PoolFacts): number[] =>
   members.filter(({ workloads }) => workloads?.notStarted.length).map(startingUntil)
 
 /** Ignored settings are reported even while a more urgent cause takes their place in the notice. */
-function notesOf(facts: PoolFacts, { notes }: Draft, notice: Note | undefined): readonly Note[] {
+function notesOf(facts: PoolFacts, { notes }: PartialPlan, notice: Note | undefined): readonly Note[] {
   if (notice === undefined || notice.reason === Reason.UpgradeFailed) return notes
   const ignored = notice.reason === Reason.SpecIgnored ? undefined : ignoredSettings(facts)
   return ignored === undefined ? [...notes, notice] : [...notes, notice, ignored]
 }
 
-function draftOf(facts: PoolFacts): Draft {
+function runRules(facts: PoolFacts): PartialPlan {
   const { pool, crdProblem } = facts.observed
-  if (crdProblem !== undefined) return EMPTY_DRAFT
+  if (crdProblem !== undefined) return EMPTY_PLAN
   if (pool.metadata.deletionTimestamp !== undefined)
-    return addOutcome(EMPTY_DRAFT, { ...deletionOutcome(facts), wakeAt: demandEnds(facts) })
+    return addOutcome(EMPTY_PLAN, { ...deletionOutcome(facts), wakeAt: demandEnds(facts) })
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
-    return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }], notes: riskyDefaultNotes(pool) })
+    return addOutcome(EMPTY_PLAN, { actions: [{ kind: 'AddFinalizer' }], notes: riskyDefaultNotes(pool) })
   }
-  const start = addOutcome(EMPTY_DRAFT, gates(facts))
+  const start = addOutcome(EMPTY_PLAN, gates(facts))
   const unseen = ownWritesUnseen(facts)
   const backoff = inBackoff(facts)
   const runs = RULES.filter((rule) => (!unseen || rule.unseenWrites) && (!backoff || rule.inBackoff))
-  return runs.reduce((draft, rule) => addOutcome(draft, rule.apply(facts, draft)), start)
+  return runs.reduce((planned, rule) => addOutcome(planned, rule.apply(facts, planned)), start)
 }
 
 /** Runs before the rules: notes on what blocks them, new failures, and missing stamps. */

@@ -12,7 +12,7 @@ import { isOfCurrentRevision, type Member } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 import { currentRevision, type History, hasUntestedGates } from './revisions/history.ts'
 
-export interface Proof {
+export interface TemplateProof {
   readonly hasWorked: boolean
   /** Old members stay because the current template has not worked. Unless its gates were edited, that needs addons to wait for or a fallback. */
   readonly isPending: boolean
@@ -40,14 +40,19 @@ export function markOldGates(members: Member[], history: History): Member[] {
   )
 }
 
-export function proofOf(observed: PoolObserved, history: History, members: readonly Member[], now: number): Proof {
+export function proofOf(
+  observed: PoolObserved,
+  history: History,
+  members: readonly Member[],
+  now: number,
+): TemplateProof {
   const proof = proofOfTemplate(observed, members, now)
   if (!proof.hasWorked || !hasUntestedGates(history)) return proof
   const hasPassed = members.some((one) => one.readySince !== undefined && isOfCurrentRevision(one))
   return hasPassed ? proof : { ...proof, hasWorked: false, isPending: true, triesGates: true }
 }
 
-function proofOfTemplate(observed: PoolObserved, members: readonly Member[], now: number): Proof {
+function proofOfTemplate(observed: PoolObserved, members: readonly Member[], now: number): TemplateProof {
   const { specHash, pool } = observed
   const { spec, status } = pool
   const stored = { workingSpecHash: status?.workingSpecHash, excused: status?.excusedWorkloads ?? [] }

@@ -1,7 +1,7 @@
 /** Stamps the members that have no stamp, or one of another algorithm. */
 import type { Origin } from '../instance/instance-status.ts'
 import type { PoolAction } from './action.ts'
-import { EMPTY_DRAFT, type PoolFacts } from './facts.ts'
+import { EMPTY_PLAN, type PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
 import { restoredOrigin } from './rules/scale-up-rule.ts'
 import { goldenOrigin } from './snapshots/golden-rule.ts'
@@ -40,7 +40,7 @@ export function stamps(facts: PoolFacts): PoolAction[] {
 function lostOrigins(facts: PoolFacts, unstamped: readonly Member[]): Map<string, Origin | undefined> {
   const bare = facts.observed.instances.filter(({ status }) => status?.createdWith === undefined)
   const uids = new Set(bare.map(({ metadata }) => metadata.uid))
-  const golden = facts.queueDepth === 0 ? goldenOrigin(facts, EMPTY_DRAFT) : undefined
+  const golden = facts.queueDepth === 0 ? goldenOrigin(facts, EMPTY_PLAN) : undefined
   const created = unstamped.filter(({ uid, bucket }) => bucket === 'creating' && uids.has(uid))
   return new Map(created.map(({ uid }, at) => [uid, (at === 0 && golden) || restoredOrigin(facts)]))
 }

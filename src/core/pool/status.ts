@@ -4,7 +4,7 @@ import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
-import { type Draft, highestIndex, type PoolFacts } from './facts.ts'
+import { highestIndex, type PartialPlan, type PoolFacts } from './facts.ts'
 import { failureStatus } from './failures.ts'
 import { placesOf } from './member.ts'
 import { poolPhase } from './phase.ts'
@@ -15,13 +15,13 @@ import { snapshotStatus } from './snapshots/report.ts'
 import { type Target, targetOf } from './target.ts'
 import { driftedCount, outcomeOf, upgradeOf } from './upgrade.ts'
 
-export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefined): PoolStatus {
+export function poolStatus(facts: PoolFacts, planned: PartialPlan, notice: Note | undefined): PoolStatus {
   const { observed, by, queueDepth } = facts
   const { pool, specHash } = observed
   const before = pool.status
-  const upgrade = upgradeOf(facts, draft)
-  const phase = poolPhase(facts, draft, upgrade !== undefined)
-  const target = targetOf(facts, draft)
+  const upgrade = upgradeOf(facts, planned)
+  const phase = poolPhase(facts, planned, upgrade !== undefined)
+  const target = targetOf(facts, planned)
   return omitUndefined({
     observedGeneration: pool.metadata.generation,
     phase,
@@ -40,17 +40,17 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     specHashSources: (specHash.state === 'known' ? specHash.sources : undefined) ?? before?.specHashSources,
     effectiveSurge: upgrade === undefined ? undefined : effectiveSurge(facts, target),
     upgrade,
-    ...indexes(facts, draft),
+    ...indexes(facts, planned),
     ...failureStatus(facts.failures),
     ...proofStatus(facts),
     ...recordHistory(facts, outcomeOf(facts, upgrade)),
     trial: trialStatus(facts.trial),
     queueTimeouts: countQueueTimeouts(observed, facts.now),
-    snapshot: snapshotStatus(facts, draft),
+    snapshot: snapshotStatus(facts, planned),
     goldenBackup: facts.snapshots.usable?.name,
     goldenTemplateDb: before?.goldenTemplateDb,
     goldenGeneration: before?.goldenGeneration,
-    conditions: poolConditions(omitUndefined({ facts, draft, notice, phase, target, upgrade })),
+    conditions: poolConditions(omitUndefined({ facts, planned, notice, phase, target, upgrade })),
   })
 }
 
@@ -77,10 +77,10 @@ function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: 
 type Indexes = Pick<PoolStatus, 'highestIndex' | 'maxAttemptedIndex' | 'lastReadyMaxIndex'>
 
 /** High-water marks: they include what this pass is about to create, as the status is written first. */
-function indexes(facts: PoolFacts, draft: Draft): Indexes {
+function indexes(facts: PoolFacts, planned: PartialPlan): Indexes {
   const { observed, by } = facts
   const before = observed.pool.status
-  const highest = highestIndex(facts, draft)
+  const highest = highestIndex(facts, planned)
   const usable = [...by.ready, ...by.leased].map((member) => member.index)
   return {
     highestIndex: highest,

@@ -1,6 +1,6 @@
 /** How many members should be Ready or Creating: `warm + surge + queue`, plus extra ones when demand outruns creation. */
 
-import { awaitsResume, type Draft, type PoolFacts, remaining } from './facts.ts'
+import { awaitsResume, type PartialPlan, type PoolFacts, remaining } from './facts.ts'
 import { isOfCurrentRevision } from './member.ts'
 
 export interface Target {
@@ -15,10 +15,10 @@ export interface Target {
   readonly have: number
 }
 
-export function targetOf(facts: PoolFacts, draft: Draft): Target {
+export function targetOf(facts: PoolFacts, planned: PartialPlan): Target {
   const { options, queueDepth, by, claimed, fallback } = facts
-  const ready = remaining(by.ready, draft).filter((member) => !claimed.has(member.uid))
-  const creating = remaining(by.creating, draft).filter((member) => (fallback ? member.fallback : !member.drifted))
+  const ready = remaining(by.ready, planned).filter((member) => !claimed.has(member.uid))
+  const creating = remaining(by.creating, planned).filter((member) => (fallback ? member.fallback : !member.drifted))
   const drifted = ready.filter((member) => member.drifted).length
   const surge = options.maxRecycling === 0 || fallback ? 0 : Math.min(options.maxSurge, drifted)
   const demand = outrunDemand(facts, ready.length)
@@ -34,19 +34,19 @@ export function targetOf(facts: PoolFacts, draft: Draft): Target {
 }
 
 /** Whether a member of the current template is Ready or on its way. */
-export const hasTrial = ({ by }: PoolFacts, draft: Draft): boolean =>
-  remaining([...by.ready, ...by.creating], draft).some(isOfCurrentRevision)
+export const hasTrial = ({ by }: PoolFacts, planned: PartialPlan): boolean =>
+  remaining([...by.ready, ...by.creating], planned).some(isOfCurrentRevision)
 
 /**
  * How many members of the current revision the pool lacks. Under a fallback it has one, unless it is paused or needs no member. Edited
  * gates are tried by one member too, which comes on top of the target.
  */
-export function missingCurrent(facts: PoolFacts, draft: Draft): number {
-  const { total, have } = targetOf(facts, draft)
+export function missingCurrent(facts: PoolFacts, planned: PartialPlan): number {
+  const { total, have } = targetOf(facts, planned)
   const missing = facts.fallback === undefined ? Math.max(0, total - have) : 0
   if (missing > 0 || (facts.fallback === undefined && !facts.proof.triesGates)) return missing
   const isWanted = (total > 0 || facts.trial?.isRetried) && !awaitsResume(facts)
-  return isWanted && !hasTrial(facts, draft) ? 1 : 0
+  return isWanted && !hasTrial(facts, planned) ? 1 : 0
 }
 
 function outrunDemand({ options, by, now }: PoolFacts, ready: number): number {

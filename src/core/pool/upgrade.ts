@@ -6,7 +6,7 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import type { UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Draft, PoolFacts } from './facts.ts'
+import type { PartialPlan, PoolFacts } from './facts.ts'
 import { awaitsResume } from './facts.ts'
 import type { Member } from './member.ts'
 import { healthyAt } from './phase.ts'
@@ -15,14 +15,14 @@ import { inBackoff } from './rules/backoff.ts'
 import { isDriftRecycle } from './rules/drifted-ready-rule.ts'
 import { ownWritesUnseen } from './rules/expectations.ts'
 
-export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undefined {
+export function upgradeOf(facts: PoolFacts, planned: PartialPlan): UpgradeStatus | undefined {
   const { observed, by, withdrawn, trial, now } = facts
   const before = observed.pool.status?.upgrade
   if (observed.specHash.state !== 'known') return before
   const pending = [...by.ready, ...withdrawn, ...by.creating].filter((member) => member.drifted)
   const isUnproven = trial?.isUpgrade === true && !trial.isUntried
   const isOpen = pending.length > 0 || isUnproven || awaitsResume(facts)
-  if (!isOpen && (before === undefined || isOver(facts, draft))) return undefined
+  if (!isOpen && (before === undefined || isOver(facts, planned))) return undefined
   const oldHash = before === undefined ? commonHash(pending) : before.oldHash
   return omitUndefined({
     startedAt: before?.startedAt ?? formatTimestamp(now),
@@ -49,14 +49,14 @@ export function outcomeOf(facts: PoolFacts, upgrade: UpgradeStatus | undefined):
 const isFilled = (facts: PoolFacts): boolean =>
   facts.by.ready.length + facts.by.leased.length >= healthyAt(facts, false)
 
-function isOver(facts: PoolFacts, draft: Draft): boolean {
+function isOver(facts: PoolFacts, planned: PartialPlan): boolean {
   const { by } = facts
   // The scale-down rule did not run, so there may still be a surplus.
   if (ownWritesUnseen(facts) || inBackoff(facts)) return false
   return (
     isFilled(facts) &&
     !by.recycling.some(isDriftRecycle) &&
-    draft.actions.every((action) => action.kind !== 'RecycleInstance')
+    planned.actions.every((action) => action.kind !== 'RecycleInstance')
   )
 }
 

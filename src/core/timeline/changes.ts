@@ -43,13 +43,13 @@ export function doneNodes(observed: NodesObserved, { notes, status }: NodeOperat
   return new Set([...reported, ...replaced.map(({ name }) => name), ...(lockOf(observed.cluster)?.scale?.joined ?? [])])
 }
 
-const MOST_NAMED = 10
+const MAX_NAMED = 10
 
 export function describeRequest(spec: NodeOperationSpec): string {
   const { groups, selector, maxUnavailable, overrides } = spec
   const options = Object.entries({ groups, ...selector, maxUnavailable, ...overrides }).flatMap(([name, value]) => {
     if (value === undefined || value === false) return []
-    if (Array.isArray(value)) return `${name}: ${someOf(value, MOST_NAMED)}`
+    if (Array.isArray(value)) return `${name}: ${someOf(value, MAX_NAMED)}`
     return `${name}: ${typeof value === 'object' ? JSON.stringify(value) : value}`
   })
   return options.length === 0 ? describeAction(spec) : `${describeAction(spec)} (${options.join('; ')})`
@@ -58,7 +58,7 @@ export function describeRequest(spec: NodeOperationSpec): string {
 function describeAction({ type, strategy, restart, version, group, size = 0, nodes }: NodeOperationSpec): string {
   if (type === 'Upgrade') return `Upgrade Kubernetes to ${version}`
   if (type === 'Scale')
-    return nodes ? `Remove ${someOf(nodes, MOST_NAMED)}` : `Scale ${group ?? 'the workers'} to ${plural(size, 'node')}`
+    return nodes ? `Remove ${someOf(nodes, MAX_NAMED)}` : `Scale ${group ?? 'the workers'} to ${plural(size, 'node')}`
   if (type !== 'Rollout') return `${type} the cluster`
   if (strategy === 'Replace') return 'Replace nodes'
   if (restart === undefined) return 'Apply the settings of the node groups'

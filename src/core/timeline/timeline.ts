@@ -67,7 +67,7 @@ export interface Moment {
 }
 
 /** With these, a timeline fits into a ConfigMap. */
-const MOST = { changes: 20, stepsOfTurn: 40, reasons: 300, holds: 300, turnBytes: 700_000 }
+const MAX = { changes: 20, stepsOfTurn: 40, reasons: 300, holds: 300, turnBytes: 700_000 }
 export const MAX_VERDICTS = 300
 /** A reason that has lasted this long is kept when another follows in the same step or hold. */
 const LASTING_MS = 3_000
@@ -96,7 +96,7 @@ export function recordMoment(timeline: Timeline, moment: Moment): Timeline {
     ...timeline,
     changes: [...new Set([...timeline.changes, ...begun.flatMap(({ name }) => changesOf(name)).map(truncate)])].slice(
       0,
-      MOST.changes,
+      MAX.changes,
     ),
     current,
     ended: ended.length === 0 ? timeline.ended : [...timeline.ended, ...ended],
@@ -138,8 +138,8 @@ function withStep(turn: Turn, node: OperationNode | undefined, now: number): Tur
   if (step === lastStep && (message ?? lastReason) === lastReason) return turn
   const offset = Math.max(lastOffset, Math.round(now - turn.from))
   const isNewReason =
-    offset - lastOffset >= LASTING_MS && turn.steps.length < MOST.stepsOfTurn / 2 && !isSameReason(message, lastReason)
-  const isNew = (step !== lastStep || isNewReason) && turn.steps.length < MOST.stepsOfTurn
+    offset - lastOffset >= LASTING_MS && turn.steps.length < MAX.stepsOfTurn / 2 && !isSameReason(message, lastReason)
+  const isNew = (step !== lastStep || isNewReason) && turn.steps.length < MAX.stepsOfTurn
   const [kept, from] = isNew ? [turn.steps, offset] : [turn.steps.slice(0, -1), lastOffset]
   return { ...turn, steps: [...kept, message ? [step, from, message] : [step, from]] }
 }
@@ -169,7 +169,7 @@ export function trimTimeline(timeline: Timeline): Timeline {
   const turns = heaviest(timeline.ended, always, weightOf).filter(({ name, steps }) => {
     // Compression removes what repeats, which leaves about this much.
     bytes += name.length + 10 + 6 * steps.length
-    return bytes <= MOST.turnBytes
+    return bytes <= MAX.turnBytes
   })
   const reasons = turns.flatMap((turn) =>
     turn.steps.flatMap((entry, index) => {
@@ -177,16 +177,16 @@ export function trimTimeline(timeline: Timeline): Timeline {
       return entry[2] === undefined ? [] : { entry, weight: isFinalStep(entry[0]) ? always : ms }
     }),
   )
-  if (turns.length === timeline.ended.length && reasons.length <= MOST.reasons && timeline.holds.length <= MOST.holds)
+  if (turns.length === timeline.ended.length && reasons.length <= MAX.reasons && timeline.holds.length <= MAX.holds)
     return timeline
-  const explained = new Set(heaviest(reasons, MOST.reasons, ({ weight }) => weight).map(({ entry }) => entry))
+  const explained = new Set(heaviest(reasons, MAX.reasons, ({ weight }) => weight).map(({ entry }) => entry))
   return {
     ...timeline,
     ended: turns.map((turn) => ({
       ...turn,
       steps: turn.steps.map((entry): StepEntry => (explained.has(entry) ? entry : [entry[0], entry[1]])),
     })),
-    holds: heaviest(timeline.holds, MOST.holds, lengthOf).sort((a, b) => a.from - b.from),
+    holds: heaviest(timeline.holds, MAX.holds, lengthOf).sort((a, b) => a.from - b.from),
     isTrimmed: true,
   }
 }

@@ -44,11 +44,11 @@ export const idleSecondsIn = ({ members }: UsageRecord, from: number, to: number
     0,
   )
 
-const MOST_INTERVALS = 96
+const MAX_INTERVALS = 96
 
 export function intervalsOf(record: UsageRecord, now: number): Interval[] {
   const { since, leases } = record
-  const step = Math.max(1, Math.ceil((now - since) / MOST_INTERVALS))
+  const step = Math.max(1, Math.ceil((now - since) / MAX_INTERVALS))
   const length = Math.max(1, Math.ceil((now - since) / step))
   const indexOf = (time: number): number => Math.max(0, Math.min(length - 1, Math.floor((time - since) / step)))
   const peaks = (startOf: (lease: LeaseEntry) => number | undefined, of = leases): number[] => {

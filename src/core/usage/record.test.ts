@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { MOST_ENTRIES, mergeUsage, trimUsage } from './record.ts'
+import { MAX_ENTRIES, mergeUsage, trimUsage } from './record.ts'
 
 test('the record of a very busy pool covers a shorter period, and all of that', () => {
-  const leases = Array.from({ length: 2 * MOST_ENTRIES }, (_, at) => ({ id: `${at}`, createdAt: at, endedAt: at }))
+  const leases = Array.from({ length: 2 * MAX_ENTRIES }, (_, at) => ({ id: `${at}`, createdAt: at, endedAt: at }))
   const trimmed = trimUsage({ since: 0, leases, members: [] }, leases.length)
-  expect(trimmed.since).toBe(MOST_ENTRIES + 1)
+  expect(trimmed.since).toBe(MAX_ENTRIES + 1)
   expect(trimmed.leases).toEqual(leases.slice(trimmed.since))
 })
 

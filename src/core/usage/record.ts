@@ -39,7 +39,7 @@ export interface UsageRecord {
 }
 
 /** Of leases, and of members. The record of a busier pool covers less than a day. */
-export const MOST_ENTRIES = 5_000
+export const MAX_ENTRIES = 5_000
 
 export const toSeconds = (ms: number): number => Math.floor(ms / 1000)
 export const entryId = (uid: string): string => uid.slice(-12)
@@ -125,7 +125,7 @@ export function mergeUsage(stored: UsageRecord | undefined, seen: UsageRecord): 
 /** Drops what ended more than a day ago, or does not fit. */
 export function trimUsage(record: UsageRecord, now: number): UsageRecord {
   const fitsFrom = (entries: readonly UsageEntry[]): number =>
-    (entries.flatMap(({ endedAt }) => endedAt ?? []).sort((a, b) => b - a)[MOST_ENTRIES - 1] ?? -1) + 1
+    (entries.flatMap(({ endedAt }) => endedAt ?? []).sort((a, b) => b - a)[MAX_ENTRIES - 1] ?? -1) + 1
   const since = Math.max(record.since, now - toSeconds(DAY_MS), fitsFrom(record.leases), fitsFrom(record.members))
   const isKept = ({ endedAt = since }: UsageEntry): boolean => endedAt >= since
   return { ...record, since, leases: record.leases.filter(isKept), members: record.members.filter(isKept) }

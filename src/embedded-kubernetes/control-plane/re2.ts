@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module'
 import type { RE2JS } from 're2js'
 
-interface Engine {
+interface Re2Library {
   readonly RE2JS: { compile(pattern: string): RE2JS }
 }
 
@@ -10,7 +10,7 @@ const require = createRequire(import.meta.url)
 
 /** Throws what the engine throws for a pattern that it cannot compile. */
 export function compileRe2(pattern: string): RE2JS {
-  const { RE2JS: engine } = require('re2js') as Engine
+  const { RE2JS: engine } = require('re2js') as Re2Library
   return engine.compile(pattern)
 }
 

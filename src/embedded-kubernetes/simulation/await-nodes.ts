@@ -4,7 +4,7 @@ import type { NodeSpec } from './node-spec.ts'
 
 const POLL_MS = 20
 /** Somebody may have switched a node off, and the workloads must not wait for it. */
-const LONGEST_WAIT_MS = 5_000
+const MAX_WAIT_MS = 5_000
 
 /** Resolves when these nodes take pods. */
 export async function awaitNodes(
@@ -20,6 +20,6 @@ export async function awaitNodes(
       !node.spec?.taints?.some(({ key }) => key === 'node.kubernetes.io/not-ready')
     )
   }
-  const deadline = clock.monotonic() + LONGEST_WAIT_MS
+  const deadline = clock.monotonic() + MAX_WAIT_MS
   while (!specs.every(takesPods) && clock.monotonic() < deadline && !signal.aborted) await clock.after(POLL_MS)
 }

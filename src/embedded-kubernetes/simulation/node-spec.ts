@@ -23,13 +23,13 @@ export interface NodeSpec {
   readonly kubeletVersion?: string
 }
 
-const MOST = 5_000
+const MAX_NODES = 5_000
 
 /** @throws RangeError for a number below 0 or above 5 000. */
 export function nodeSpecs(nodes: number | readonly NodeSpec[]): readonly NodeSpec[] {
   if (typeof nodes !== 'number') return nodes
-  if (!Number.isInteger(nodes) || nodes < 0 || nodes > MOST) {
-    throw new RangeError(`${nodes} is no number of simulated nodes: 0 to ${MOST}`)
+  if (!Number.isInteger(nodes) || nodes < 0 || nodes > MAX_NODES) {
+    throw new RangeError(`${nodes} is no number of simulated nodes: 0 to ${MAX_NODES}`)
   }
   return Array.from({ length: nodes }, (_, index) => ({ name: `sim-${index + 1}` }))
 }

@@ -19,8 +19,8 @@ type Status = NonNullable<SigningRequest['status']>
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client'
 const KUBELET_SIGNER = 'kubernetes.io/kube-apiserver-client-kubelet'
 const USAGES = ['client auth', 'digital signature', 'key encipherment']
-const SHORTEST_SECONDS = 600
-const LONGEST_SECONDS = 365 * 86_400
+const MIN_VALIDITY_SECONDS = 600
+const MAX_VALIDITY_SECONDS = 365 * 86_400
 
 /** Resolves after the signal has aborted. */
 export async function runSigner(
@@ -65,7 +65,10 @@ export async function signedStatus(
     const failed = { type: 'Failed', status: 'True', reason: 'SignerValidationFailure', message }
     return { ...status, conditions: withCondition(status.conditions, failed, now) }
   }
-  const seconds = Math.min(Math.max(spec.expirationSeconds ?? LONGEST_SECONDS, SHORTEST_SECONDS), LONGEST_SECONDS)
+  const seconds = Math.min(
+    Math.max(spec.expirationSeconds ?? MAX_VALIDITY_SECONDS, MIN_VALIDITY_SECONDS),
+    MAX_VALIDITY_SECONDS,
+  )
   const cert = await signClientRequest({ ...authority(), request, notAfter: new Date(now + seconds * 1000) })
   return { ...status, certificate: Buffer.from(cert).toString('base64') }
 }

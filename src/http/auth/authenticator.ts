@@ -9,8 +9,8 @@ import {
   type AuthMethod,
   MANY_HOLDERS,
   type Principal,
-  type Proof,
   principalOf,
+  type VerifiedCredential,
   whyNoPrincipal,
 } from '../../core/access/principal.ts'
 import type { GivesRoot } from '../../core/access/rule.ts'
@@ -76,13 +76,17 @@ export function createAuthenticator({
   }
 }
 
-async function firstWithRule(accepted: AsyncIterable<Proof>, credential: Credential, givesRoot: GivesRoot | undefined) {
-  let withoutRule: Proof | undefined
+async function firstWithRule(
+  accepted: AsyncIterable<VerifiedCredential>,
+  credential: Credential,
+  givesRoot: GivesRoot | undefined,
+) {
+  let withoutRule: VerifiedCredential | undefined
   try {
-    for await (const proof of accepted) {
-      const principal = principalOf(proof, givesRoot)
-      if (principal !== undefined) return { principal, method: proof.method }
-      withoutRule ??= proof
+    for await (const verified of accepted) {
+      const principal = principalOf(verified, givesRoot)
+      if (principal !== undefined) return { principal, method: verified.method }
+      withoutRule ??= verified
     }
   } catch (error) {
     // That a later policy has another audience explains less than that an earlier one has no rule.
@@ -91,19 +95,19 @@ async function firstWithRule(accepted: AsyncIterable<Proof>, credential: Credent
   throw denial(credential, withoutRule)
 }
 
-/** Lazily yields one proof for each policy that accepts the credential. */
+/** Lazily yields one verified for each policy that accepts the credential. */
 async function* proofs(
   verifiers: readonly CredentialVerifier[],
   credential: Credential,
   policies: readonly AccessPolicy[],
-): AsyncIterable<Proof> {
+): AsyncIterable<VerifiedCredential> {
   for (const verifier of verifiers) {
     let rest = policies.filter(({ spec }) => spec.auth[verifier.method] !== undefined)
     for (;;) {
-      const proof = await verify(verifier, credential, rest)
-      if (proof === undefined) break
-      yield proof
-      rest = rest.slice(rest.indexOf(proof.policy) + 1)
+      const verified = await verify(verifier, credential, rest)
+      if (verified === undefined) break
+      yield verified
+      rest = rest.slice(rest.indexOf(verified.policy) + 1)
     }
   }
 }
@@ -114,7 +118,7 @@ async function verify(verifier: CredentialVerifier, credential: Credential, poli
   return authorization === undefined ? undefined : await verifier.verify(authorization, policies, credential)
 }
 
-function denial(credential: Credential, withoutRule: Proof | undefined): ApiError {
+function denial(credential: Credential, withoutRule: VerifiedCredential | undefined): ApiError {
   const refusal = withoutRule === undefined ? 'no_matching_policy' : 'no_matching_rule'
   if (credential instanceof URLSearchParams) {
     const detail = 'unable to verify the request: no AccessPolicy accepts its apikey and signature, or it has expired'

@@ -23,7 +23,7 @@ const GRANTS: Readonly<Record<Authority, string>> = {
   operate: '`rollout` and `set` on this cluster',
   administrator: '`create` and `rollout` on all clusters (`*`)',
 }
-const MOST_NAMED = 5
+const MAX_NAMED = 5
 
 /** @throws ApiError `cluster_forbidden`, naming the fields of a registration that the principal may not set */
 export function requireAuthority({ rule }: Principal, cluster: string, fields: readonly DecidedField[]): void {
@@ -31,7 +31,7 @@ export function requireAuthority({ rule }: Principal, cluster: string, fields: r
   const [first] = refused
   if (first === undefined) return
   const reasons = refused
-    .slice(0, MOST_NAMED)
+    .slice(0, MAX_NAMED)
     .map(({ field, because, needs }) => `${field} ${because}, so it needs ${GRANTS[needs]}`)
   const detail = `${reasons.join('; ')}. Upload your own kubeconfig and do without the rest, or ask an administrator to register the cluster`
   throw new ApiError('cluster_forbidden', { detail, field: first.field })

@@ -2,7 +2,7 @@
 import type { FastifyRequest } from 'fastify'
 import { decodeJwt, type JWTPayload } from 'jose'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
-import type { AuthMethod, Proof } from '../../core/access/principal.ts'
+import type { AuthMethod, VerifiedCredential } from '../../core/access/principal.ts'
 
 /** A request with an `Authorization` header, or the parameters of a signed request. */
 export type Credential = FastifyRequest | URLSearchParams
@@ -19,9 +19,13 @@ export interface CredentialVerifier {
    * sorted by name and holds only policies that use this method. It may be called several times for one request.
    * @throws ApiError from `refusal.ts`, if the credential is certainly of this method and the caller may know what is wrong with it
    */
-  verify(authorization: string, policies: readonly AccessPolicy[], request: FastifyRequest): Promise<Proof | undefined>
+  verify(
+    authorization: string,
+    policies: readonly AccessPolicy[],
+    request: FastifyRequest,
+  ): Promise<VerifiedCredential | undefined>
   /** Like `verify`, for methods that sign the parameters of a request. */
-  verifySigned?(params: URLSearchParams, policies: readonly AccessPolicy[]): Proof | undefined
+  verifySigned?(params: URLSearchParams, policies: readonly AccessPolicy[]): VerifiedCredential | undefined
   /** Describes what the policy lacks for this method, if anything. */
   missing?(policy: AccessPolicy): string | undefined
   /** What else an administrator should know about a policy that uses this method. */

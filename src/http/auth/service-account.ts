@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { AccessPolicy, ServiceAccountAuth } from '../../api/v1alpha1/access-policy.ts'
-import type { Proof } from '../../core/access/principal.ts'
+import type { VerifiedCredential } from '../../core/access/principal.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { bearerOf, type CredentialVerifier, unverifiedClaims } from './credential-verifier.ts'
@@ -70,7 +70,7 @@ const proofOf = (
   policy: AccessPolicy,
   { name, namespace }: ServiceAccountAuth,
   { username, uid }: NonNullable<Review>,
-): Proof => ({ policy, method: 'serviceAccount', claims: { sub: username, namespace, name, uid } })
+): VerifiedCredential => ({ policy, method: 'serviceAccount', claims: { sub: username, namespace, name, uid } })
 
 const usernameOf = ({ name, namespace }: ServiceAccountAuth): string => `system:serviceaccount:${namespace}:${name}`
 

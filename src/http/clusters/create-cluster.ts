@@ -32,9 +32,9 @@ import { webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
-const MOST_ERRORS = 10
+const MAX_ERRORS = 10
 /** The limit per identity. The operator keeps connections and caches for each cluster. */
-const MOST_CLUSTERS = 100
+const MAX_CLUSTERS = 100
 
 export interface Registration {
   readonly cluster: ManagedCluster
@@ -89,8 +89,8 @@ function requireRoom({ clusters }: Stores, principal: Principal): void {
   if (isAdministrator(principal.rule)) return
   const owner = ownerKey(principal)
   const own = clusters.list().filter(({ metadata }) => metadata.annotations?.[Annotation.registeredBy] === owner)
-  if (own.length < MOST_CLUSTERS) return
-  const detail = `you have registered ${own.length} clusters and the limit is ${MOST_CLUSTERS}; delete one, or ask an administrator to register this one`
+  if (own.length < MAX_CLUSTERS) return
+  const detail = `you have registered ${own.length} clusters and the limit is ${MAX_CLUSTERS}; delete one, or ask an administrator to register this one`
   throw new ApiError('too_many_clusters', { detail })
 }
 
@@ -127,7 +127,7 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
   if (parsed.ok) return parsed.value
   const [first] = parsed.errors
   const field = (first?.field ?? '').replace(/^spec\./, '')
-  const shown = parsed.errors.slice(0, MOST_ERRORS)
+  const shown = parsed.errors.slice(0, MAX_ERRORS)
   throw invalidRequest(field, shown.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
 }
 

@@ -74,8 +74,8 @@ interface ProxiedRequest {
 }
 
 /** No object name is longer, so the log truncates here. */
-const LONGEST_NAME = 253
-const LONGEST_PATH = 2000
+const MAX_NAME_LENGTH = 253
+const MAX_PATH_LENGTH = 2000
 
 const LEASE_ENDED: Refusal = { status: 410, message: 'the lease has ended', outcome: 'expired' }
 
@@ -246,14 +246,14 @@ function auditFields({ clock }: ConnectProxyDeps, visit: ProxiedRequest, result:
     identity: passage?.identity,
     serviceAccount: passage?.serviceAccount,
     method: incoming.method,
-    path: route.target.split('?', 1)[0]?.slice(0, LONGEST_PATH),
+    path: route.target.split('?', 1)[0]?.slice(0, MAX_PATH_LENGTH),
     ...result,
     durationMs: Math.round(clock.monotonic() - visit.startedAt),
   }
 }
 
 const leaseOf = ({ passage, route }: ProxiedRequest): string | undefined =>
-  (passage ?? route).leaseName?.slice(0, LONGEST_NAME)
+  (passage ?? route).leaseName?.slice(0, MAX_NAME_LENGTH)
 
 function visitOf(deps: ConnectProxyDeps, kind: Kind, route: ConnectRoute, incoming: IncomingMessage): ProxiedRequest {
   const requestId = requestIdOf(incoming.headers['x-request-id'], deps.random)

@@ -12,7 +12,7 @@ import { ApiError } from '../errors.ts'
 import type { CreateLeaseBody } from './lease-schema.ts'
 
 export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
-const LONGEST_KEY = 255
+const MAX_KEY_LENGTH = 255
 const DURATION_HELP = "Use a format like '30m', '1.5h', '2h30m' or '7d' (at most 365 days)."
 
 /** Throws the first `ApiError` in the order of the checks: profile, policy, alias, TTL, the rest. */
@@ -61,13 +61,13 @@ export function parseLeaseRequest(
 }
 
 /** Bytes of JSON; the same limit that Kubernetes puts on annotations. */
-const LARGEST_METADATA = 256 * 1024
+const MAX_METADATA_SIZE = 256 * 1024
 
 function metadataOf({ metadata }: CreateLeaseBody): Record<string, unknown> | undefined {
   if (metadata === undefined || metadata === null) return undefined
   const bytes = Buffer.byteLength(JSON.stringify(metadata))
-  if (bytes <= LARGEST_METADATA) return metadata
-  const detail = `metadata has ${bytes} bytes as JSON; at most ${LARGEST_METADATA} are kept`
+  if (bytes <= MAX_METADATA_SIZE) return metadata
+  const detail = `metadata has ${bytes} bytes as JSON; at most ${MAX_METADATA_SIZE} are kept`
   throw new ApiError('invalid_request', { detail, field: 'metadata' })
 }
 
@@ -118,9 +118,9 @@ export function idempotencyKeyOf(
     })
   }
   const key = inBody ?? header
-  if (key !== undefined && (key === '' || key.length > LONGEST_KEY)) {
+  if (key !== undefined && (key === '' || key.length > MAX_KEY_LENGTH)) {
     throw new ApiError('invalid_idempotency_key', {
-      detail: `A key has 1 to ${LONGEST_KEY} characters`,
+      detail: `A key has 1 to ${MAX_KEY_LENGTH} characters`,
       field: 'idempotencyKey',
     })
   }

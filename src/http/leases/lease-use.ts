@@ -34,7 +34,7 @@ interface LeaseUseDeps {
 
 const FLUSH_MS = 2_000
 const RETRY_MS = 1_000
-const LONGEST_RETRY_MS = 10_000
+const MAX_RETRY_MS = 10_000
 
 export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   const used = new Map<string, UsedLease>()
@@ -202,7 +202,7 @@ class UsedLease {
     const { log, random = Math.random } = this.#deps
     if (this.#failures === 0)
       log.warn({ lease: this.#name, err: error }, 'use of a lease cannot be stored, trying again')
-    const maxMs = Math.min(LONGEST_RETRY_MS, this.#patienceMs())
+    const maxMs = Math.min(MAX_RETRY_MS, this.#patienceMs())
     this.#storeAfter(backoffMs(this.#failures + 1, { baseMs: RETRY_MS, maxMs, random }))
     this.#failures += 1
   }

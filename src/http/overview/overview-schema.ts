@@ -96,7 +96,7 @@ const EventItem = object('One Event.', {
   count: count('How often it happened.'),
 })
 
-export const MOST_EVENTS = 300
+export const MAX_EVENTS = 300
 
 export const Overview = object(
   'The requested collections, limited to what the caller may see. Items are in no order.',
@@ -108,7 +108,7 @@ export const Overview = object(
     clusters: optional(array('The clusters that you may view.', ClusterItem)),
     operations: optional(array('Their operations.', OperationItem)),
     nodes: optional(array('The nodes of `cluster`.', NodeItem)),
-    events: optional(array(`The newest ${MOST_EVENTS} Events about the objects above.`, EventItem)),
+    events: optional(array(`The newest ${MAX_EVENTS} Events about the objects above.`, EventItem)),
   },
 )
 export type Overview = Static<typeof Overview>

@@ -11,7 +11,7 @@ import type { RouteDeps } from '../server/route-deps.ts'
 import { EVENT_STREAM } from '../server/schema.ts'
 import { eventSource } from './event-source.ts'
 import { createFeeds, type Entry, type Feed, type Feeds } from './feed.ts'
-import { type Collection, MOST_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
+import { type Collection, MAX_EVENTS, Overview, OverviewQuery } from './overview-schema.ts'
 import { cachedSources, nodeSource } from './sources.ts'
 
 const overviewRoute = routeSchemas({
@@ -93,7 +93,7 @@ const askedEvents = (entries: readonly Entry[], query: OverviewQuery) =>
 /** The JSON of each item that the principal may see, by name. */
 function visible(collection: Collection, entries: readonly Entry[], principal: Principal, query: OverviewQuery) {
   const items = new Map<string, string>()
-  const [asked, most] = collection === 'events' ? [askedEvents(entries, query), MOST_EVENTS] : [entries, entries.length]
+  const [asked, most] = collection === 'events' ? [askedEvents(entries, query), MAX_EVENTS] : [entries, entries.length]
   for (const entry of asked) {
     const json = entry.show(principal)
     if (json !== undefined && items.set(entry.name, json).size === most) break

@@ -12,11 +12,11 @@ import { errorResponses, routeSchemas } from '../server/openapi.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 
 const LIFE_MS = 15 * 60_000
-const MOST_LINKS = 1_000
+const MAX_LINKS = 1_000
 
 export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
   // Looking up a digest reveals nothing about the codes by its timing.
-  const open = new LRUCache<string, { readonly token: string; readonly until: number }>({ max: MOST_LINKS })
+  const open = new LRUCache<string, { readonly token: string; readonly until: number }>({ max: MAX_LINKS })
   return {
     issue(token) {
       const code = randomBytes(24).toString('base64url')

@@ -1,7 +1,7 @@
 /** The list of what needs a person, from the caches. */
 import { choice, object, optional, text } from '../../api/field.ts'
 import { clusterAttention, latestOperation } from '../../core/attention/clusters.ts'
-import { type Attention, MOST_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
+import { type Attention, MAX_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
 import { poolAttention, recentAttention } from '../../core/attention/pools.ts'
 import type { HttpDeps } from '../deps.ts'
 import { isSameNamespace } from './read-object.ts'
@@ -14,7 +14,7 @@ export const AttentionView = object('One thing that needs a person.', {
   reason: text('Stable code of the cause.'),
   cause: text('Why.'),
   objects: array(
-    `The first ${MOST_OBJECTS} objects that it affects.`,
+    `The first ${MAX_OBJECTS} objects that it affects.`,
     object('One object.', { kind: text('Its kind.'), name: text('Its name.') }),
   ),
   since: optional(text('When it began (RFC 3339), if that is known.')),

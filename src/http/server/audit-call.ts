@@ -18,7 +18,7 @@ export function auditCall(
 }
 
 /** The caller chooses the path and some details, so their length is limited. */
-const LONGEST_TEXT = 256
+const MAX_TEXT_LENGTH = 256
 
 /** Audits the requests that are refused because of who sent them, on every route. */
 export function auditRefusals(app: FastifyInstance, { sessions, refusals }: RouteDeps): void {
@@ -34,10 +34,10 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
       requestId: request.id,
       method: request.method,
       // The query of `/client/api` holds its credential.
-      path: request.url.slice(0, LONGEST_TEXT).split('?', 1)[0],
+      path: request.url.slice(0, MAX_TEXT_LENGTH).split('?', 1)[0],
       reason,
       refusal: details.refusal,
-      detail: status === 401 && details.refusal === undefined ? undefined : details.detail?.slice(0, LONGEST_TEXT),
+      detail: status === 401 && details.refusal === undefined ? undefined : details.detail?.slice(0, MAX_TEXT_LENGTH),
     })
   })
 }

@@ -17,7 +17,7 @@ export interface RefusalLog {
 const WINDOW_MS = 60_000
 const LINES_PER_SOURCE = 20
 /** Further sources in the same minute are counted together. */
-const MOST_SOURCES = 50
+const MAX_SOURCES = 50
 
 /** Writes the pending summaries when `closing` aborts. */
 export function createRefusalLog({ log, clock }: Pick<HttpDeps, 'log' | 'clock'>, closing: AbortSignal): RefusalLog {
@@ -39,7 +39,7 @@ export function createRefusalLog({ log, clock }: Pick<HttpDeps, 'log' | 'clock'>
       const source = sourceOf(fields)
       const key = JSON.stringify(source)
       if (counts.size === 0 && !closing.aborted) cancelTimer = clock.setTimer(WINDOW_MS, summarize)
-      if (!counts.has(key) && counts.size >= MOST_SOURCES) {
+      if (!counts.has(key) && counts.size >= MAX_SOURCES) {
         fromOthers += 1
         return false
       }

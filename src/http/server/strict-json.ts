@@ -4,7 +4,7 @@ import { ApiError, invalidRequest } from '../errors.ts'
 /** No valid body is deeper, and later processing is recursive. */
 const DEEPEST = 64
 /** Objects with very many fields are slow to build and to copy. A lease's `metadata` is only stored, and fills up before its limit. */
-const MOST_FIELDS = { request: 5_000, metadata: 50_000 } as const
+const MAX_FIELDS = { request: 5_000, metadata: 50_000 } as const
 
 /** Throws `ApiError` `invalid_json` with the location. */
 export function parseStrictJson(text: string): unknown {
@@ -46,14 +46,14 @@ function checkText(text: string): void {
   }
 }
 
-type FieldCounts = Record<keyof typeof MOST_FIELDS, number>
+type FieldCounts = Record<keyof typeof MAX_FIELDS, number>
 
 function countField(fields: FieldCounts, levels: readonly Level[]): void {
   const part = levels[0]?.at === 'metadata' ? 'metadata' : 'request'
   fields[part] += 1
-  if (fields[part] <= MOST_FIELDS[part]) return
+  if (fields[part] <= MAX_FIELDS[part]) return
   const field = part === 'metadata' ? part : 'body'
-  throw invalidRequest(field, `${field} has more than ${MOST_FIELDS[part]} fields`)
+  throw invalidRequest(field, `${field} has more than ${MAX_FIELDS[part]} fields`)
 }
 
 function moveOn(char: string, levels: Level[], fields: FieldCounts): void {

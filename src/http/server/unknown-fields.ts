@@ -33,7 +33,7 @@ declare module 'fastify' {
   }
 }
 
-const MOST_NAMED = 5
+const MAX_NAMED = 5
 
 export function installUnknownFields(app: FastifyInstance): void {
   app.addHook('preHandler', async (request, reply) => {
@@ -50,7 +50,7 @@ export function installUnknownFields(app: FastifyInstance): void {
 function firstUnknownFields({ body, routeOptions: { config, schema } }: FastifyRequest): string[] {
   const names: string[] = []
   for (const name of unknownFields(config.knownFields ?? schema?.body ?? {}, body, '')) {
-    if (names.push(name) === MOST_NAMED) break
+    if (names.push(name) === MAX_NAMED) break
   }
   return names
 }

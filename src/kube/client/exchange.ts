@@ -9,9 +9,9 @@ import { readAnswer } from './stream-transport.ts'
 import type { Transport } from './transport.ts'
 
 /** Longer waits are left to the caller. */
-const LONGEST_RETRY_AFTER_SECONDS = 10
-const SHORTEST_RETRY_MS = 50
-const LONGEST_REFUSAL_BYTES = 1 << 20
+const MAX_RETRY_AFTER_SECONDS = 10
+const MIN_RETRY_MS = 50
+const MAX_REFUSAL_BYTES = 1 << 20
 
 function parsed(text: string, slim = false): unknown {
   try {
@@ -26,8 +26,8 @@ function retryDelayMs(request: HttpRequest, error: KubeError): number | undefine
   const { status, retryAfterSeconds } = error.details
   const asked = (status === 429 || status === 503) && retryAfterSeconds !== undefined
   if (!asked || request.method !== 'GET') return undefined
-  if (retryAfterSeconds > LONGEST_RETRY_AFTER_SECONDS) return undefined
-  return Math.max(SHORTEST_RETRY_MS, retryAfterSeconds * 1000) * (1 + Math.random() / 4)
+  if (retryAfterSeconds > MAX_RETRY_AFTER_SECONDS) return undefined
+  return Math.max(MIN_RETRY_MS, retryAfterSeconds * 1000) * (1 + Math.random() / 4)
 }
 
 function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
@@ -73,6 +73,6 @@ export async function exchangeObject<R>(transport: Transport, request: HttpReque
 export async function openStream(transport: Transport, request: HttpRequest): Promise<IncomingMessage> {
   const response = await transport.open(request)
   if (response.statusCode === 200) return response
-  const answer = await readAnswer(response, LONGEST_REFUSAL_BYTES)
+  const answer = await readAnswer(response, MAX_REFUSAL_BYTES)
   throw errorOfAnswer(requestName(request), { ...answer, body: parsed(answer.text) })
 }

@@ -4,7 +4,7 @@ import type { DraftObject } from '../../api/resource.ts'
 /** Inside a JSON string the quotes would be escaped, so this matches only a field. Its entries contain no further lists. */
 const MANAGED_FIELDS = /,"managedFields":\[[^"[\]]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^"[\]]*)*\]/
 /** The expression keeps a stack that grows with the text. */
-const LONGEST_TEXT = 256 * 1024
+const MAX_TEXT_LENGTH = 256 * 1024
 const MARK = 0
 
 /**
@@ -12,7 +12,7 @@ const MARK = 0
  * @throws SyntaxError
  */
 export function parseSlim<V>(text: string, objectIn: (value: V) => Partial<DraftObject> | undefined): V {
-  const shorter = text.length > LONGEST_TEXT ? text : text.replace(MANAGED_FIELDS, `,"managedFields":${MARK}`)
+  const shorter = text.length > MAX_TEXT_LENGTH ? text : text.replace(MANAGED_FIELDS, `,"managedFields":${MARK}`)
   const value: V = JSON.parse(shorter)
   if (shorter === text) return value
   const object = objectIn(value)

@@ -7,11 +7,11 @@ import { parseSlim } from './parse-slim.ts'
 import { errorOfWatchEvent, unreachable } from './response-error.ts'
 
 /** No object is near this (etcd takes 1.5 MiB): a longer line is not a watch. */
-const LONGEST_LINE_BYTES = 32 * 1024 * 1024
+const MAX_LINE_BYTES = 32 * 1024 * 1024
 const NEWLINE = 0x0a
 
 /** Splits bytes into lines before decoding, so that multi-byte characters survive chunk boundaries. */
-export function createLineSplitter(longestLine: number = LONGEST_LINE_BYTES): {
+export function createLineSplitter(longestLine: number = MAX_LINE_BYTES): {
   push(chunk: Buffer): string[]
   /** What came after the last newline. */
   rest(): string

@@ -61,7 +61,7 @@ export interface Controller {
 
 const DEFAULT_CONCURRENCY = 4
 /** Keeps a reconciler that always requeues at once from spinning. */
-const SHORTEST_REQUEUE_MS = 10
+const MIN_REQUEUE_MS = 10
 /** Jittered so that conflicting writers do not collide again; separate from the backoff for failures. */
 const CONFLICT_WAIT = { baseMs: 20, maxMs: 1_000 }
 /** Slower reconciles are logged, because a reconcile must not block. */
@@ -168,7 +168,7 @@ export class ReconcileLoop implements Controller {
     this.#queue.forget(key)
     this.#conflicts.delete(key)
     if (outcome?.requeueAfterMs === undefined) return 'success'
-    this.#queue.addAfter(key, Math.max(SHORTEST_REQUEUE_MS, outcome.requeueAfterMs))
+    this.#queue.addAfter(key, Math.max(MIN_REQUEUE_MS, outcome.requeueAfterMs))
     return 'requeue'
   }
 

@@ -9,11 +9,11 @@ import type { Clock } from '../clock.ts'
 /** This long without a new Event counts as quiet. */
 const CALM_MS = 100
 /** Maximum delay when the operator is never quiet. */
-const LONGEST_HOLD_MS = 3_000
+const MAX_HOLD_MS = 3_000
 /** The kubelet's rate with a smaller burst, because a hundred writes in a row would slow down leases. */
 const PACE = { perSecond: 50, burst: 25 }
 /** The rate is kept in groups, because waking up for each single Event costs as much as writing it. */
-const SHORTEST_PAUSE_MS = 200
+const MIN_PAUSE_MS = 200
 
 export interface EventPace {
   recorded(): void
@@ -39,7 +39,7 @@ export function createEventPace(clock: Clock): EventPace {
       recordedAt = clock.monotonic()
     },
     async calm() {
-      const latest = clock.monotonic() + LONGEST_HOLD_MS
+      const latest = clock.monotonic() + MAX_HOLD_MS
       while (hurrying === 0) {
         const left = Math.min(recordedAt + CALM_MS, latest) - clock.monotonic()
         if (left <= 0) return
@@ -48,7 +48,7 @@ export function createEventPace(clock: Clock): EventPace {
     },
     async turn() {
       const ms = pauseMs()
-      if (ms > 0 && hurrying === 0) await wait(Math.max(ms, SHORTEST_PAUSE_MS))
+      if (ms > 0 && hurrying === 0) await wait(Math.max(ms, MIN_PAUSE_MS))
     },
     hurry() {
       hurrying += 1

@@ -64,7 +64,7 @@ export interface EventRecorderOptions {
   readonly hooks?: { dropped?(reason: 'burst' | 'queue' | 'refused'): void }
 }
 
-const LONGEST_MESSAGE = 1024
+const MAX_MESSAGE_LENGTH = 1024
 const QUEUE_SIZE = 1000
 /** Written Events to remember for deduplication. */
 const MAX_WRITTEN_EVENTS = 4096
@@ -93,7 +93,7 @@ interface WrittenEvent {
 }
 
 function shortened(message: string): string {
-  return message.length <= LONGEST_MESSAGE ? message : `${message.slice(0, LONGEST_MESSAGE - 1)}…`
+  return message.length <= MAX_MESSAGE_LENGTH ? message : `${message.slice(0, MAX_MESSAGE_LENGTH - 1)}…`
 }
 
 class Recorder implements EventRecorder {

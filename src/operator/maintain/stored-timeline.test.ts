@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { MINUTE, T0 } from '../../../test/support/fixtures/builders.ts'
 import { seededRandom } from '../../../test/support/fixtures/seeded-random.ts'
-import { MOST_NODES, type RunRecord } from '../../core/maintain/record.ts'
+import { MAX_NODES, type RunRecord } from '../../core/maintain/record.ts'
 import { EMPTY_TIMELINE, type Timeline, type Turn } from '../../core/timeline/timeline.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 
@@ -32,10 +32,10 @@ function timelineOf(nodes: number): Timeline {
 }
 
 test('the record holds a turn for each node of the largest run', () => {
-  expect(storedTimeline(withTimeline(RECORD, timelineOf(MOST_NODES)))?.ended).toHaveLength(MOST_NODES)
+  expect(storedTimeline(withTimeline(RECORD, timelineOf(MAX_NODES)))?.ended).toHaveLength(MAX_NODES)
 })
 
 test('a timeline that outgrows the record does not remove its first part', () => {
   const first = timelineOf(10)
-  expect(storedTimeline(withTimeline(withTimeline(RECORD, first), timelineOf(2 * MOST_NODES)))).toEqual(first)
+  expect(storedTimeline(withTimeline(withTimeline(RECORD, first), timelineOf(2 * MAX_NODES)))).toEqual(first)
 })

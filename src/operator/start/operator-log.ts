@@ -20,10 +20,10 @@ const SECRET_FIELDS = [
 ]
 
 /** Characters to buffer while the disk is full; further lines are dropped. */
-const LONGEST_BACKLOG = 1 << 20
+const MAX_BACKLOG_LENGTH = 1 << 20
 
 /** The log shares its disk with the host's database, so it is rotated at this size. */
-const LARGEST_FILE = 20 << 20
+const MAX_FILE_SIZE = 20 << 20
 const OLDER_FILES = 4
 /** Only the owner may read the log, because audit lines contain user names and addresses. */
 const OWNER_ONLY = 0o600
@@ -68,7 +68,7 @@ function openLog(level: LogLevel, file: string | undefined, wrap?: (destination:
   const destination = pino.destination({
     ...(file === undefined ? { dest: 1 } : { dest: file, mkdir: true, mode: OWNER_ONLY }),
     sync: true,
-    maxLength: LONGEST_BACKLOG,
+    maxLength: MAX_BACKLOG_LENGTH,
   })
   // A full disk must not crash the operator. The failed write is retried with the next line.
   destination.on('error', () => undefined)
@@ -94,7 +94,7 @@ function rotating(destination: Destination, file: string): DestinationStream {
   let { size } = found
   return {
     write(line) {
-      if (size >= LARGEST_FILE) {
+      if (size >= MAX_FILE_SIZE) {
         size = 0
         rotate(destination, file)
       }

@@ -8,7 +8,7 @@ import { Icon } from './icon.tsx'
 export type Member = Item<'members'> & { readonly lease?: Item<'leases'> | undefined }
 
 /** A larger pool is drawn with small tiles, which do not move. */
-const MOST_LARGE_TILES = 60
+const MAX_LARGE_TILES = 60
 
 export const stateOf = ({ state }: Member): string => state.charAt(0).toUpperCase() + state.slice(1)
 
@@ -16,7 +16,7 @@ export const isUpgrading = (members: readonly Member[]): boolean =>
   members.some(({ outdated, state }) => outdated && state !== 'leased' && state !== 'quarantined')
 
 export function MemberPicture({ pool, members }: { pool: Item<'pools'>; members: readonly Member[] }) {
-  const isDense = Math.max(members.length, pool.policy.warmTarget) > MOST_LARGE_TILES
+  const isDense = Math.max(members.length, pool.policy.warmTarget) > MAX_LARGE_TILES
   const picture = useMovingTiles(!isDense)
   const lane = (...states: Member['state'][]) => members.filter(({ state }) => states.includes(state)).reverse()
   const failed = lane('unhealthy', 'quarantined')
@@ -65,11 +65,11 @@ interface LaneProps {
 }
 
 /** A target is a number that a user wrote, and may be far above what exists. */
-const MOST_VACANT = 500
+const MAX_VACANT = 500
 
 function Lane({ title, members, isDense, floor = 0, target = 0 }: LaneProps) {
   const outdated = members.filter((member) => member.outdated).length
-  const vacant = Math.min(Math.max(floor, target) - members.length, MOST_VACANT)
+  const vacant = Math.min(Math.max(floor, target) - members.length, MAX_VACANT)
   const tiles = [
     ...members.map((member) => <Tile key={member.name} member={member} isDense={isDense} />),
     ...Array.from({ length: vacant }, (_, index) => <span key={index} class="tile vacant" />),

@@ -10,7 +10,7 @@ type Step = Item<'operations'>['nodes'][number]
 type Node = Item<'nodes'> & { readonly state: string }
 
 /** A larger group is drawn with small tiles. */
-const MOST_LARGE_TILES = 36
+const MAX_LARGE_TILES = 36
 
 function stateOf({ ready, machine, cordoned, outdated }: Item<'nodes'>): string {
   if (machine !== undefined && machine !== 'Running') return machine
@@ -55,7 +55,7 @@ export function Nodes({ cluster, nodes, steps }: NodesProps) {
 function GroupMap({ group, zones, nodes }: { group: Group; zones: readonly (string | undefined)[]; nodes: Node[] }) {
   if (nodes.length === 0) return null
   const { offering, rootDiskSizeGB, image } = group.settings
-  const isDense = nodes.length > MOST_LARGE_TILES
+  const isDense = nodes.length > MAX_LARGE_TILES
   const byZone = Map.groupBy(nodes, ({ zone }) => zone)
   return (
     <div class="group">

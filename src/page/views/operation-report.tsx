@@ -38,7 +38,7 @@ const STEP_TONES = new Map(
 const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step) ?? 'bad'
 
 /** More nodes than this are drawn as one picture, above the rows of the slowest. */
-const MOST_ROWS = 30
+const MAX_ROWS = 30
 
 export function Report({ name }: { name: string }) {
   const { answer: report, problem } = usePolled(
@@ -87,7 +87,7 @@ const numbered = <T,>(items: readonly T[]) => items.map((item, index) => ({ name
 function Chart({ report }: { report: OperationReport }) {
   const { holds, durationMs } = report
   const nodes = filtered(report.nodes, ({ name, group, outcome }) => [name, group, outcome])
-  const isDense = nodes.length > MOST_ROWS
+  const isDense = nodes.length > MAX_ROWS
   const rows = isDense
     ? nodes.toSorted(
         (a, b) => Number(a.outcome === 'Done') - Number(b.outcome === 'Done') || b.durationMs - a.durationMs,
@@ -125,7 +125,7 @@ function Chart({ report }: { report: OperationReport }) {
         )}
         {isDense && <h3>Unfinished and slowest nodes</h3>}
         {nodes.length === 0 && <p class="muted">There are no nodes to show.</p>}
-        <List key={isDense} class="turns" items={numbered(rows)} first={isDense ? 8 : MOST_ROWS}>
+        <List key={isDense} class="turns" items={numbered(rows)} first={isDense ? 8 : MAX_ROWS}>
           {({ item: node }) => (
             <Row name={node.name} note={/^(Done|InProgress)$/.test(node.outcome) ? spanLength(node) : node.outcome}>
               {node.steps.map((step) => bar(step, toneOf(step), step.step, step.reason))}

@@ -125,14 +125,14 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
 }
 
 /** A plan tries every eviction, so a larger operation is planned only on request. */
-const MOST_PLANNED_UNASKED = 50
+const MAX_PLANNED_UNASKED = 50
 
 /** Plans the rest of the operation again whenever a node begins or ends. */
 function useRemaining(operation: OperationItem) {
   const { type, progress, cancelRequested, ended } = operation
   const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested && !ended
   const [asked, setOpen] = useState<boolean>()
-  const isOpen = canPlan && (asked ?? progress.total <= MOST_PLANNED_UNASKED)
+  const isOpen = canPlan && (asked ?? progress.total <= MAX_PLANNED_UNASKED)
   const [result, setResult] = useState<{ plan?: Plan; problem?: string }>({})
   useEffect(() => {
     if (!isOpen) return undefined

@@ -9,7 +9,7 @@ import type { MachineRecord } from './machine-life.ts'
 export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'
 
 /** Writers conflict on one object, but there are rarely more than two: the cloud and the provider of one operator. */
-const MOST_ATTEMPTS = 20
+const MAX_ATTEMPTS = 20
 
 export function recordsOf({ data }: ConfigMap): Records {
   return new Map(Object.entries(data ?? {}).map(([name, text]) => [name, JSON.parse(text) as MachineRecord]))
@@ -49,7 +49,7 @@ export async function updateMachineMap(
         body: { metadata: { resourceVersion, uid, annotations }, data },
       })
     } catch (error) {
-      if (!isKubeError(error, 'Conflict') || attempt >= MOST_ATTEMPTS) throw error
+      if (!isKubeError(error, 'Conflict') || attempt >= MAX_ATTEMPTS) throw error
     }
   }
 }

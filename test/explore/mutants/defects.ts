@@ -110,8 +110,8 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'the last Ready member does not wait for its replacement',
     breaks: 'I5',
     file: `${RULES}/drifted-ready-rule.ts`,
-    find: 'mustKeepOne(facts, draft) ? 1 : 0',
-    replace: 'mustKeepOne(facts, draft) ? 0 : 0',
+    find: 'mustKeepOne(facts, planned) ? 1 : 0',
+    replace: 'mustKeepOne(facts, planned) ? 0 : 0',
     worlds: ['small-roll-one'],
   },
   {
@@ -182,8 +182,8 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
     name: 'one create too many',
     breaks: 'R6',
     file: `${RULES}/scale-up-rule.ts`,
-    find: 'const missing = missingCurrent(facts, draft)',
-    replace: 'const missing = missingCurrent(facts, draft) + 1',
+    find: 'const missing = missingCurrent(facts, planned)',
+    replace: 'const missing = missingCurrent(facts, planned) + 1',
     worlds: ['small-fail'],
   },
   {

@@ -10,7 +10,7 @@ import { say } from '../../support/say.ts'
 
 const CHART = join(ROOT, 'test', 'assets', 'web-chart')
 const REPLICAS = 'replicaCount=2'
-const LEAST_JOBS = 30
+const MIN_JOBS = 30
 const TRANSPORTS = { WebSocket: 'true', SPDY: 'false' }
 type Transport = keyof typeof TRANSPORTS
 
@@ -122,7 +122,7 @@ describe.runIf(needs('kubectl', 'any-cluster', 'control-plane-images', 'image'))
           await world.deploy(REPLICAS, 'podAnnotations.release=next', 'shutdownTimeoutSeconds=2')
           for (const job of long) expect(await job.exited, job.output()).toBe(0)
         })
-        await untilJobs(LEAST_JOBS)
+        await untilJobs(MIN_JOBS)
       } finally {
         isOver = true
         await Promise.all(loops)

@@ -1,4 +1,4 @@
-/** Runs the engine of `kobe node maintain` or `kobe node retire` in a world of `inWorld`, on its virtual clock, with functions in place of the commands. */
+/** Runs the runner of `kobe node maintain` or `kobe node retire` in a world of `inWorld`, on its virtual clock, with functions in place of the commands. */
 
 import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
@@ -15,8 +15,8 @@ import { nodesToRetire } from '../../../src/core/maintain/retired-nodes.ts'
 import { NODE_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { Log } from '../../../src/kube/log.ts'
-import { Engine, type EngineChecks } from '../../../src/operator/maintain/engine.ts'
 import { releaseNodes } from '../../../src/operator/maintain/node-marks.ts'
+import { OperationRunner, type RunnerChecks } from '../../../src/operator/maintain/operation-runner.ts'
 import { RunLock } from '../../../src/operator/maintain/run-lock.ts'
 import { RunStore, readRun } from '../../../src/operator/maintain/run-store.ts'
 import { FakeApiServer, type Stored } from '../../explore/clusters/api-server.ts'
@@ -35,7 +35,7 @@ export interface RunWorld {
 export interface VirtualRun {
   readonly options?: Partial<RunOptions>
   readonly checks?: readonly RunCheck[]
-  readonly answer?: EngineChecks['run']
+  readonly answer?: RunnerChecks['run']
   /** Default: it reboots the node. */
   readonly command?: (node: string) => Promise<CommandOutcome>
   readonly retry?: readonly string[]
@@ -98,9 +98,9 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
     ? resumedRecord(resumed, api.all(NODES), { options, retry, assumeDone }, clock.now())
     : firstRecord(world, run)
   const store = new RunStore(target, lock, record, stored)
-  const engine = await driven(
+  const runner = await driven(
     world,
-    Engine.start({
+    OperationRunner.start({
       store,
       clock,
       log,
@@ -113,11 +113,11 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
       startHost: async () => ({ client: new FakeApiServer(clock).client(), close: async () => undefined }),
     }),
   )
-  const plan = await driven(world, engine.plan(life.signal))
+  const plan = await driven(world, runner.plan(life.signal))
   const die = async (): Promise<void> => {
     life.abort()
     lock.lost ??= 'the process is dead'
-    await driven(world, engine.close())
+    await driven(world, runner.close())
   }
   if (run.selector !== undefined && plan.refused !== undefined) {
     await driven(world, lock.release())
@@ -128,22 +128,22 @@ export async function runVirtually(world: RunWorld, run: VirtualRun = {}) {
   await store.save()
   await driven(
     world,
-    engine.begin(() => undefined),
+    runner.begin(() => undefined),
   )
   const deadline = clock.now() + MAX_RUN_MS
-  const status = (): Stored => engine.operation?.status ?? {}
-  while (!engine.isOver && !run.diesWhen?.(status())) {
+  const status = (): Stored => runner.operation?.status ?? {}
+  while (!runner.isOver && !run.diesWhen?.(status())) {
     if (clock.now() > deadline) throw new Error(`the run does not end: ${status().message}`)
     await Promise.all([
-      engine.poll().catch((err: unknown) => log.error({ err }, 'a poll failed')),
+      runner.poll().catch((err: unknown) => log.error({ err }, 'a poll failed')),
       clock.advance(STEP_MS),
     ])
   }
-  const result = { ...status(), plan, timeline: await engine.timeline(), isKilled: !engine.isOver }
-  if (engine.isOver) {
+  const result = { ...status(), plan, timeline: await runner.timeline(), isKilled: !runner.isOver }
+  if (runner.isOver) {
     store.record = withFinishedNodes(store.record, api.all(NODES))
-    await driven(world, engine.halt())
-    await engine.save()
+    await driven(world, runner.halt())
+    await runner.save()
     const isFinal = result.phase === 'Succeeded'
     await releaseNodes(target, api.all(NODES), { record: store.record, isFinal, now: clock.now() })
     if (isFinal) await store.remove()

@@ -14,7 +14,7 @@ import type { KubeObject } from '../../../api/resource.ts'
 import {
   BROKEN_REFERENCE,
   type Finding,
-  MOST_FINDINGS,
+  MAX_FINDINGS,
   NO_FINDINGS,
   type SimulationReport,
 } from '../../../api/simulation-report.ts'
@@ -118,7 +118,7 @@ export class JobReview {
   }
 
   #note(subject: string, message: string): void {
-    if (this.#noted.size < MOST_FINDINGS) this.#noted.set(subject + message, { subject, reason: NO_EFFECT, message })
+    if (this.#noted.size < MAX_FINDINGS) this.#noted.set(subject + message, { subject, reason: NO_EFFECT, message })
   }
 
   #unsupportedIn({ spec, status }: Pod): (string | false | undefined)[] {

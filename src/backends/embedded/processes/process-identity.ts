@@ -18,7 +18,7 @@ const onLinux = process.platform === 'linux'
 const startTimeField = 19
 const IN_UTC = ' UTC'
 const QUARTER_HOUR_MS = 900_000
-const LARGEST_OFFSET_MS = 14 * 3_600_000
+const MAX_OFFSET_MS = 14 * 3_600_000
 
 let bootId: string | undefined
 
@@ -98,7 +98,7 @@ export async function identify(pid: number): Promise<ProcessIdentity | undefined
 export function isSameStart(recorded: string, found: string | undefined): boolean {
   if (!found?.endsWith(IN_UTC) || recorded.endsWith(IN_UTC)) return recorded === found
   const offset = Math.abs(Date.parse(`${recorded}${IN_UTC}`) - Date.parse(found))
-  return offset <= LARGEST_OFFSET_MS && offset % QUARTER_HOUR_MS === 0
+  return offset <= MAX_OFFSET_MS && offset % QUARTER_HOUR_MS === 0
 }
 
 export async function isAlive({ pid, startTime }: ProcessIdentity): Promise<boolean> {

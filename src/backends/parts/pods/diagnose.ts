@@ -10,7 +10,7 @@ import { admissionCause, claimCause, isReady, podCause, sandboxCause } from './c
 import type { HostNamespace } from './host-namespace.ts'
 
 const FIRST_RETRY_MS = 15_000
-const LONGEST_RETRY_MS = 240_000
+const MAX_RETRY_MS = 240_000
 
 /** Undefined when every pod of every StatefulSet of the member is ready. */
 export async function diagnosePods(host: HostNamespace, uid: string, now: number): Promise<MemberProblem | undefined> {
@@ -42,7 +42,7 @@ async function diagnoseAdmission(host: HostNamespace, set: StatefulSet, now: num
   const { uid, annotations, creationTimestamp } = set.metadata
   const lastTry = Date.parse(annotations?.[Annotation.retriedAt] ?? creationTimestamp ?? '')
   // Waiting as long again as it has been refused doubles the intervals, and needs no counter.
-  const waitMs = Math.min(Math.max(lastTry - Date.parse(creationTimestamp ?? ''), FIRST_RETRY_MS), LONGEST_RETRY_MS)
+  const waitMs = Math.min(Math.max(lastTry - Date.parse(creationTimestamp ?? ''), FIRST_RETRY_MS), MAX_RETRY_MS)
   if (cause !== undefined && now - lastTry >= waitMs) {
     // The StatefulSet controller backs off for up to 16 minutes and does not watch policies. Any update wakes it.
     const metadata = { uid, annotations: { [Annotation.retriedAt]: new Date(now).toISOString() } }

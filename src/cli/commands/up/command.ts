@@ -131,10 +131,10 @@ function parseDemo(text: string, simulateNodes: string | undefined): Demo {
   throw new ConfigError(`--demo ${text}: there are only \`nodes\` and \`node-pools\``)
 }
 
-const MOST_NODES = 500
+const MAX_NODES = 500
 
 function parseNodeCount(text: string): number {
   const count = Number(text)
-  if (/^\d+$/.test(text) && count <= MOST_NODES) return count
-  throw new ConfigError(`--simulate-nodes ${text} is not a number of nodes; use a whole number from 0 to ${MOST_NODES}`)
+  if (/^\d+$/.test(text) && count <= MAX_NODES) return count
+  throw new ConfigError(`--simulate-nodes ${text} is not a number of nodes; use a whole number from 0 to ${MAX_NODES}`)
 }

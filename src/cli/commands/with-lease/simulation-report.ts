@@ -25,7 +25,7 @@ type Lease = Parameters<typeof accessOf>[0]
 
 const POLL_MS = 2_000
 const LIMITS = { timeoutMs: 2 * FINAL_WAIT_MS.strict, maxResponseBytes: 4 << 20 }
-const MOST_LINES = 20
+const MAX_LINES = 20
 
 /** Returns the error if the cluster does not answer, and undefined if it has no report. */
 async function readReport(
@@ -61,15 +61,15 @@ export type Told = Set<string>
 /** One line for each cause, followed by the objects that it affects. A cause that was told before is only referred to. */
 function describe(findings: readonly Finding[], told: Told): string[] {
   const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]))
-  const lines = [...byCause].slice(0, MOST_LINES).map(([cause, { reason, message }]) => {
+  const lines = [...byCause].slice(0, MAX_LINES).map(([cause, { reason, message }]) => {
     const subjects = findings
       .filter((one) => one.reason === reason && one.message === message)
       .map(({ subject }) => subject)
-    const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MOST_LINES)})`
+    const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MAX_LINES)})`
     told.add(message)
     return line
   })
-  return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines
+  return byCause.size > MAX_LINES ? [...lines, `and ${byCause.size - MAX_LINES} more`] : lines
 }
 
 /** Returns undefined if the cluster does not answer. */
@@ -177,7 +177,7 @@ function describeCounts({ jobs, tests }: SimulationReport): string[] {
 
 function describeSkips({ skippedWebhooks = {} }: SimulationReport): string[] {
   const skips = Object.entries(skippedWebhooks).map(([name, calls]) => `${name} (${plural(calls, 'call')})`)
-  return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MOST_LINES)}`]
+  return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MAX_LINES)}`]
 }
 
 function declaring(flag: string, findings: readonly Finding[]): string | undefined {

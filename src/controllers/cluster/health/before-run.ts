@@ -8,7 +8,7 @@ import type { KubeClient } from '../../../kube/client/client.ts'
 import type { CheckInput } from './check.ts'
 
 /** An annotation must stay small. Problems beyond this limit count as new. */
-const MOST_WORKLOADS = 500
+const MAX_WORKLOADS = 500
 
 type Counts = ReadonlyMap<string, number>
 
@@ -30,7 +30,7 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
       const ref = { name: lock.name, namespace: cluster.metadata.namespace ?? '' }
       const { metadata } = await client.get(NODE_OPERATIONS, ref)
       const written = parsed(metadata.annotations?.[Annotation.troubledBefore])
-      const counts = written ?? new Map([...now].slice(0, MOST_WORKLOADS))
+      const counts = written ?? new Map([...now].slice(0, MAX_WORKLOADS))
       if (written === undefined) {
         const annotations = { [Annotation.troubledBefore]: JSON.stringify(Object.fromEntries(counts)) }
         // Only the leader writes this annotation. A resourceVersion would conflict with every write of the status.

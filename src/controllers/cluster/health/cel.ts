@@ -6,7 +6,7 @@ import { Script } from 'node:vm'
 import { Environment } from '@marcbachmann/cel-js'
 import type { CheckInput, SyncCheck } from './check.ts'
 
-const LONGEST_MS = 250
+const MAX_EVALUATION_MS = 250
 const VARIABLES = ['nodes', 'pods', 'daemonSets', 'budgets', 'machines', 'groups'] as const
 
 /** The default limits suit the lists in a spec. These lists hold all objects of a cluster. */
@@ -28,7 +28,7 @@ export const cel: SyncCheck = ({ cel: block }, input) => {
   try {
     const program = environment.parse(block?.expression ?? '')
     const evaluate = (): unknown => program(variablesOf(input))
-    const value: unknown = callInTime.runInNewContext({ evaluate }, { timeout: LONGEST_MS })
+    const value: unknown = callInTime.runInNewContext({ evaluate }, { timeout: MAX_EVALUATION_MS })
     if (typeof value !== 'boolean') return 'the expression gives no true or false'
     return value ? undefined : 'the expression is false'
   } catch (error) {
@@ -59,6 +59,6 @@ function groupsOf({ members }: CheckInput['facts']): object[] {
 /** The timeout error comes from the script's realm, so it is not an instance of our `Error`. */
 function faultOf(error: unknown): string {
   const { code, message = String(error) } = error as { readonly code?: unknown; readonly message?: string }
-  if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return `the expression was not evaluated within ${LONGEST_MS} ms`
+  if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return `the expression was not evaluated within ${MAX_EVALUATION_MS} ms`
   return `the expression cannot be evaluated: ${message.split('\n', 1)[0]}`
 }

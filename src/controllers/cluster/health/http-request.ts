@@ -4,7 +4,7 @@ import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { environmentProxy, type OutsideResponse, RequestError, request, shownUrl } from '../../../net/request.ts'
 import type { Attempt } from './check.ts'
 
-const LARGEST_BYTES = 1024 * 1024
+const MAX_BYTES = 1024 * 1024
 
 export class NoAnswer extends Error {
   override readonly name = 'NoAnswer'
@@ -23,10 +23,10 @@ export async function ask(
   const headers = token === undefined ? {} : { authorization: `Bearer ${token.trim()}` }
   const proxy = environmentProxy(new URL(url))
   try {
-    return await request(url, { headers, ca, proxy, signal: attempt.signal, maxResponseBytes: LARGEST_BYTES })
+    return await request(url, { headers, ca, proxy, signal: attempt.signal, maxResponseBytes: MAX_BYTES })
   } catch (cause) {
     if (!(cause instanceof RequestError)) throw cause
-    const why = cause.tooLarge ? `more than ${LARGEST_BYTES} bytes` : cause.message
+    const why = cause.tooLarge ? `more than ${MAX_BYTES} bytes` : cause.message
     throw new NoAnswer(`${shownUrl(url)} does not answer: ${why}`, { cause })
   }
 }

@@ -15,7 +15,7 @@ const POLL_MS = 1_000
 /** The TTL of a Job that the operator did not delete. */
 const KEPT_SECONDS = 600
 /** A Job's name becomes a pod label, so it has at most 63 characters, including the prefix and the timestamp. */
-const MOST_OF_NAME = 40
+const MAX_NAME_LENGTH = 40
 
 export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
   const { job: block } = check
@@ -61,7 +61,7 @@ function jobOf(
   const podLabels = { ...recordOf(metadata['labels']), ...labels }
   return {
     metadata: {
-      name: `kobe-check-${name.slice(0, MOST_OF_NAME)}-${clock.now().toString(36)}`,
+      name: `kobe-check-${name.slice(0, MAX_NAME_LENGTH)}-${clock.now().toString(36)}`,
       namespace: block?.namespace ?? '',
       labels,
     },

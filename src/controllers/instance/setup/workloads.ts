@@ -15,7 +15,7 @@ import { KubeError } from '../../../kube/errors.ts'
 import { findPodTrouble, findTrouble, type Trouble } from './workload-trouble.ts'
 
 /** The most that is read from one member. The client limits the bytes and the time of each response. */
-const MOST = { perPage: 100, pages: 10, explained: 5, recorded: 100, ms: 15_000 }
+const MAX = { perPage: 100, pages: 10, explained: 5, recorded: 100, ms: 15_000 }
 /** A container that crashes at once is ready for a moment after each restart. */
 const STEADY_MS = 3_000
 const HELM_RELEASE = 'meta.helm.sh/release-name'
@@ -55,14 +55,14 @@ function kind<T extends KubeObject>(
   async function list(client: KubeClient, signal: AbortSignal): Promise<Workload[]> {
     const found: Workload[] = []
     let next: string | undefined
-    for (let page = 0; page < MOST.pages; page += 1) {
-      const result = await client.list(type, omitUndefined({ limit: MOST.perPage, continue: next, signal }))
+    for (let page = 0; page < MAX.pages; page += 1) {
+      const result = await client.list(type, omitUndefined({ limit: MAX.perPage, continue: next, signal }))
       const own = result.items.filter(({ metadata }) => !metadata.ownerReferences?.some((owner) => owner.controller))
       found.push(...own.map((object) => toWorkload(client, object)))
       next = result.continue
       if (!next) return found
     }
-    throw new KubeError('BadRequest', `it has more than ${MOST.pages * MOST.perPage} ${type.plural}`)
+    throw new KubeError('BadRequest', `it has more than ${MAX.pages * MAX.perPage} ${type.plural}`)
   }
   return { type, list }
 }
@@ -104,19 +104,19 @@ export function attributed(object: DraftObject, type: ResourceType, addon: strin
 
 /** Without the objects that a controller owns. @throws KubeError */
 export async function listWorkloads(client: KubeClient): Promise<Workload[]> {
-  const signal = AbortSignal.timeout(MOST.ms)
+  const signal = AbortSignal.timeout(MAX.ms)
   try {
     return (await Promise.all(KINDS.map(({ list }) => list(client, signal)))).flat()
   } catch (error) {
-    throw signal.aborted ? new KubeError('Timeout', `listing them took over ${MOST.ms / 1000} s`) : error
+    throw signal.aborted ? new KubeError('Timeout', `listing them took over ${MAX.ms / 1000} s`) : error
   }
 }
 
 /** Looks up why the first few do not start, and returns those with a known cause first. @throws KubeError */
 export async function explain(workloads: readonly Workload[]): Promise<UnstartedWorkload[]> {
   const explained = await Promise.all(
-    workloads.slice(0, MOST.recorded).map(async ({ name, addon, trouble }, place) => {
-      const { pod, reason, message } = place < MOST.explained ? await trouble() : ({} as Trouble)
+    workloads.slice(0, MAX.recorded).map(async ({ name, addon, trouble }, place) => {
+      const { pod, reason, message } = place < MAX.explained ? await trouble() : ({} as Trouble)
       return omitUndefined<UnstartedWorkload>({ workload: name, addon, pod, reason: reason || undefined, message })
     }),
   )

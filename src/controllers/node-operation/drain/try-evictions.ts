@@ -8,7 +8,7 @@ import { tryEviction } from './evict.ts'
 
 const PARALLEL = 4
 /** The time limit for a preview's dry runs, because webhooks can be slow. */
-const LONGEST_MS = 10_000
+const MAX_DRY_RUNS_MS = 10_000
 
 /** Results are reused for this long, since every plan would otherwise cost dozens of requests. */
 const KEPT_MS = 2_000
@@ -34,7 +34,7 @@ export async function tryEvictions(
 ): Promise<TrialAnswers> {
   const answers = new Map<string, EvictionAnswer>()
   const left = [...pods]
-  const until = clock.monotonic() + LONGEST_MS
+  const until = clock.monotonic() + MAX_DRY_RUNS_MS
   const ask = async (): Promise<void> => {
     for (let pod = left.shift(); pod !== undefined; pod = left.shift()) {
       const answer = await tryEviction(client, pod)

@@ -111,15 +111,15 @@ function overQuota({ principal }: LeaseRequest, { leases, pending }: World): Lea
 }
 
 /** A receipt is never dropped unread, so the limit refuses the leases that would add more. */
-const MOST_UNACKNOWLEDGED = 100
+const MAX_UNACKNOWLEDGED = 100
 
 function tooManyReceipts({ cleanupMode }: LeaseRequest, { leases }: World): LeaseRefusal | undefined {
   if (cleanupMode !== 'VerifiedDestroy') return undefined
   const unread = leases.filter((lease) => isFinal(lease.status?.teardownReceipt) && !isAcknowledged(lease))
-  if (unread.length < MOST_UNACKNOWLEDGED) return undefined
+  if (unread.length < MAX_UNACKNOWLEDGED) return undefined
   return {
     reason: 'receipts_unacknowledged',
-    detail: `You have ${unread.length} unacknowledged receipts, and the limit is ${MOST_UNACKNOWLEDGED}. Store and acknowledge them, for example with \`kobe receipt ${unread[0]?.metadata.name} --ack\`; \`kobe list --all\` shows their leases`,
+    detail: `You have ${unread.length} unacknowledged receipts, and the limit is ${MAX_UNACKNOWLEDGED}. Store and acknowledge them, for example with \`kobe receipt ${unread[0]?.metadata.name} --ack\`; \`kobe list --all\` shows their leases`,
     field: 'cleanup_mode',
   }
 }

@@ -30,7 +30,7 @@ import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
 /** A search that finds no room checks every node, so only this many nodes without room are passed over. */
-const MOST_WITHOUT_ROOM = 50
+const MAX_WITHOUT_ROOM = 50
 
 interface Findings {
   drains?: readonly Finding[]
@@ -195,11 +195,11 @@ export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): numb
   )
   if (findings.primaries.size === 0 || node?.mark !== undefined) return 0
   const count =
-    node?.holdsOperator && isReplace(facts.observed) ? MOST_PODS : (findings.primaries.get(name)?.length ?? 0)
-  return count / (MOST_PODS + 1)
+    node?.holdsOperator && isReplace(facts.observed) ? MAX_PODS : (findings.primaries.get(name)?.length ?? 0)
+  return count / (MAX_PODS + 1)
 }
 
-const MOST_PODS = 10_000
+const MAX_PODS = 10_000
 
 /** Returns the turn of each node: lower numbers go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
@@ -223,7 +223,7 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
 export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
   const { scheduling } = facts.observed
   const known = scheduling && findingsOf(scheduling).withoutRoom
-  if (known === undefined || known.has(member.name) || known.size >= MOST_WITHOUT_ROOM) return false
+  if (known === undefined || known.has(member.name) || known.size >= MAX_WITHOUT_ROOM) return false
   if (roomProblem(facts, [member]) !== undefined) known.set(member.name, Turn.WithoutRoom)
   else if (crowdedOut(facts, [member]).length > 0) known.set(member.name, Turn.Doubtful)
   return known.has(member.name)

@@ -19,7 +19,7 @@ import { type BackdatedGaps, backdatedGaps, type PodEvent, subjectKey } from './
 import { longestFirst, secondsOf } from './report-gaps.ts'
 import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkload } from './subjects.ts'
 
-const MOST_NODES = 10
+const MAX_NODES = 10
 
 /** The deletion of a workload may be seen this much later than that of its pods. */
 const CACHE_LAG_MS = 5_000
@@ -35,7 +35,7 @@ class Ledger {
   constructor({ entries }: RunFacts, { items = [], forecast }: GapRecord) {
     this.open = new Map(items.flatMap((gap) => (gap.ongoing ? [[subjectKey(gap), gap]] : [])))
     this.closed = items.filter(({ ongoing }) => !ongoing)
-    this.#nodes = [...entries.keys()].slice(0, MOST_NODES)
+    this.#nodes = [...entries.keys()].slice(0, MAX_NODES)
     this.#forecast = forecast
   }
 

@@ -158,9 +158,9 @@ export function preemptsProtectedPods(facts: RunFacts, going: readonly ClusterNo
 }
 
 /** More than fit on a node by default. The limit keeps a pass short when thousands of pods are pending. */
-const MOST_QUEUED = 250
+const MAX_QUEUED = 250
 
-const queuedPods = memoize(({ pods }: SchedulingFacts) => pods.filter(schedulingFailureOf).slice(0, MOST_QUEUED))
+const queuedPods = memoize(({ pods }: SchedulingFacts) => pods.filter(schedulingFailureOf).slice(0, MAX_QUEUED))
 
 /**
  * The nodes whose pods would have no place once pending pods have taken the replacements. Those pods may be gone by then, so this only

@@ -9,7 +9,7 @@ import { nodeMatches } from '../../placement/node-affinity.ts'
 import { placePods } from '../../placement/place-pods.ts'
 import { untolerated } from '../../placement/taints.ts'
 import type { Note } from '../../plan.ts'
-import { MOST_NAMED } from '../availability/records/interruptions.ts'
+import { MAX_NAMED } from '../availability/records/interruptions.ts'
 import { allWorkloads, podsOfController } from '../availability/workloads.ts'
 import { dataProblem } from '../limits/local-data.ts'
 import { describePreemption, placementRequest, podsWithoutRoom } from '../limits/room.ts'
@@ -59,7 +59,7 @@ function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem |
   const advice = 'add nodes or change those pods; if an autoscaler adds nodes for Pending pods, use --allow-no-room'
   return causes.length === 0
     ? undefined
-    : { reason: NodeReason.NoRoom, message: `${someOf(causes, MOST_NAMED)}: ${advice}` }
+    : { reason: NodeReason.NoRoom, message: `${someOf(causes, MAX_NAMED)}: ${advice}` }
 }
 
 /** With `--replace`, a pod may move more than once, and only its last place counts. */
@@ -90,6 +90,6 @@ function idleWorkloadNotes(facts: RunFacts): Note[] {
       nodeMatches(spec, node) && untolerated(node.spec?.taints, spec.tolerations ?? []) === undefined
     return chosen.some(admits) && !staying.some(admits) ? name : []
   })
-  const message = `these workloads have no pods now, and could only run on the chosen nodes: ${someOf(names, MOST_NAMED)}`
+  const message = `these workloads have no pods now, and could only run on the chosen nodes: ${someOf(names, MAX_NAMED)}`
   return names.length === 0 ? [] : [note(NodeReason.NoRoom, message, 'Warning')]
 }

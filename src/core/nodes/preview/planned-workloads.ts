@@ -12,7 +12,7 @@ import { FINDINGS } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
 import { irreplaceableMembers, whyHeld } from '../availability/blocking-pods.ts'
 import { isFlapping } from '../availability/pod-health.ts'
-import { MOST_NAMED } from '../availability/records/interruptions.ts'
+import { MAX_NAMED } from '../availability/records/interruptions.ts'
 import { lastingRefusal } from '../availability/refusals/refusals.ts'
 import { allWebhooks, intercepts } from '../availability/webhooks.ts'
 import { workloadHealth } from '../availability/workload-health.ts'
@@ -34,7 +34,7 @@ import {
 } from './foreseen-gaps.ts'
 
 const listing = (reason: NodeReason, what: string, names: readonly string[], level?: Note['level']): Note[] =>
-  names.length === 0 ? [] : [note(reason, `${what}: ${someOf([...new Set(names)], MOST_NAMED)}`, level)]
+  names.length === 0 ? [] : [note(reason, `${what}: ${someOf([...new Set(names)], MAX_NAMED)}`, level)]
 
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
@@ -120,7 +120,7 @@ export function* workloadNotes(
       'Warning',
     ),
     ...intolerantNotes(facts, pods),
-    ...starts.toSorted((a, b) => b.level.localeCompare(a.level)).slice(0, MOST_NAMED),
+    ...starts.toSorted((a, b) => b.level.localeCompare(a.level)).slice(0, MAX_NAMED),
     ...listing(DrainPreview, 'the operation does not wait for pods that are not Ready now', alreadyShort(facts)),
     ...listing(
       DrainPreview,

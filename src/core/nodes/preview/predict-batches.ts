@@ -33,12 +33,12 @@ export interface PredictedBatch {
 }
 
 /** A request waits for a plan, and placing this many pods takes 10 to 20 seconds. */
-const MOST_PLACED_PODS = 40_000
+const MAX_PLACED_PODS = 40_000
 
 export function* predictBatches(
   facts: RunFacts,
   { queue, leftOut }: Work,
-  mostPods = MOST_PLACED_PODS,
+  mostPods = MAX_PLACED_PODS,
 ): Steps<PredictedBatch[]> {
   const course: Prediction = {
     cluster: createProjection(facts),

@@ -3,7 +3,7 @@
 import { isDeleting } from '../../../api/resource.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Note } from '../../plan.ts'
-import type { Draft, PoolFacts } from '../facts.ts'
+import type { PartialPlan, PoolFacts } from '../facts.ts'
 import { ceilingField } from '../resolve-options.ts'
 import { placesTaken } from '../snapshots/room.ts'
 import { hasTrial, missingCurrent } from '../target.ts'
@@ -58,11 +58,11 @@ export function endOfPinNotes({ observed: { pool }, history }: PoolFacts): Note[
 }
 
 /** An edit of the gates replaces no member, so a pool without a free place has to wait for a job to use one. */
-export function untestedGates(facts: PoolFacts, draft: Draft): Note | undefined {
+export function untestedGates(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { proof, trial, options, observed } = facts
-  if (!proof.triesGates || trial?.isUntried || hasTrial(facts, draft) || missingCurrent(facts, draft) === 0)
+  if (!proof.triesGates || trial?.isUntried || hasTrial(facts, planned) || missingCurrent(facts, planned) === 0)
     return undefined
-  if (placesTaken(facts, draft) < options.ceiling) return undefined
+  if (placesTaken(facts, planned) < options.ceiling) return undefined
   const message = `no member can try the edited readiness gates, because the pool is at its limit of ${options.ceiling}; use a member, or raise ${ceilingField(observed.pool.spec)}`
   return { reason: Reason.GatesUntested, message, level: 'Info' }
 }

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { driftOf } from '../drift.ts'
 import type { PoolFacts } from '../facts.ts'
 import type { KnownHash, LeaseReports, PoolObserved } from '../observed.ts'
-import type { Proof } from '../proof.ts'
+import type { TemplateProof } from '../proof.ts'
 import { changedPaths, changedSources, changedVersion } from '../spec-change.ts'
 import type { Build, History } from './history.ts'
 import {
@@ -150,7 +150,7 @@ function keptRevisions({ history, withdrawn }: PoolFacts): Revision[] {
 /** Adds what this pass has found out: whether the current revision has worked, and why a pause cannot serve its revision. */
 export function withFindingsOfPass(
   history: History,
-  { hasWorked }: Proof,
+  { hasWorked }: TemplateProof,
   substitute: Substitute | undefined,
 ): History {
   const { pause, revision, revisions } = history

@@ -20,7 +20,7 @@ import type {
   StoredTemplates,
   Template,
 } from '../observed.ts'
-import type { Proof } from '../proof.ts'
+import type { TemplateProof } from '../proof.ts'
 import { withTemplateFields } from '../template-fields.ts'
 import type { History } from './history.ts'
 import { currentRevision, findRevision, isSameBuild, workingRevisions } from './history.ts'
@@ -53,7 +53,7 @@ export interface Substitute {
   readonly template: StoredTemplate
 }
 
-export function substituteOf(observed: PoolObserved, history: History, proof: Proof): Substitute | undefined {
+export function substituteOf(observed: PoolObserved, history: History, proof: TemplateProof): Substitute | undefined {
   const { pool, specHash, templates } = observed
   const fallsBack = hasFallback(pool.spec) && proof.isPending && history.pin === undefined
   const paused = findRevision(history, history.pause?.revision)

@@ -13,7 +13,7 @@ import { currentRevision, hasNewGates, undoTarget, workingRevisions } from './hi
 type Facts = Omit<PoolFacts, 'trial'>
 
 /** Returns undefined once the template has worked. */
-export function trialOf(facts: Facts): Trial | undefined {
+export function revisionTrialOf(facts: Facts): Trial | undefined {
   const { observed, proof, history, members, failures, options } = facts
   if (proof.hasWorked) return undefined
   const { status } = observed.pool

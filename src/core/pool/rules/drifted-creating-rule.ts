@@ -13,8 +13,8 @@ export const driftedCreatingRule: PoolRule = {
   name: 'drifted-creating',
   inBackoff: false,
   unseenWrites: true,
-  apply(facts, draft) {
-    const drifted = remaining(facts.by.creating, draft).filter((member) => member.drifted && !member.fallback)
+  apply(facts, planned) {
+    const drifted = remaining(facts.by.creating, planned).filter((member) => member.drifted && !member.fallback)
     return recycle(drifted, () => ({ reason: 'spec_drift', cause: Reason.DriftedCreating, message: DRIFTED_CREATING }))
   },
 }

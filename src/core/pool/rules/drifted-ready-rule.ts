@@ -12,7 +12,7 @@
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { spend } from '../budget.ts'
-import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { memberNote, oldestFirst, type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
 import { failingIn } from '../proof.ts'
 import { recycle } from '../recycle.ts'
@@ -27,8 +27,8 @@ export const driftedReadyRule: PoolRule = {
   name: 'drifted-ready',
   inBackoff: false,
   unseenWrites: false,
-  apply(facts, draft) {
-    const ready = remaining(facts.by.ready, draft)
+  apply(facts, planned) {
+    const ready = remaining(facts.by.ready, planned)
     const distrust = (member: Member): number =>
       member.specHash && member.specHash === facts.proof.workingSpecHash ? -1 : failingIn(member, facts.now).length
     const candidates = ready
@@ -39,8 +39,8 @@ export const driftedReadyRule: PoolRule = {
     // Their replacement could never become Ready.
     if (facts.unsupported.length > 0) return {}
     // The golden member is the first member of the new template, and their replacements wait for it.
-    if (awaitsSnapshot(facts, draft)) return {}
-    const { allowed, hold } = decideWithProof(facts, draft, candidates.length)
+    if (awaitsSnapshot(facts, planned)) return {}
+    const { allowed, hold } = decideWithProof(facts, planned, candidates.length)
     const cause = { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY } as const
     const { actions, notes } = recycle(candidates.slice(0, allowed), () => cause)
     const next = candidates[allowed]
@@ -67,26 +67,27 @@ interface Decision {
   readonly hold?: { readonly reason: Reason; readonly message: string; readonly level?: 'Debug' }
 }
 
-function decideWithProof(facts: PoolFacts, draft: Draft, wanted: number): Decision {
-  if (!facts.proof.isPending || facts.options.maxRecycling === 0) return decide(facts, draft, wanted)
-  if (needsPlaceForTrial(facts, draft)) return decide(facts, draft, 1)
+function decideWithProof(facts: PoolFacts, planned: PartialPlan, wanted: number): Decision {
+  if (!facts.proof.isPending || facts.options.maxRecycling === 0) return decide(facts, planned, wanted)
+  if (needsPlaceForTrial(facts, planned)) return decide(facts, planned, 1)
   const message = facts.proof.triesGates
     ? 'Holding drift recycle: no member has passed the edited readiness gates'
     : 'Holding drift recycle: no member of the new template is Ready with its addons started'
   return { allowed: 0, hold: { reason: Reason.UpgradeHeld, message } }
 }
 
-function needsPlaceForTrial(facts: PoolFacts, draft: Draft): boolean {
+function needsPlaceForTrial(facts: PoolFacts, planned: PartialPlan): boolean {
   const { by, options, now, fallback } = facts
   // A place is about to come free.
-  if (draft.recycled.size > 0 || by.recycling.some(({ since }) => now - since < options.creatingTimeoutMs)) return false
+  if (planned.recycled.size > 0 || by.recycling.some(({ since }) => now - since < options.creatingTimeoutMs))
+    return false
   // A fallback would take the freed room on the host again, and the pool would churn.
-  if (hasTrial(facts, draft))
+  if (hasTrial(facts, planned))
     return !fallback && by.ready.every(({ drifted }) => drifted) && by.creating.every((one) => one.unschedulable)
-  return missingCurrent(facts, draft) === 0 || placesTaken(facts, draft) >= options.ceiling
+  return missingCurrent(facts, planned) === 0 || placesTaken(facts, planned) >= options.ceiling
 }
 
-function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
+function decide(facts: PoolFacts, planned: PartialPlan, wanted: number): Decision {
   const { options, named, by } = facts
   if (options.maxRecycling === 0) {
     return {
@@ -98,10 +99,10 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
     }
   }
   // A member that a lease names is about to leave Ready, or already has and the cache lags, so it is not available.
-  const available = remaining(by.ready, draft).filter((member) => !named.has(member.uid)).length
-  const recycledNow = [...draft.recycled.values()].filter((reason) => reason === 'spec_drift').length
+  const available = remaining(by.ready, planned).filter((member) => !named.has(member.uid)).length
+  const recycledNow = [...planned.recycled.values()].filter((reason) => reason === 'spec_drift').length
   const inFlight = driftInFlight(facts).length + recycledNow
-  const keep = mustKeepOne(facts, draft) ? 1 : 0
+  const keep = mustKeepOne(facts, planned) ? 1 : 0
   const budget = { available, floor: Math.max(options.floor, keep), limit: options.maxRecycling, inFlight }
   const { allowed, heldBy } = spend(budget, wanted)
   if (heldBy === 'none') return { allowed }
@@ -111,13 +112,13 @@ function decide(facts: PoolFacts, draft: Draft, wanted: number): Decision {
 }
 
 /** Whether a replacement can be created first, in which case the last Ready member has to wait for it. */
-function mustKeepOne({ options, by, members, now }: PoolFacts, draft: Draft): boolean {
+function mustKeepOne({ options, by, members, now }: PoolFacts, planned: PartialPlan): boolean {
   if (options.maxSurge === 0) return false
-  const clean = remaining(by.creating, draft).filter((member) => !member.drifted || member.fallback)
+  const clean = remaining(by.creating, planned).filter((member) => !member.drifted || member.fallback)
   if (clean.some((member) => member.unschedulable)) return false
   // Recycling members will soon free their place under the ceiling, unless their deletion hangs.
   const going = by.recycling.filter((member) => now - member.since <= options.creatingTimeoutMs)
-  const leaving = going.length + draft.recycled.size
+  const leaving = going.length + planned.recycled.size
   return clean.length > 0 || members.length - leaving < options.ceiling
 }
 

@@ -1,7 +1,7 @@
 /** Creates members from the revision of a fallback or a pause. It runs after rule 6, so the member that tries the new template gets its place first. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
-import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import { missingMembers, placesTaken } from '../snapshots/room.ts'
 import { missingCurrent } from '../target.ts'
 import { createMembers } from './scale-up-rule.ts'
@@ -10,16 +10,16 @@ export const fallbackRule: PoolRule = {
   name: 'fallback',
   inBackoff: true,
   unseenWrites: false,
-  apply(facts, draft) {
+  apply(facts, planned) {
     const { fallback, now, options } = facts
     if (fallback === undefined) return {}
     const { nextAttemptAt = now } = fallback.failures
     if (now < nextAttemptAt) return { wakeAt: [nextAttemptAt] }
-    const count = Math.min(missingMembers(facts, draft), roomFor(facts, draft))
+    const count = Math.min(missingMembers(facts, planned), roomFor(facts, planned))
     if (count <= 0) return {}
     const message = `Creating ${plural(count, 'member')} from revision ${fallback.revision} (${fallback.template.hash})`
     return {
-      actions: createMembers(facts, draft, count, fallback.template),
+      actions: createMembers(facts, planned, count, fallback.template),
       notes: [{ reason: Reason.FallingBack, message, level: 'Info' }],
       wakeAt: [now + options.creatingTimeoutMs + 1],
     }
@@ -27,13 +27,13 @@ export const fallbackRule: PoolRule = {
 }
 
 /** The trial counts against the ceiling only. It may hang for minutes, or ask for more than the host has. */
-function roomFor(facts: PoolFacts, draft: Draft): number {
+function roomFor(facts: PoolFacts, planned: PartialPlan): number {
   const { by, options, queueDepth } = facts
-  const creating = remaining(by.creating, draft).filter(({ fallback }) => fallback)
+  const creating = remaining(by.creating, planned).filter(({ fallback }) => fallback)
   if (creating.some(({ unschedulable }) => unschedulable)) return 0
-  const created = draft.actions.filter((action) => action.kind === 'CreateInstance' && !action.origin?.golden).length
+  const created = planned.actions.filter((action) => action.kind === 'CreateInstance' && !action.origin?.golden).length
   // During its backoff the trial keeps its place, unless a lease needs it. Otherwise each attempt would cost an old member.
-  const reserved = created === 0 && missingCurrent(facts, draft) > 0 && queueDepth === 0 ? 1 : 0
-  const free = options.ceiling - placesTaken(facts, draft) - created - reserved
+  const reserved = created === 0 && missingCurrent(facts, planned) > 0 && queueDepth === 0 ? 1 : 0
+  const free = options.ceiling - placesTaken(facts, planned) - created - reserved
   return Math.min(free, options.maxConcurrentCreates - creating.length)
 }

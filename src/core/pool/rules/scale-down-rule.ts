@@ -8,7 +8,7 @@
  * has failed may last for days, so the pool shrinks meanwhile. The exception is `maxRecycling: 0`, which keeps every outdated member.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { type Draft, type PoolFacts, type PoolRule, type RuleOutcome, remaining } from '../facts.ts'
+import { type PartialPlan, type PoolFacts, type PoolRule, type RuleOutcome, remaining } from '../facts.ts'
 import { isOfCurrentRevision, type Member } from '../member.ts'
 import { recycle } from '../recycle.ts'
 import { currentRevision } from '../revisions/history.ts'
@@ -19,31 +19,31 @@ export const scaleDownRule: PoolRule = {
   name: 'scale-down',
   inBackoff: true,
   unseenWrites: false,
-  apply(facts, draft) {
+  apply(facts, planned) {
     const { observed, by, withdrawn, proof, fallback } = facts
     // Drift cannot be ruled out while the template is unknown.
     const mayHaveOutdated = observed.specHash.state !== 'known' || by.ready.some((member) => member.drifted)
     const isMixed = mayHaveOutdated || withdrawn.length > 0 || proof.triesGates || fallback !== undefined
     if (isMixed && isHalted(facts))
-      return mayHaveOutdated && observed.pool.spec.upgradePolicy?.maxRecycling === 0 ? {} : shrinkHalted(facts, draft)
-    return mayHaveOutdated || inBackoff(facts) ? {} : shrink(facts, draft)
+      return mayHaveOutdated && observed.pool.spec.upgradePolicy?.maxRecycling === 0 ? {} : shrinkHalted(facts, planned)
+    return mayHaveOutdated || inBackoff(facts) ? {} : shrink(facts, planned)
   },
 }
 
 const isHalted = ({ history, proof, trial }: PoolFacts): boolean =>
   history.pause !== undefined || (trial?.isUpgrade === true && (proof.isPending || trial.failure !== undefined))
 
-const freeMembers = ({ by, claimed }: PoolFacts, draft: Draft): Member[] =>
-  remaining(by.ready, draft).filter((member) => !claimed.has(member.uid))
+const freeMembers = ({ by, claimed }: PoolFacts, planned: PartialPlan): Member[] =>
+  remaining(by.ready, planned).filter((member) => !claimed.has(member.uid))
 
 const longestIdleFirst = (left: Member, right: Member): number =>
   left.idleSince - right.idleSince || left.index - right.index
 
-function shrink(facts: PoolFacts, draft: Draft): RuleOutcome {
+function shrink(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const { options, observed, history } = facts
   const { upgrade } = observed.pool.status ?? {}
-  const needed = targetOf(facts, draft).total
-  const free = freeMembers(facts, draft).sort(longestIdleFirst)
+  const needed = targetOf(facts, planned).total
+  const free = freeMembers(facts, planned).sort(longestIdleFirst)
   // An edit of the gates replaces no member, so the extra member that has tried them is the one that goes.
   const gates = currentRevision(history)?.gates
   if (upgrade !== undefined) free.sort((left, right) => Number(right.gates === gates) - Number(left.gates === gates))
@@ -52,18 +52,18 @@ function shrink(facts: PoolFacts, draft: Draft): RuleOutcome {
     upgrade === undefined ? 0 : Math.max(options.maxSurge, Number(upgrade.oldHash === undefined && options.warm > 0))
   const { gone, wakeAt } = dueMembers(facts, free.slice(0, Math.max(0, surplus)), atOnce)
   const cause = upgrade === undefined ? Reason.ScalingDown : Reason.SurgeSurplus
-  return { ...remove([...gone, ...surplusBlocked(facts, draft, surplus)], cause, free.length, needed), wakeAt }
+  return { ...remove([...gone, ...surplusBlocked(facts, planned, surplus)], cause, free.length, needed), wakeAt }
 }
 
 /**
  * Withdrawn members go first, and those of the last template that worked go last. One member of the new revision is kept apart and is not
  * counted: otherwise a small pool would give up its last working member for one that does not work.
  */
-function shrinkHalted(facts: PoolFacts, draft: Draft): RuleOutcome {
+function shrinkHalted(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const { options, withdrawn, proof, observed, trial } = facts
-  const { total, surge, warm, queue, demand } = targetOf(facts, draft)
-  const free = freeMembers(facts, draft)
-  const idle = [...remaining(withdrawn, draft), ...free]
+  const { total, surge, warm, queue, demand } = targetOf(facts, planned)
+  const free = freeMembers(facts, planned)
+  const idle = [...remaining(withdrawn, planned), ...free]
   const isKnown = observed.specHash.state === 'known'
   const isTrial = (member: Member): boolean =>
     isKnown && isOfCurrentRevision(member) && (!proof.hasWorked || withdrawn.includes(member))
@@ -94,8 +94,8 @@ function dueMembers(
   return { gone, wakeAt: surplus.map(due).filter(Number.isFinite) }
 }
 
-function surplusBlocked({ by }: PoolFacts, draft: Draft, surplusOfReady: number): Member[] {
-  const blocked = remaining(by.creating, draft).filter((member) => member.unschedulable)
-  const creating = remaining(by.creating, draft).length
+function surplusBlocked({ by }: PoolFacts, planned: PartialPlan, surplusOfReady: number): Member[] {
+  const blocked = remaining(by.creating, planned).filter((member) => member.unschedulable)
+  const creating = remaining(by.creating, planned).length
   return blocked.slice(0, Math.max(0, Math.min(blocked.length, surplusOfReady + creating)))
 }

@@ -11,7 +11,7 @@ import { plural } from '../../../base/plural.ts'
 import type { Origin } from '../../instance/instance-status.ts'
 import type { Note } from '../../plan.ts'
 import type { PoolAction } from '../action.ts'
-import { type Draft, highestIndex, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
+import { highestIndex, type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { UsableTemplate } from '../observed.ts'
 import { awaitsSnapshot, placesTaken, unservedLeases } from '../snapshots/room.ts'
 import { missingCurrent, type Target, targetOf } from '../target.ts'
@@ -20,13 +20,13 @@ export const scaleUpRule: PoolRule = {
   name: 'scale-up',
   inBackoff: false,
   unseenWrites: false,
-  apply(facts, draft) {
-    const missing = missingCurrent(facts, draft)
+  apply(facts, planned) {
+    const missing = missingCurrent(facts, planned)
     if (missing <= 0) return {}
-    const limit = limits(facts, draft, missing).reduce((least, next) => (next.room < least.room ? next : least))
-    const actions = creates(facts, draft, Math.max(0, Math.min(missing, limit.room)))
+    const limit = limits(facts, planned, missing).reduce((least, next) => (next.room < least.room ? next : least))
+    const actions = creates(facts, planned, Math.max(0, Math.min(missing, limit.room)))
     const notes = actions.length < missing ? [held(limit, missing - actions.length)] : []
-    if (actions.length > 0) notes.unshift(whyCreated(facts, targetOf(facts, draft), actions.length))
+    if (actions.length > 0) notes.unshift(whyCreated(facts, targetOf(facts, planned), actions.length))
     return { actions, notes, wakeAt: actions.length > 0 ? [facts.now + facts.options.creatingTimeoutMs + 1] : [] }
   },
 }
@@ -39,10 +39,10 @@ interface Limit {
 }
 
 /** Returns the limits on the creates of this pass. If two are equal, the first one is reported. */
-function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Limit[]] {
+function limits(facts: PoolFacts, planned: PartialPlan, missing: number): [Limit, ...Limit[]] {
   const { observed, options, by, unsupported } = facts
-  const taken = placesTaken(facts, draft)
-  const creating = remaining(by.creating, draft).filter(({ fallback }) => !fallback)
+  const taken = placesTaken(facts, planned)
+  const creating = remaining(by.creating, planned).filter(({ fallback }) => !fallback)
   const known = observed.specHash.state === 'known'
   const template = known ? Reason.Unsupported : Reason.BootstrapUnreadable
   const full = creating.some((member) => member.unschedulable)
@@ -66,7 +66,7 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
       level: 'Info',
     },
     {
-      room: awaitsSnapshot(facts, draft) ? unservedLeases(facts, draft) : missing,
+      room: awaitsSnapshot(facts, planned) ? unservedLeases(facts, planned) : missing,
       reason: Reason.SnapshotSaving,
       why: 'members that no lease waits for are restored from the snapshot once it is saved',
       level: 'Debug',
@@ -80,8 +80,8 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
   ]
 }
 
-const creates = (facts: PoolFacts, draft: Draft, count: number): PoolAction[] =>
-  createMembers(facts, draft, count, restoredOrigin(facts))
+const creates = (facts: PoolFacts, planned: PartialPlan, count: number): PoolAction[] =>
+  createMembers(facts, planned, count, restoredOrigin(facts))
 
 /** Untested gates are tried without the snapshot, because the failure of a restored member would count against the snapshot. */
 export function restoredOrigin({ snapshots: { usable }, proof }: PoolFacts): Origin | undefined {
@@ -92,14 +92,14 @@ export function restoredOrigin({ snapshots: { usable }, proof }: PoolFacts): Ori
 /** Members have the current template, unless `from` is a stored one. */
 export function createMembers(
   facts: PoolFacts,
-  draft: Draft,
+  planned: PartialPlan,
   count: number,
   from: Origin | UsableTemplate | undefined,
 ): PoolAction[] {
   const { pool } = facts.observed
   const [specHash, origin] = from && 'hash' in from ? [from] : [facts.observed.specHash, from]
   if (specHash.state === 'unreadable') return []
-  const highest = highestIndex(facts, draft)
+  const highest = highestIndex(facts, planned)
   return Array.from({ length: count }, (_unused, offset) => {
     const index = highest + 1 + offset
     const name = instanceName(pool.metadata.name, index)

@@ -11,9 +11,9 @@ export const stuckCreatingRule: PoolRule = {
   name: 'stuck-creating',
   inBackoff: true,
   unseenWrites: true,
-  apply(facts, draft) {
+  apply(facts, planned) {
     const { options, now } = facts
-    const creating = remaining(facts.by.creating, draft)
+    const creating = remaining(facts.by.creating, planned)
     const stuck = creating.filter((member) => isStuckCreating(member, options, now))
 
     const recycled = recycle(stuck, (member) => ({

@@ -7,8 +7,8 @@ export const unhealthyRule: PoolRule = {
   name: 'unhealthy',
   inBackoff: true,
   unseenWrites: true,
-  apply(facts, draft) {
-    return recycle(remaining(facts.by.unhealthy, draft), (member) => ({
+  apply(facts, planned) {
+    return recycle(remaining(facts.by.unhealthy, planned), (member) => ({
       reason: 'unhealthy',
       cause: Reason.UnhealthyMember,
       message: `${member.failed ? 'creation failed' : 'unhealthy'}: recycling${member.message ? ` (${member.message})` : ''}`,

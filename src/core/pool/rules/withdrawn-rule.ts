@@ -4,7 +4,7 @@
  */
 
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import type { Draft, PoolFacts, PoolRule } from '../facts.ts'
+import type { PartialPlan, PoolFacts, PoolRule } from '../facts.ts'
 import { remaining } from '../facts.ts'
 import { recycle } from '../recycle.ts'
 import { whyWithdrawn } from '../revisions/history.ts'
@@ -14,13 +14,14 @@ export const withdrawnRule: PoolRule = {
   name: 'withdrawn',
   inBackoff: true,
   unseenWrites: false,
-  apply(facts, draft) {
-    const idle = remaining([...facts.by.creating, ...facts.withdrawn], draft)
+  apply(facts, planned) {
+    const idle = remaining([...facts.by.creating, ...facts.withdrawn], planned)
     const { undone = [], paused = [] } = Object.groupBy(
       idle,
       (member) => whyWithdrawn(facts.history, member) ?? 'offered',
     )
-    const inTheWay = paused.length === 0 ? [] : paused.slice(0, Math.max(0, placesNeeded(facts, draft) - undone.length))
+    const inTheWay =
+      paused.length === 0 ? [] : paused.slice(0, Math.max(0, placesNeeded(facts, planned) - undone.length))
     return recycle([...undone, ...inTheWay], (member) => ({
       reason: 'spec_drift',
       cause: Reason.Withdrawn,
@@ -31,11 +32,11 @@ export const withdrawnRule: PoolRule = {
   },
 }
 
-function placesNeeded(facts: PoolFacts, draft: Draft): number {
+function placesNeeded(facts: PoolFacts, planned: PartialPlan): number {
   const { by, options, now, history } = facts
   const leaving =
-    by.recycling.filter(({ since }) => now - since < options.creatingTimeoutMs).length + draft.recycled.size
-  const overLimit = placesTaken(facts, draft) + missingMembers(facts, draft) - options.ceiling
+    by.recycling.filter(({ since }) => now - since < options.creatingTimeoutMs).length + planned.recycled.size
+  const overLimit = placesTaken(facts, planned) + missingMembers(facts, planned) - options.ceiling
   const withoutRoom = by.creating.filter((one) => one.unschedulable && !whyWithdrawn(history, one)).length
   return Math.max(overLimit, withoutRoom) - leaving
 }

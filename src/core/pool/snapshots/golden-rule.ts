@@ -4,7 +4,14 @@
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../../instance/instance-status.ts'
-import { awaitsResume, type Draft, memberNote, type PoolFacts, type PoolRule, type RuleOutcome } from '../facts.ts'
+import {
+  awaitsResume,
+  memberNote,
+  type PartialPlan,
+  type PoolFacts,
+  type PoolRule,
+  type RuleOutcome,
+} from '../facts.ts'
 import { recycle } from '../recycle.ts'
 import { createMembers } from '../rules/scale-up-rule.ts'
 import { type Golden, isCurrent, isStaying } from './gather.ts'
@@ -14,14 +21,14 @@ export const goldenRule: PoolRule = {
   name: 'golden',
   inBackoff: true,
   unseenWrites: false,
-  apply(facts, draft) {
+  apply(facts, planned) {
     const { goldens, failures, usable, coming, settings } = facts.snapshots
     if (settings === undefined && goldens.length === 0) return {}
     const removals = goldens.filter(isStaying).flatMap((golden) => {
-      const why = whyRemoved(golden, facts, draft)
+      const why = whyRemoved(golden, facts, planned)
       return why === undefined ? [] : [recycle([golden], () => ({ reason: 'snapshot', ...why }))]
     })
-    const outcomes = [...removals, createGolden(facts, draft)]
+    const outcomes = [...removals, createGolden(facts, planned)]
     const failed = failures.fresh.map(({ member, message }) =>
       memberNote(member, { reason: Reason.SnapshotFailed, message, level: 'Warning' }),
     )
@@ -39,20 +46,20 @@ interface Removal {
   readonly message: string
 }
 
-function whyRemoved(golden: Golden, facts: PoolFacts, draft: Draft): Removal | undefined {
+function whyRemoved(golden: Golden, facts: PoolFacts, planned: PartialPlan): Removal | undefined {
   const { failures, usable, coming } = facts.snapshots
   if (failures.uids.has(golden.uid))
     return { cause: Reason.SnapshotFailed, message: 'The snapshot could not be saved or restored: removing it' }
-  if (golden === coming && isInTheWay(facts, draft))
+  if (golden === coming && isInTheWay(facts, planned))
     return { cause: Reason.SnapshotNoRoom, message: 'The pool needs the place of the golden member: recycling' }
   if (golden === usable || golden === coming || isBeingRead(golden, facts)) return undefined
   return { cause: Reason.SnapshotObsolete, message: `${whyObsolete(golden, facts)}: removing the snapshot` }
 }
 
 /** A lease does not wait for a recycling member to make room. */
-const isInTheWay = (facts: PoolFacts, draft: Draft): boolean =>
-  !hasSpareRoom(facts, draft) ||
-  unservedLeases(facts, draft) > Math.max(0, facts.options.ceiling - placesTaken(facts, draft))
+const isInTheWay = (facts: PoolFacts, planned: PartialPlan): boolean =>
+  !hasSpareRoom(facts, planned) ||
+  unservedLeases(facts, planned) > Math.max(0, facts.options.ceiling - placesTaken(facts, planned))
 
 const isBeingRead = ({ uid }: Golden, { by }: PoolFacts): boolean =>
   by.creating.some(({ restore }) => restore?.from.uid === uid && restore.restoredAt === undefined)
@@ -73,21 +80,21 @@ export function needsGolden(facts: PoolFacts): boolean {
 }
 
 /** Returns undefined unless a golden member is needed and may be created now. */
-export function goldenOrigin(facts: PoolFacts, draft: Draft): Origin | undefined {
+export function goldenOrigin(facts: PoolFacts, planned: PartialPlan): Origin | undefined {
   const { snapshots, failures, unsupported, options, now } = facts
   const { settings } = snapshots
   // A template whose members fail would make a golden member fail too.
   const mayTry =
     failures.consecutive === 0 && unsupported.length === 0 && now >= (snapshots.failures.nextAttemptAt ?? 0)
-  if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, draft)) return undefined
-  const isFull = placesTaken(facts, draft) + missingMembers(facts, draft) >= options.ceiling
-  return isFull || createsGolden(draft) ? undefined : { golden: { settings } }
+  if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, planned)) return undefined
+  const isFull = placesTaken(facts, planned) + missingMembers(facts, planned) >= options.ceiling
+  return isFull || createsGolden(planned) ? undefined : { golden: { settings } }
 }
 
-function createGolden(facts: PoolFacts, draft: Draft): RuleOutcome {
-  const origin = goldenOrigin(facts, draft)
+function createGolden(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
+  const origin = goldenOrigin(facts, planned)
   if (origin === undefined) return {}
-  const actions = createMembers(facts, draft, 1, origin)
+  const actions = createMembers(facts, planned, 1, origin)
   const message = 'Creating a golden member for a snapshot of the template'
   return { actions, notes: actions.map(() => ({ reason: Reason.SnapshotSaving, message, level: 'Info' })) }
 }

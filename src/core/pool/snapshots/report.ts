@@ -6,7 +6,7 @@ import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
 import type { Note } from '../../plan.ts'
-import type { Draft, PoolFacts } from '../facts.ts'
+import type { PartialPlan, PoolFacts } from '../facts.ts'
 import type { Member } from '../member.ts'
 import type { PoolObserved } from '../observed.ts'
 import { ceilingField } from '../resolve-options.ts'
@@ -22,13 +22,13 @@ export function snapshotsIgnored({ pool: { spec }, capabilities }: PoolObserved)
   ]
 }
 
-export function snapshotStatus(facts: PoolFacts, draft: Draft): SnapshotStatus | undefined {
+export function snapshotStatus(facts: PoolFacts, planned: PartialPlan): SnapshotStatus | undefined {
   const { settings, usable, failures, request } = facts.snapshots
   if (settings === undefined) return undefined
   const normal = usable ? `members are restored from the snapshot of ${usable.name}` : 'there is no snapshot yet'
   const timestamp = (at: number | undefined) => (at === undefined ? undefined : formatTimestamp(at))
   return omitUndefined({
-    message: snapshotNotice(facts, draft)?.message ?? normal,
+    message: snapshotNotice(facts, planned)?.message ?? normal,
     savedAt: timestamp(usable?.savedAt),
     ...figures(facts),
     failures: failures.total,
@@ -57,12 +57,12 @@ function figures({ members, snapshots, observed }: PoolFacts): Pick<SnapshotStat
   })
 }
 
-export function snapshotNotice(facts: PoolFacts, draft: Draft): Note | undefined {
+export function snapshotNotice(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   if (facts.snapshots.settings === undefined) return undefined
-  return obstacle(facts, draft) ?? progress(facts)
+  return obstacle(facts, planned) ?? progress(facts)
 }
 
-function obstacle(facts: PoolFacts, draft: Draft): Note | undefined {
+function obstacle(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { usable, failures } = facts.snapshots
   const meanwhile = usable
     ? `members are restored from the snapshot of ${usable.name}`
@@ -72,7 +72,7 @@ function obstacle(facts: PoolFacts, draft: Draft): Note | undefined {
     const message = `${meanwhile} after ${plural(failures.consecutive, 'snapshot failure')} in a row: ${lastFailure(facts)}${howToRequest(facts)}`
     return { reason: Reason.SnapshotFailed, message, level: 'Warning' }
   }
-  if (isDue && !hasSpareRoom(facts, draft)) {
+  if (isDue && !hasSpareRoom(facts, planned)) {
     const message = `there is no room for a golden member, so ${meanwhile}; raise ${ceilingField(facts.observed.pool.spec)} above ${facts.options.ceiling}`
     return { reason: Reason.SnapshotNoRoom, message, level: 'Warning' }
   }

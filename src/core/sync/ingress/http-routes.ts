@@ -14,7 +14,7 @@ import type { IngressSettings } from '../settings.ts'
 import { CLASS_ANNOTATION } from './refusals.ts'
 
 /** The most that the Gateway API allows in one route. */
-const MOST_RULES = 16
+const MAX_RULES = 16
 
 export interface ObservedRoutes {
   readonly place: HostPlace
@@ -38,13 +38,13 @@ export function planRoutes(guest: Ingress, { place, settings, services, routes =
   const parentRefs = [{ group: HTTP_ROUTES.group, kind: 'Gateway', ...settings.gateway }]
   const wanted = [...Map.groupBy(guest.spec?.rules ?? [], ({ host }) => host)].flatMap(([host, ofHost]) => {
     const rules = ofHost.flatMap(({ http }) => http?.paths ?? []).map((path) => ruleOf(guest, path, services))
-    return Array.from({ length: Math.ceil(rules.length / MOST_RULES) }, (_, part) => ({
+    return Array.from({ length: Math.ceil(rules.length / MAX_RULES) }, (_, part) => ({
       metadata: {
         ...own,
         name: hashedName(guest.metadata.name.slice(0, 40), `${own.name}/${host}/${part}`),
         annotations,
       },
-      spec: { parentRefs, hostnames: [host], rules: rules.slice(part * MOST_RULES, (part + 1) * MOST_RULES) },
+      spec: { parentRefs, hostnames: [host], rules: rules.slice(part * MAX_RULES, (part + 1) * MAX_RULES) },
     }))
   })
   const storedAs = (name: string) => routes.find(({ metadata }) => metadata.name === name)

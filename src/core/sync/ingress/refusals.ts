@@ -48,7 +48,7 @@ function compiles(path: string): boolean {
 const mayBePattern = ({ annotations = {}, allowedAnnotations = [] }: IngressSettings): boolean =>
   [...Object.keys(annotations), ...allowedAnnotations].some((key) => REGEX_ANNOTATION.test(key))
 
-const LONGEST_LABEL = 63
+const MAX_LABEL_LENGTH = 63
 
 export const pathsOf = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
 
@@ -63,9 +63,9 @@ export function refusalsOf(ingress: Ingress, services: readonly Service[], setti
       (list) => `It may not serve ${list}. Use the host ${host}, or PREFIX-${host}.`,
     ],
     [
-      hosts.filter((one) => isOwnHost(one, host) && one.indexOf('.') > LONGEST_LABEL),
+      hosts.filter((one) => isOwnHost(one, host) && one.indexOf('.') > MAX_LABEL_LENGTH),
       (list) =>
-        `DNS cannot resolve ${list}. Use a prefix of at most ${LONGEST_LABEL - 1 - host.indexOf('.')} characters.`,
+        `DNS cannot resolve ${list}. Use a prefix of at most ${MAX_LABEL_LENGTH - 1 - host.indexOf('.')} characters.`,
     ],
     [ingress.spec?.defaultBackend ? [host] : [], (own) => `It may not have a defaultBackend. Add a rule for ${own}.`],
     [

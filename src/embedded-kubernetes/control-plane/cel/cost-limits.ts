@@ -14,7 +14,7 @@ interface Expense {
 }
 
 /** If the total exceeds the limit, at most this many expressions are reported, each costing at least `WORTH_NAMING`. */
-const MOST_EXPENSIVE = 4
+const MAX_REPORTED_EXPRESSIONS = 4
 const WORTH_NAMING = SCHEMA_LIMIT / 100
 
 /** Adds up what the expressions of one schema cost. */
@@ -40,7 +40,7 @@ export class CostBudget {
   /** Checks the total cost. `path` is the path of the schema. */
   total(path: string): FieldError[] {
     if (this.#total <= SCHEMA_LIMIT) return []
-    const worst = this.#expensive.toSorted((left, right) => right.cost - left.cost).slice(0, MOST_EXPENSIVE)
+    const worst = this.#expensive.toSorted((left, right) => right.cost - left.cost).slice(0, MAX_REPORTED_EXPRESSIONS)
     const share = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema'
     const whole = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema'
     return [

@@ -12,7 +12,7 @@ import { textOf, unavailable } from './relay.ts'
 
 const CHECK_EVERY_MS = 2000
 const CHECK_TIMEOUT_MS = 5000
-const LONGEST_DISCOVERY = 1 << 20
+const MAX_DISCOVERY_BYTES = 1 << 20
 const OWN_USER: UserInfo = { name: 'system:kube-aggregator', groups: [MASTERS_GROUP] }
 
 const isRemote = (apiService: StoredObject): boolean => textAt(apiService, 'spec.service.name') !== ''
@@ -109,7 +109,7 @@ export class Aggregator {
     const [group, version] = [textAt(apiService, 'spec.group'), textAt(apiService, 'spec.version')]
     const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
     const answer = await fetchFrom(this.#destination(apiService, `/apis/${group}/${version}`, OWN_USER), signal)
-    const text = await textOf(answer, LONGEST_DISCOVERY)
+    const text = await textOf(answer, MAX_DISCOVERY_BYTES)
     if (answer.statusCode !== 200) throw new Error(`bad status ${answer.statusCode}`)
     return definitionsOf({ group, version }, listAt(JSON.parse(text), 'resources'))
   }

@@ -18,7 +18,7 @@ const STREAMS = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' 
 const REASONS: Readonly<Record<number, string>> = { 400: 'BadRequest', 403: 'Forbidden', 404: 'NotFound' }
 /** A kubelet refuses the media types that clients ask an API server for. */
 const WITHHELD = /^(impersonate-|proxy-|accept$)/
-const LONGEST_REFUSAL = 50_000
+const MAX_REFUSAL_LENGTH = 50_000
 
 /** @throws ApiError 400, 403, 503, or what the kubelet answers */
 export async function relayToKubelet(
@@ -91,5 +91,5 @@ function containerOf({ metadata, spec }: StoredObject, wanted: string): string {
 
 async function refusalOf(answer: IncomingMessage): Promise<ApiError> {
   const status = answer.statusCode ?? 500
-  return new ApiError(status, REASONS[status] ?? 'InternalError', await textOf(answer, LONGEST_REFUSAL))
+  return new ApiError(status, REASONS[status] ?? 'InternalError', await textOf(answer, MAX_REFUSAL_LENGTH))
 }

@@ -79,10 +79,10 @@ export class ControllerWrites {
 
 /** A mutated object must be as valid as any other, and must stay the same object. @throws ApiError 422 */
 function* checked(definition: ResourceDefinition, mutated: StoredObject, old: StoredObject): Steps<StoredObject> {
-  const draft = { meta: mutated.metadata, fields: {}, errors: [] }
+  const incoming = { meta: mutated.metadata, fields: {}, errors: [] }
   const { name, namespace, uid } = old.metadata
   const object = { ...mutated, metadata: { ...mutated.metadata, name, uid, ...(namespace && { namespace }) } }
-  const errors = yield* validateChange(definition, { target: 'object', draft, object, old })
+  const errors = yield* validateChange(definition, { target: 'object', incoming, object, old })
   if (errors.length > 0) throw invalid(definition, name, errors)
   return object
 }

@@ -31,7 +31,7 @@ const CLOSE_ARRAY = 0x5d
 
 const CHARACTERS_PER_STEP = 32 * 1024
 /** No more than this many are reported to the client. */
-const MOST_DUPLICATES = 100
+const MAX_DUPLICATES = 100
 
 /** @throws ApiError 400 when the text nests too deep */
 export function scanJson(text: string): Steps<ScannedJson> {
@@ -103,7 +103,7 @@ class Scan {
     level.at = nameOf(this.#text.slice(start + 1, end))
     const first = level.names.get(level.at)
     if (first === undefined) level.names.set(level.at, start)
-    else if (this.#repeated.size < MOST_DUPLICATES && !this.#repeated.has(first)) this.#duplicate(first, start)
+    else if (this.#repeated.size < MAX_DUPLICATES && !this.#repeated.has(first)) this.#duplicate(first, start)
   }
 
   #duplicate(first: number, position: number): void {

@@ -13,7 +13,7 @@ const WIRE_FIXED64 = 1
 export const WIRE_BYTES = 2
 const WIRE_FIXED32 = 5
 
-const LONGEST_VARINT = 10
+const MAX_VARINT_LENGTH = 10
 
 export class WireReader {
   readonly #bytes: Buffer
@@ -58,7 +58,7 @@ export class WireReader {
 
   #longVarint(low: number): bigint {
     let result = BigInt(low)
-    for (let index = 4; index < LONGEST_VARINT; index++) {
+    for (let index = 4; index < MAX_VARINT_LENGTH; index++) {
       const byte = this.#byte()
       result |= BigInt(byte & 127) << BigInt(7 * index)
       if (byte < 128) return BigInt.asIntN(64, result)

@@ -2,12 +2,17 @@
 import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { keyOf } from '../store/entry.ts'
-import type { Draft } from './decode-object.ts'
+import type { DecodedObject } from './decode-object.ts'
 import { etcdPrefix, needsRevisionOnUpdate } from './kind-traits.ts'
 import type { ResourceDefinition, StoredMeta } from './resource-definition.ts'
 
-export function checkIdentity(definition: ResourceDefinition, draft: Draft, old: StoredMeta, isPatch: boolean): void {
-  const { name, uid, resourceVersion } = draft.meta
+export function checkIdentity(
+  definition: ResourceDefinition,
+  incoming: DecodedObject,
+  old: StoredMeta,
+  isPatch: boolean,
+): void {
+  const { name, uid, resourceVersion } = incoming.meta
   checkName(name, old.name, isPatch)
   if (uid !== undefined && uid !== old.uid && !isPatch) throw wrongUid(definition, uid, old)
   if (resourceVersion !== undefined && !/^\d+$/.test(resourceVersion)) {

@@ -15,7 +15,7 @@ import { validateStatusUpdate, validateUpdate } from '../schema/validate-update.
 import { keyOf } from '../store/entry.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE } from './crd-conditions.ts'
-import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'
+import { cannotBeHandled, type DecodedObject, decodeObject, fillDefaults } from './decode-object.ts'
 import { isNewEvent } from './event-versions.ts'
 import { FieldFindings } from './field-findings.ts'
 import { sentOwners, setOwners } from './field-owners.ts'
@@ -42,17 +42,17 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   const namespace = placeInNamespace(request, sent.meta)
   if (namespace !== undefined) admitToNamespace(core, definition, namespace, sent.meta.name ?? '')
   refuseWhileTerminating(core, definition, sent.meta.name)
-  const { draft, object } = yield* prepareObject(core, request, { draft: sent, body, namespace })
+  const { incoming, object } = yield* prepareObject(core, request, { incoming: sent, body, namespace })
   const errors = [
     ...(yield* step(validateMetadata(definition, object.metadata))),
     ...validateDeletionFinalizers(object),
-    ...withDecodingErrors(draft, yield* validateObject(definition, object)),
+    ...withDecodingErrors(incoming, yield* validateObject(definition, object)),
     ...errorsOf(definition.strategy?.validateCreate, object),
   ]
   if (errors.length > 0)
     throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
   // In kube-apiserver the storage layer rejects this, so a dry run succeeds.
-  if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
+  if (incoming.meta.resourceVersion !== undefined && !request.dryRun) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
   const commit = yield* admitValid(core, request, object)
@@ -63,9 +63,9 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
 }
 
 /** If both the schema and the strategy report the same field, the strategy's message is the better one. */
-export function withDecodingErrors(draft: Draft, errors: readonly FieldError[]): FieldError[] {
+export function withDecodingErrors(incoming: DecodedObject, errors: readonly FieldError[]): FieldError[] {
   const named = new Set(errors.map(({ field }) => field))
-  return [...draft.errors.filter(({ field }) => !named.has(field)), ...errors]
+  return [...incoming.errors.filter(({ field }) => !named.has(field)), ...errors]
 }
 
 /** Instances of a CRD that is being deleted cannot be created any more. */
@@ -79,26 +79,26 @@ function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition,
 }
 
 interface NewObject {
-  readonly draft: Draft
+  readonly incoming: DecodedObject
   readonly body: unknown
   readonly namespace: string | undefined
 }
 
 export interface Prepared {
-  readonly draft: Draft
+  readonly incoming: DecodedObject
   readonly object: StoredObject
 }
 
 function* prepareObject(
   core: WriteCore,
   request: WriteRequest,
-  { draft, body, namespace }: NewObject,
+  { incoming, body, namespace }: NewObject,
 ): Steps<Prepared> {
   const { definition, owners } = request
-  const first = defaulted(core, definition, draft, namespace)
+  const first = defaulted(core, definition, incoming, namespace)
   yield
   if (owners !== undefined) setOwners(first, yield* owners({ next: first, sent: sentOwners(body) }))
-  const prepared = yield* mutate(core, request, { draft, object: first })
+  const prepared = yield* mutate(core, request, { incoming, object: first })
   // The client owns defaulted fields; fields that admission or the server adds have no owner.
   if (definition.strategy?.prepareForCreate === undefined) return prepared
   definition.strategy.prepareForCreate(prepared.object)
@@ -109,14 +109,14 @@ function* prepareObject(
 function defaulted(
   core: WriteCore,
   definition: ResourceDefinition,
-  draft: Draft,
+  incoming: DecodedObject,
   namespace: string | undefined,
 ): StoredObject {
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
     kind: definition.kind,
-    metadata: newMeta(core, definition, draft, namespace),
-    ...draft.fields,
+    metadata: newMeta(core, definition, incoming, namespace),
+    ...incoming.fields,
   }
   if (definition.subresources.status === true && !keepsStatusOnCreate(definition)) {
     if (definition.origin === 'custom') delete object['status']
@@ -134,14 +134,14 @@ function* mutate(core: WriteCore, request: WriteRequest, prepared: Prepared): St
   const shown = asSent(prepared)
   const mutated = yield* caller.chain.mutate(caller, changeOf(definition, caller, shown))
   if (mutated === shown) return prepared
-  const draft = yield* decodeObject(definition, mutated, new FieldFindings('Ignore'))
-  const object = defaulted(core, definition, draft, placeInNamespace(request, draft.meta))
+  const incoming = yield* decodeObject(definition, mutated, new FieldFindings('Ignore'))
+  const object = defaulted(core, definition, incoming, placeInNamespace(request, incoming.meta))
   setOwners(object, prepared.object.metadata.managedFields)
-  return { draft, object }
+  return { incoming, object }
 }
 
 /** Mutating admission sees the status that was sent, and none of the metadata that the server fills in. */
-function asSent({ draft, object }: Prepared): StoredObject {
+function asSent({ incoming, object }: Prepared): StoredObject {
   const {
     name: _name,
     uid: _uid,
@@ -150,8 +150,8 @@ function asSent({ draft, object }: Prepared): StoredObject {
     creationTimestamp: _time,
     ...meta
   } = object.metadata
-  const { name, resourceVersion, generation } = draft.meta
-  const { status } = draft.fields
+  const { name, resourceVersion, generation } = incoming.meta
+  const { status } = incoming.fields
   const metadata = {
     ...omitUndefined<Partial<StoredMeta>>({ name, resourceVersion, generation }),
     ...meta,
@@ -162,10 +162,10 @@ function asSent({ draft, object }: Prepared): StoredObject {
 function newMeta(
   core: WriteCore,
   definition: ResourceDefinition,
-  draft: Draft,
+  incoming: DecodedObject,
   namespace: string | undefined,
 ): StoredMeta {
-  const { deletionTimestamp: _gone, deletionGracePeriodSeconds: _grace, namespace: _other, ...meta } = draft.meta
+  const { deletionTimestamp: _gone, deletionGracePeriodSeconds: _grace, namespace: _other, ...meta } = incoming.meta
   return orderMeta({
     ...meta,
     name: meta.name ?? nameFrom(meta.generateName),

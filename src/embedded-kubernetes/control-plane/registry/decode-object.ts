@@ -15,7 +15,7 @@ import { type DraftMeta, readMeta } from './object-meta.ts'
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 import { apiVersionOf } from './resource-definition.ts'
 
-export interface Draft {
+export interface DecodedObject {
   readonly meta: DraftMeta
   /** Everything but apiVersion, kind and metadata. */
   readonly fields: JsonObject
@@ -29,7 +29,7 @@ export function* decodeObject(
   body: unknown,
   findings: FieldFindings,
   old?: StoredObject,
-): Steps<Draft> {
+): Steps<DecodedObject> {
   if (!isObject(body))
     throw badRequest(
       `the object provided is unrecognized (must be of type ${definition.kind}): couldn't get version/kind: the body is not an object`,

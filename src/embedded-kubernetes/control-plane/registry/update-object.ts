@@ -8,7 +8,7 @@ import type { Entry } from '../store/entry.ts'
 import { checkIdentity, checkName, wrongUid } from './check-identity.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { createObject, type Prepared } from './create-object.ts'
-import { cannotBeHandled, type Draft, decodeObject, fillDefaults } from './decode-object.ts'
+import { cannotBeHandled, type DecodedObject, decodeObject, fillDefaults } from './decode-object.ts'
 import { isReadyToGo } from './delete-object.ts'
 import { FieldFindings } from './field-findings.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
@@ -43,14 +43,14 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   yield
   if (owners !== undefined)
     setOwners(first, yield* owners({ live: old, next: asCompared(request, first, sent, old), sent: sentOwners(body) }))
-  const { draft, object } = yield* mutate(request, { draft: sent, object: first }, old)
+  const { incoming, object } = yield* mutate(request, { incoming: sent, object: first }, old)
   const subresource = request.caller?.subresource ?? ''
   if (request.target === 'status')
     definition.strategy?.prepareForStatus?.(object, old, { subresource, time: formatTime(core.now()) })
   addServerFields(request, object, old)
   keepTimes(object, old)
   yield
-  const errors = yield* validateChange(definition, { target: request.target, subresource, draft, object, old })
+  const errors = yield* validateChange(definition, { target: request.target, subresource, incoming, object, old })
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
   return yield* storeChanged(core, request, object, old)
@@ -78,7 +78,12 @@ export function* updateAbsent(
 }
 
 /** To managers in other versions of a custom kind, a write also seems to change the parts that its endpoint ignores `[k8s]`. */
-function asCompared({ definition }: UpdateRequest, next: StoredObject, sent: Draft, old: StoredObject): StoredObject {
+function asCompared(
+  { definition }: UpdateRequest,
+  next: StoredObject,
+  sent: DecodedObject,
+  old: StoredObject,
+): StoredObject {
   const { apiVersion, kind, metadata } = next
   const isMixed =
     definition.origin === 'custom' &&
@@ -93,14 +98,14 @@ function* decode(
   { definition, findings, isPatch, printPatch }: UpdateRequest,
   body: unknown,
   old: StoredObject,
-): Steps<Draft> {
+): Steps<DecodedObject> {
   // Capture the body first, because decoding drops the unknown fields that the error is about.
   const print = printPatch ?? printerOf(body, isPatch && findings.mode === 'Strict')
   try {
-    const draft = yield* decodeObject(definition, body, findings, old)
-    refuseOtherPrecision(definition, draft.fields, old)
+    const incoming = yield* decodeObject(definition, body, findings, old)
+    refuseOtherPrecision(definition, incoming.fields, old)
     findings.refuse(isPatch ? '' : cannotBeHandled(definition))
-    return draft
+    return incoming
   } catch (error) {
     if (!isPatch || !(error instanceof ApiError)) throw error
     // The client did not send the patched object, so report the error against the patch.
@@ -122,16 +127,16 @@ function withoutSubject(definition: ResourceDefinition, message: string): string
   return message.startsWith(subject) ? message.slice(subject.length) : message
 }
 
-/** @throws ApiError if the draft is not a new state of `old` */
-function defaulted(request: UpdateRequest, draft: Draft, old: StoredObject): StoredObject {
+/** @throws ApiError if the incoming is not a new state of `old` */
+function defaulted(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): StoredObject {
   const { definition } = request
-  placeInNamespace(request, draft.meta)
-  checkIdentity(definition, draft, old.metadata, request.isPatch)
+  placeInNamespace(request, incoming.meta)
+  checkIdentity(definition, incoming, old.metadata, request.isPatch)
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
     kind: definition.kind,
-    metadata: nextMeta(request, draft, old.metadata),
-    ...fieldsFor(request, draft, old),
+    metadata: nextMeta(request, incoming, old.metadata),
+    ...fieldsFor(request, incoming, old),
   }
   fillDefaults(definition, object, old)
   return object
@@ -141,10 +146,10 @@ function* mutate(request: UpdateRequest, prepared: Prepared, old: StoredObject):
   const { definition, caller } = request
   const mutated = caller && (yield* caller.chain.mutate(caller, changeOf(definition, caller, prepared.object, old)))
   if (mutated === undefined || mutated === prepared.object) return prepared
-  const draft = yield* decodeObject(definition, mutated, new FieldFindings('Ignore'))
-  const object = defaulted(request, draft, old)
+  const incoming = yield* decodeObject(definition, mutated, new FieldFindings('Ignore'))
+  const object = defaulted(request, incoming, old)
   setOwners(object, prepared.object.metadata.managedFields)
-  return { draft, object }
+  return { incoming, object }
 }
 
 /** The client owns defaulted fields; fields that admission or the server adds have no owner. */
@@ -160,24 +165,24 @@ function addServerFields({ definition, target }: UpdateRequest, object: StoredOb
 }
 
 /** Which part of the object each endpoint may write. */
-function fieldsFor(request: UpdateRequest, draft: Draft, old: StoredObject): Record<string, unknown> {
+function fieldsFor(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): Record<string, unknown> {
   const { definition, target } = request
   const { apiVersion: _apiVersion, kind: _kind, metadata: _metadata, ...kept } = old
   if (typeof target === 'object') {
     const spec = cloneJson(asObject(kept['spec']))
-    target.take(spec, draft.fields['spec'])
+    target.take(spec, incoming.fields['spec'])
     return { ...kept, spec }
   }
   if (target === 'finalize')
-    return { ...kept, spec: withField(asObject(kept['spec']), 'finalizers', finalizersOf(draft)) }
-  if (target === 'status') return withField(kept, 'status', draft.fields['status'])
-  const fields = draft.fields
+    return { ...kept, spec: withField(asObject(kept['spec']), 'finalizers', finalizersOf(incoming)) }
+  if (target === 'status') return withField(kept, 'status', incoming.fields['status'])
+  const fields = incoming.fields
   if (definition.kind === 'Namespace' && definition.group === '') fields['spec'] = kept['spec']
   return definition.subresources.status === true ? withField(fields, 'status', kept['status']) : fields
 }
 
-function finalizersOf(draft: Draft): unknown {
-  const { finalizers } = asObject(draft.fields['spec'])
+function finalizersOf(incoming: DecodedObject): unknown {
+  const { finalizers } = asObject(incoming.fields['spec'])
   return Array.isArray(finalizers) && finalizers.length > 0 ? finalizers : undefined
 }
 
@@ -187,10 +192,10 @@ function withField(fields: Record<string, unknown>, name: string, value: unknown
 }
 
 /** Returns the new metadata, with the server-owned fields unchanged. */
-function nextMeta(request: UpdateRequest, draft: Draft, old: StoredMeta): StoredMeta {
+function nextMeta(request: UpdateRequest, incoming: DecodedObject, old: StoredMeta): StoredMeta {
   if (typeof request.target === 'object') return { ...old }
   if (request.target === 'status' && statusWriteKeepsMetadata(request.definition)) return { ...old }
-  const { meta } = draft
+  const { meta } = incoming
   const kept = request.target === 'status' ? KEPT_BY_STATUS[storageName(request.definition)] : undefined
   const ownedByServer = kept === undefined ? SERVER_OWNED : [...SERVER_OWNED, kept]
   return orderMeta({

@@ -6,7 +6,7 @@ import { invalidError } from '../schema/field-error.ts'
 import { equalJson } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateObject, withDecodingErrors } from './create-object.ts'
-import type { Draft } from './decode-object.ts'
+import type { DecodedObject } from './decode-object.ts'
 import type { ResourceDefinition, SpecPart, StoredObject, Strategy } from './resource-definition.ts'
 import { validateDeletionFinalizers, validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
 
@@ -15,7 +15,7 @@ export type UpdateTarget = 'object' | 'status' | 'finalize' | SpecPart
 interface Change {
   readonly target: UpdateTarget
   readonly subresource?: string
-  readonly draft: Draft
+  readonly incoming: DecodedObject
   readonly object: StoredObject
   readonly old: StoredObject
 }
@@ -38,7 +38,7 @@ export function* validateChange(definition: ResourceDefinition, change: Change):
 }
 
 function* validateFields(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
-  const { target, draft, object, old } = change
+  const { target, incoming, object, old } = change
   const { strategy = {} } = definition
   yield
   if (definition.origin === 'custom')
@@ -46,13 +46,13 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
   // A status or finalize write is not rejected for errors in the rest of the object.
   if (target === 'status' || target === 'finalize') return validateStatus(strategy, change)
   // Nor does it matter what is wrong with a spec that was ignored.
-  const relevant = draft.errors.filter(
+  const relevant = incoming.errors.filter(
     ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
   )
   const errors = newErrors(change, (one) => errorsOf(strategy.validate, one))
   const { validateUpdate } = target === 'object' ? strategy : target
   return [
-    ...withDecodingErrors({ ...draft, errors: relevant }, errors),
+    ...withDecodingErrors({ ...incoming, errors: relevant }, errors),
     ...errorsOf((next) => validateUpdate?.(next, next.with(old)), object),
   ]
 }

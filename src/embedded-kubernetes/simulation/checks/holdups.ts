@@ -7,7 +7,7 @@ import type { Pod } from '../../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../../api/builtin/storage.ts'
 import { isDeleting, type KubeObject } from '../../../api/resource.ts'
 import type { Finding, Waiting } from '../../../api/simulation-report.ts'
-import { MOST_FINDINGS } from '../../../api/simulation-report.ts'
+import { MAX_FINDINGS } from '../../../api/simulation-report.ts'
 import type { Change } from '../../../kube/cache/informer.ts'
 import { cacheOf } from '../../workload-controllers/engine/caches.ts'
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
@@ -19,7 +19,7 @@ import { lineageOf } from './lineage.ts'
 /** While a chart is applied, a correct pod may wait a moment for its claim or its Secret. */
 const PATIENCE_MS = 3_000
 /** What is deleted sooner may have been about to start: the kubelet checks a pod twice in this time. */
-const SHORTEST_PROOF_MS = 1_000
+const MIN_PROOF_MS = 1_000
 
 interface Holdup {
   readonly about: KubeObject
@@ -33,9 +33,9 @@ interface Holdup {
 export class Holdups {
   readonly #deps: ManagerDeps
   /** By the UID of what is held up. */
-  readonly #all = new LRUCache<string, Holdup>({ max: MOST_FINDINGS })
+  readonly #all = new LRUCache<string, Holdup>({ max: MAX_FINDINGS })
   /** When each workload last started a pod, by its UID. */
-  readonly #startedAt = new LRUCache<string, number>({ max: MOST_FINDINGS })
+  readonly #startedAt = new LRUCache<string, number>({ max: MAX_FINDINGS })
 
   constructor(deps: ManagerDeps) {
     this.#deps = deps
@@ -84,7 +84,7 @@ export class Holdups {
 
   #judge({ about, workload, finding, since, deletedAt = Number.POSITIVE_INFINITY }: Holdup): Waiting {
     const isDeleted = this.#current(workload) === undefined
-    const isProven = !isDeleted || deletedAt - since >= SHORTEST_PROOF_MS
+    const isProven = !isDeleted || deletedAt - since >= MIN_PROOF_MS
     return { ...finding, isDeleted, cannotStart: isProven && stopsPod(about, finding) }
   }
 

@@ -5,7 +5,7 @@ const REGISTRY = new RegExp(`^(?:${LABEL}(?:\\.${LABEL})*|\\[[a-fA-F0-9:]+\\])(?
 const PATH_PART = /^[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*$/
 const REST = /^(?<path>[^:@]+)(?::\w[\w.-]{0,127})?(?:@(?<algorithm>[A-Za-z][\w+.-]*):(?<sum>[a-fA-F0-9]{32,}))?$/
 const SUM_LENGTHS: Readonly<Record<string, number>> = { sha256: 64, sha384: 96, sha512: 128 }
-const LONGEST_PATH = 255
+const MAX_PATH_LENGTH = 255
 const INVALID = 'invalid reference format'
 
 /** Returns why the kubelet cannot parse the name, if it cannot. */
@@ -19,7 +19,7 @@ export function imageNameProblem(image: string): string | undefined {
   // What is no host name may still be the first part of a path.
   const isValid = REGISTRY.test(registry) || PATH_PART.test(registry)
   if (!isValid || !path.split('/').every((part) => PATH_PART.test(part))) return INVALID
-  if (path.length > LONGEST_PATH) return `repository name must not be more than ${LONGEST_PATH} characters`
+  if (path.length > MAX_PATH_LENGTH) return `repository name must not be more than ${MAX_PATH_LENGTH} characters`
   return algorithm === undefined ? undefined : digestProblem(algorithm, sum)
 }
 

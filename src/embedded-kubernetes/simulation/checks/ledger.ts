@@ -5,7 +5,7 @@ import {
   ASSUMED_PRESENT,
   type Finding,
   type Findings,
-  MOST_FINDINGS,
+  MAX_FINDINGS,
   WOULD_NOT_START,
 } from '../../../api/simulation-report.ts'
 import type { EventRecorder } from '../../../kube/events/event-recorder.ts'
@@ -41,10 +41,10 @@ function remedyOf(obstacles: readonly Obstacle[]): Partial<Finding> {
 
 export function createLedger(deps: ManagerDeps): Ledger {
   const { caches, recorder } = deps
-  const passed = new LRUCache<string, Finding>({ max: MOST_FINDINGS })
+  const passed = new LRUCache<string, Finding>({ max: MAX_FINDINGS })
   const holdups = new Holdups(deps)
-  const counted = new LRUCache<string, true>({ max: MOST_FINDINGS })
-  const obstacles = new LRUCache<string, readonly Obstacle[]>({ max: MOST_FINDINGS })
+  const counted = new LRUCache<string, true>({ max: MAX_FINDINGS })
+  const obstacles = new LRUCache<string, readonly Obstacle[]>({ max: MAX_FINDINGS })
   const remedyFor = ({ metadata }: KubeObject, isExcused: boolean) =>
     remedyOf(obstacles.get(metadata.uid)?.filter(({ excuse }) => (excuse !== undefined) === isExcused) ?? [])
   const counts = { jobs: 0, tests: 0 }

@@ -4,10 +4,10 @@ import { type Caches, cacheOf } from '../../workload-controllers/engine/caches.t
 import { controllerRef } from '../../workload-controllers/objects/pods.ts'
 
 /** A pod, its ReplicaSet and its Deployment. The limit also ends a cycle of owners. */
-const LONGEST_LINEAGE = 3
+const MAX_LINEAGE_LENGTH = 3
 
 /** Returns the object, followed by its controllers as far as they are built-in workloads. */
-export function lineageOf(object: KubeObject, caches: Caches, room = LONGEST_LINEAGE): KubeObject[] {
+export function lineageOf(object: KubeObject, caches: Caches, room = MAX_LINEAGE_LENGTH): KubeObject[] {
   const ref = controllerRef(object)
   const owner = ref && cacheOf(caches, ref.kind)?.get(object.metadata.namespace, ref.name)
   return owner === undefined || room === 1 ? [object] : [object, ...lineageOf(owner, caches, room - 1)]

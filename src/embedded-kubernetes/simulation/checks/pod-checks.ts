@@ -138,26 +138,26 @@ function claimProblem(volume: Volume, { pod, claimNamed }: PodFacts): string | u
   return isMisused ? `volume ${volume.name} has volumeMode ${volumeMode}, but is specified in ${wrongList}` : undefined
 }
 
-const LONGEST_HOSTNAME = 64
+const MAX_HOSTNAME_LENGTH = 64
 /** No process starts in less, whatever its image. Such a limit is a mistaken unit: `128m` or `128` for `128Mi`. */
-const LEAST_MEMORY_BYTES = 64 * 1024
+const MIN_MEMORY_BYTES = 64 * 1024
 
 /** These volumes are kept in memory, within the limit of the whole pod. A container without a limit lifts that. */
 function isOutOfSpace({ projected, secret, downwardAPI }: Volume, pod: Pod): boolean {
   const limitOf = ({ resources }: Pick<Pod['spec'], 'resources'>) =>
     quantityOf(resources?.limits?.['memory']) || Number.POSITIVE_INFINITY
   const limit = Math.min(limitOf(pod.spec), Math.max(...containersOf(pod).map(limitOf)))
-  return Boolean(projected ?? secret ?? downwardAPI) && limit < LEAST_MEMORY_BYTES
+  return Boolean(projected ?? secret ?? downwardAPI) && limit < MIN_MEMORY_BYTES
 }
 
 function sandboxProblems(pod: Pod): string[] {
   const { metadata, spec } = pod
   const name = `${spec.hostname || metadata.name.slice(0, 63)}.${spec.subdomain}.${metadata.namespace}.svc.cluster.local`
-  const isTooLong = spec.setHostnameAsFQDN && spec.subdomain && name.length > LONGEST_HOSTNAME
-  const tooLong = `failed to construct FQDN from pod hostname and cluster domain, FQDN ${name} is too long (${LONGEST_HOSTNAME} characters is the max, ${name.length} characters requested)`
+  const isTooLong = spec.setHostnameAsFQDN && spec.subdomain && name.length > MAX_HOSTNAME_LENGTH
+  const tooLong = `failed to construct FQDN from pod hostname and cluster domain, FQDN ${name} is too long (${MAX_HOSTNAME_LENGTH} characters is the max, ${name.length} characters requested)`
   const starved = [spec, ...containersOf(pod)]
     .map(({ resources }) => resources?.limits?.['memory'])
-    .filter((limit) => quantityOf(limit) > 0 && quantityOf(limit) < LEAST_MEMORY_BYTES)
+    .filter((limit) => quantityOf(limit) > 0 && quantityOf(limit) < MIN_MEMORY_BYTES)
     .map((limit) => `container init was OOM-killed (memory limit too low?): the limit is ${limit}`)
   return [...(isTooLong ? [tooLong] : []), ...starved]
 }

@@ -22,15 +22,15 @@ interface Writer {
 }
 
 const KINDS: readonly SourceKind[] = ['Secret', 'ConfigMap']
-const MOST_REMEMBERED = 1000
+const MAX_REMEMBERED = 1000
 /** Waiting pods ask the same questions again and again. */
 export const ANSWER_TTL_MS = 1_000
 
 export class Writers {
   readonly #deps: ManagerDeps
   readonly #options: CheckOptions
-  readonly #ended = new LRUCache<string, Writer>({ max: MOST_REMEMBERED })
-  readonly #answers = new LRUCache<string, Promise<unknown>>({ max: MOST_REMEMBERED, ttl: ANSWER_TTL_MS })
+  readonly #ended = new LRUCache<string, Writer>({ max: MAX_REMEMBERED })
+  readonly #answers = new LRUCache<string, Promise<unknown>>({ max: MAX_REMEMBERED, ttl: ANSWER_TTL_MS })
 
   constructor(deps: ManagerDeps, options: CheckOptions) {
     this.#deps = deps

@@ -242,11 +242,11 @@ function terminatedState(exitCode: number, startedAt: string, now: number): Cont
   return { exitCode, reason, startedAt, finishedAt: formatTimestamp(now) }
 }
 
-const LONGEST_BACKOFF = 30
+const MAX_BACKOFF = 30
 
 function restartDelayMs({ pod, timings }: Situation): number {
   const baseMs = timings.restartBackoffMs
-  return backoffMs(restarts(pod), { baseMs, maxMs: baseMs * LONGEST_BACKOFF })
+  return backoffMs(restarts(pod), { baseMs, maxMs: baseMs * MAX_BACKOFF })
 }
 
 function planEnd(situation: Situation): Plan<'Pod'> {

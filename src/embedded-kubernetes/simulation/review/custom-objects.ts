@@ -2,7 +2,7 @@
 
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../api/builtin/extensions.ts'
 import { type KubeObject, kindsOf, type ResourceType } from '../../../api/resource.ts'
-import { MOST_FINDINGS, NO_CONTROLLER, type Waiting } from '../../../api/simulation-report.ts'
+import { MAX_FINDINGS, NO_CONTROLLER, type Waiting } from '../../../api/simulation-report.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import type { WatchScope } from '../../../base/object-view.ts'
 import { describeObject } from '../checks/obstacle.ts'
@@ -35,7 +35,7 @@ export function awaitedCustomObjects(objects: Objects, now: number): Waiting[] {
         .filter((object) => isUntouched(object, now))
         .map((object) => noController(object, scope.resource)),
     )
-  return [...new Map(awaited.map((one) => [one.subject, one])).values()].slice(0, MOST_FINDINGS)
+  return [...new Map(awaited.map((one) => [one.subject, one])).values()].slice(0, MAX_FINDINGS)
 }
 
 /** `kubectl wait` watches one object. Helm watches a kind, and waits for those objects whose default status says so. */

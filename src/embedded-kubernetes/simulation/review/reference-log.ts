@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { NAMESPACES } from '../../../api/builtin/core.ts'
 import { isDeleting, type KubeObject } from '../../../api/resource.ts'
-import { type Finding, MOST_FINDINGS } from '../../../api/simulation-report.ts'
+import { type Finding, MAX_FINDINGS } from '../../../api/simulation-report.ts'
 import { annotationOf, HELM_HOOK } from '../annotations.ts'
 import { type CheckOptions, describeObject } from '../checks/obstacle.ts'
 import { getStored, type Objects, type Reader } from './objects.ts'
@@ -50,7 +50,7 @@ export class ReferenceLog {
           return suspect === undefined ? [] : this.#stillBroken(suspect, this.#objects)
         }),
     )
-    return [...present, ...[...this.#deleted.values()].flat()].slice(0, MOST_FINDINGS)
+    return [...present, ...[...this.#deleted.values()].flat()].slice(0, MAX_FINDINGS)
   }
 
   /** These outlast what they refer to when a release is uninstalled. */
@@ -75,7 +75,7 @@ export class ReferenceLog {
     const key = describeObject(object)
     const findings = this.#suspects.get(key)?.findings
     this.#suspects.delete(key)
-    if (findings !== undefined && this.#deleted.size < MOST_FINDINGS) this.#deleted.set(key, findings)
+    if (findings !== undefined && this.#deleted.size < MAX_FINDINGS) this.#deleted.set(key, findings)
   }
 
   #checkSuspects(objects: Reader): void {

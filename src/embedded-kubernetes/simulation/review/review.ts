@@ -1,6 +1,6 @@
 /** The part of a member's report that comes from its objects and its requests. It needs no running simulation. */
 
-import { type Finding, type Findings, MOST_FINDINGS } from '../../../api/simulation-report.ts'
+import { type Finding, type Findings, MAX_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ObjectView } from '../../../base/object-view.ts'
 import type { CheckOptions } from '../checks/obstacle.ts'
 import { awaitedCustomObjects } from './custom-objects.ts'
@@ -20,11 +20,11 @@ export class ClusterReview {
 
   skipped(webhook: string): void {
     const calls = this.#skips.get(webhook) ?? 0
-    if (calls > 0 || this.#skips.size < MOST_FINDINGS) this.#skips.set(webhook, calls + 1)
+    if (calls > 0 || this.#skips.size < MAX_FINDINGS) this.#skips.set(webhook, calls + 1)
   }
 
   assumed(finding: Finding): void {
-    if (this.#assumed.size < MOST_FINDINGS) this.#assumed.set(finding.subject, finding)
+    if (this.#assumed.size < MAX_FINDINGS) this.#assumed.set(finding.subject, finding)
   }
 
   addTo(findings: Findings, isFinal: boolean, now: number): Findings {

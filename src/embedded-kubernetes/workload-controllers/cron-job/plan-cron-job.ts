@@ -18,7 +18,7 @@ export interface ObservedCronJob {
 }
 
 /** A timer cannot wait for a yearly run in one go. */
-const LONGEST_WAIT_MS = 3_600_000
+const MAX_WAIT_MS = 3_600_000
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 
 export function planCronJob(observed: ObservedCronJob, now: number): Plan<'Job'> {
@@ -85,7 +85,7 @@ function planRun(observed: ObservedCronJob, now: number): Plan<'Job'> {
   } catch (error) {
     return onlyNote({ type: 'Warning', reason: 'UnparseableSchedule', message: `${spec.schedule}: ${error}` })
   }
-  const requeueAfterMs = runs.next === undefined ? undefined : Math.min(runs.next - now, LONGEST_WAIT_MS)
+  const requeueAfterMs = runs.next === undefined ? undefined : Math.min(runs.next - now, MAX_WAIT_MS)
   return { ...(runs.due === undefined ? NOTHING : startRun(observed, runs.due, now)), requeueAfterMs }
 }
 

@@ -19,7 +19,7 @@ export interface ObservedService {
 const HEADLESS = 'service.kubernetes.io/headless'
 const MANAGER = 'endpointslice-controller.k8s.io'
 /** The most endpoints that one EndpointSlice may hold. */
-const LARGEST = 1000
+const MAX_ENDPOINTS = 1000
 
 export const selectsPods = (service: Service): boolean =>
   !isDeleting(service) && service.spec?.selector !== undefined && service.spec.type !== 'ExternalName'
@@ -28,7 +28,7 @@ export function planEndpointSlices({ service, pods, slices, zoneOf }: ObservedSe
   if (!selectsPods(service)) return { actions: [], notes: [] }
   const byPorts = Map.groupBy(backendsOf(service, pods), ({ ports }) => JSON.stringify(ports))
   const groups = [...byPorts.values()].flatMap((group) => [
-    ...Map.groupBy(group, (_, at) => Math.floor(at / LARGEST)).values(),
+    ...Map.groupBy(group, (_, at) => Math.floor(at / MAX_ENDPOINTS)).values(),
   ])
   // An empty slice tells readers that the Service was seen.
   const wanted = (groups.length === 0 ? [[]] : groups).map(

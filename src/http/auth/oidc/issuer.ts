@@ -21,7 +21,7 @@ const STALE_MS = 12 * 3_600_000
 const FETCHES = { perSecond: 0.1, burst: 3, maxKeys: 1 }
 const TIMEOUT_MS = 5_000
 const MAX_BYTES = 1 << 20
-const MOST_ISSUERS = 1_000
+const MAX_ISSUERS = 1_000
 
 type Deps = Pick<HttpDeps, 'clock' | 'log'>
 type Json = Readonly<Record<string, unknown>>
@@ -41,7 +41,7 @@ export interface Issuers {
 
 export function createIssuers(deps: Deps): Issuers {
   const cached = <T>(load: (oidc: OidcAuth) => Promise<T>) => {
-    const known = new LRUCache<string, Published<T>>({ max: MOST_ISSUERS })
+    const known = new LRUCache<string, Published<T>>({ max: MAX_ISSUERS })
     return (oidc: OidcAuth): Published<T> => {
       const key = JSON.stringify([oidc.issuer, oidc.jwksUrl, oidc.certificateAuthority])
       const published = known.get(key) ?? createPublished(deps, oidc.issuer, () => load(oidc))

@@ -16,7 +16,7 @@ import { ApiError } from '../../errors.ts'
 
 /** Twice as long as a signature is fresh, which allows for the clocks of other replicas. */
 const KEPT_SECONDS = 60
-const MOST_NONCES = 4_096
+const MAX_NONCES = 4_096
 const ATTEMPTS = 8
 
 type Deps = Pick<HttpDeps, 'client' | 'clock' | 'namespace'>
@@ -54,7 +54,7 @@ export function createNonces(deps: Deps): (use: NonceUse) => Promise<boolean> {
     const index = uses.push(use) - 1
     const outcome = (await outcomes)[index]
     if (outcome !== 'busy') return outcome === 'taken'
-    const detail = `This key signs too many requests; at most ${MOST_NONCES} are accepted in ${KEPT_SECONDS} s`
+    const detail = `This key signs too many requests; at most ${MAX_NONCES} are accepted in ${KEPT_SECONDS} s`
     throw new ApiError('server_busy', { detail, retryAfterSeconds: 1 })
   }
 }
@@ -83,7 +83,7 @@ function withUses(stored: ConfigMap | undefined, uses: readonly NonceUse[], nowS
     const digest = hash('sha256', nonce).slice(0, 20)
     if (live.has(digest)) return 'used'
     // After a long wait for the API server, an earlier use may already be forgotten.
-    if (live.size >= MOST_NONCES || !isKept(signedAt)) return 'busy'
+    if (live.size >= MAX_NONCES || !isKept(signedAt)) return 'busy'
     live.set(digest, String(signedAt))
     return 'taken'
   })

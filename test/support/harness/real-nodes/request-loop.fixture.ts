@@ -28,11 +28,11 @@ export interface Calls {
 }
 
 const INTERVAL_MS = 100
-const LONGEST_RUN_MS = 900_000
+const MAX_RUN_MS = 900_000
 const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers'
 
 const { kubeconfigPath, ownNode, port, metrics, services }: LoopSettings = JSON.parse(process.argv[2]!)
-const deadline = AbortSignal.timeout(LONGEST_RUN_MS)
+const deadline = AbortSignal.timeout(MAX_RUN_MS)
 const nodes = createInformer(createKubeClient({ kubeconfigPath }), NODES)
 await nodes.start(deadline)
 

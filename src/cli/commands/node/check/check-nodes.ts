@@ -14,7 +14,7 @@ import type { ClusterChoice } from '../kubeconfig-options.ts'
 
 const NEEDED_RIGHTS = 'use an account that may list nodes, pods, poddisruptionbudgets and daemonsets in all namespaces'
 
-const MOST_WAITING_NODES = 11
+const MAX_WAITING_NODES = 11
 
 export async function checkNodes(
   context: CommandContext,
@@ -76,7 +76,7 @@ function print(
     ['ENDED', 'FIX'],
     jobs.map(({ job, fix }) => ({ group: fix, cells: [job, fix] })),
   )
-  printGrouped(context, ['MAY WAIT', 'WHY'], byNode(warnings), MOST_WAITING_NODES)
+  printGrouped(context, ['MAY WAIT', 'WHY'], byNode(warnings), MAX_WAITING_NODES)
   output.section(
     ['ADD-ON WITH A GAP', 'WHY'],
     addOns.map(({ workload, cause }) => [workload, cause]),

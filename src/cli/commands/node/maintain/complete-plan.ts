@@ -5,7 +5,7 @@ import { isControlNode } from '../../../../api/node-facts.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { hasRebootedSinceFinished, isChosen } from '../../../../core/maintain/node-changes.ts'
-import { MOST_NODES, type RunRecord } from '../../../../core/maintain/record.ts'
+import { MAX_NODES, type RunRecord } from '../../../../core/maintain/record.ts'
 import { valuesOf, valuesProblem } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { lateRebootOf } from '../../../../core/nodes/state/command.ts'
@@ -87,8 +87,8 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
     }
   },
   function tooMany({ plan }) {
-    const message = `one run takes at most ${MOST_NODES} nodes: select fewer with --zone or --label`
-    return plan.totalNodes > MOST_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
+    const message = `one run takes at most ${MAX_NODES} nodes: select fewer with --zone or --label`
+    return plan.totalNodes > MAX_NODES ? { reason: NodeReason.SelectorRefused, message } : undefined
   },
 ]
 

@@ -28,10 +28,10 @@ import { howToReplaceSuspects, type RetirementResult, retirementResult } from '.
 import { printRunResult, type RunResult } from './run-result.ts'
 import { cordonedNodes, howToRepair, unreleasedError, withRetries } from './session.ts'
 
-const MOST_NAMED = 20
+const MAX_NAMED = 20
 
 export const leftOutError = (nodes: readonly string[], why: string | undefined): UserError =>
-  new UserError(`${plural(nodes.length, 'node was', 'nodes were')} left out: ${someOf(nodes, MOST_NAMED)}`, {
+  new UserError(`${plural(nodes.length, 'node was', 'nodes were')} left out: ${someOf(nodes, MAX_NAMED)}`, {
     why,
     fix: 'remove the cause, and start a new run that names them with --node',
     exitCode: EXIT.operationFailed,
@@ -72,12 +72,12 @@ function changesOf(
 }
 
 async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunResult> {
-  const { cluster, engine, store, lock } = run
+  const { cluster, runner, store, lock } = run
   const client = leaderClient(cluster.client, () => !lock.isHeld)
   const nodes = await listNodes(client)
   store.record = withFinishedNodes(store.record, nodes)
-  await engine.copyTimeline()
-  await engine.save()
+  await runner.copyTimeline()
+  await runner.save()
   const { record } = store
   const cordoned = cordonedNodes(nodes, record)
   const isUntouched = run.request.mode === 'start' && record.lastBatch === undefined

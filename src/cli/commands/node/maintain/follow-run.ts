@@ -11,7 +11,7 @@ import { operationView } from '../../../../http/operations/operation-view.ts'
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { type Log, silentLog } from '../../../../kube/log.ts'
-import type { Engine } from '../../../../operator/maintain/engine.ts'
+import type { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import type { RunStore } from '../../../../operator/maintain/run-store.ts'
 import { type EndingSignal, Interrupt } from '../../../interrupt.ts'
 import { clockTime } from '../../../terminal/live/elapsed.ts'
@@ -21,7 +21,7 @@ import type { RunChecks } from './run-checks.ts'
 import type { Session } from './session.ts'
 
 export interface Run extends Session {
-  readonly engine: Engine
+  readonly runner: OperationRunner
   readonly store: RunStore
   /** Aborting it ends the commands. */
   readonly ending: AbortController
@@ -33,7 +33,7 @@ export interface Run extends Session {
 const TICK_MS = 250
 /** npm forwards a Ctrl-C that the process has also got from the terminal. */
 const DUPLICATE_MS = 200
-const LONGEST_OUTAGE_MS = 300_000
+const MAX_OUTAGE_MS = 300_000
 
 /** Prints each error that the controller is going to retry, once. An outage is reported as a whole instead. */
 export function troubleLog({ context, lock }: Session): Log {
@@ -70,8 +70,8 @@ function listenForSignals({ context, ending }: Run): () => void {
 }
 
 /** Returns a function that reports changes of the lock, and tells whether the run has to give up. */
-function watchLock({ context: { output, signal }, lock, engine }: Run): () => boolean {
-  const patienceMs = Math.min(LONGEST_OUTAGE_MS, nodeTimeoutMs(engine.cluster))
+function watchLock({ context: { output, signal }, lock, runner }: Run): () => boolean {
+  const patienceMs = Math.min(MAX_OUTAGE_MS, nodeTimeoutMs(runner.cluster))
   let lapsedAt: number | undefined
   const say = (text: string): void => output.note(`kobe: ${clockTime(clock.now(), clock.now())} ${text}`)
   return () => {
@@ -85,24 +85,24 @@ function watchLock({ context: { output, signal }, lock, engine }: Run): () => bo
         `the lock cannot be renewed, so nothing more starts; trying for ${formatDuration(patienceMs)}: ${lock.trouble}`,
       )
     lapsedAt ??= clock.monotonic()
-    return !engine.provider.isBusy() && (signal.aborted || clock.monotonic() - lapsedAt >= patienceMs)
+    return !runner.provider.isBusy() && (signal.aborted || clock.monotonic() - lapsedAt >= patienceMs)
   }
 }
 
-async function keepPolling({ engine, log }: Run, signal: AbortSignal): Promise<void> {
+async function keepPolling({ runner, log }: Run, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    await engine.poll().catch((err: unknown) => log.warn({ err }, 'trying again'))
+    await runner.poll().catch((err: unknown) => log.warn({ err }, 'trying again'))
     await clock.after(TICK_MS, signal)
   }
 }
 
-async function windDown({ context, engine, lock, closing }: Run, polling: Promise<void>): Promise<void> {
+async function windDown({ context, runner, lock, closing }: Run, polling: Promise<void>): Promise<void> {
   if (lock.lost !== undefined)
     context.output.note(`kobe: the run starts nothing more, and lets its commands finish: ${lock.lost}`)
-  const halted = Promise.all([engine.halt(), polling])
+  const halted = Promise.all([runner.halt(), polling])
   // Without the lock nothing can be written any more, so no answer is worth waiting for.
   while (!(await Promise.race([halted, clock.after(TICK_MS)]))) if (!lock.isHeld) closing.abort()
-  while (engine.provider.isBusy()) await clock.after(TICK_MS)
+  while (runner.provider.isBusy()) await clock.after(TICK_MS)
 }
 
 /** The operation of a resumed run knows only the gaps since the resume. */
@@ -117,16 +117,16 @@ export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
 
 /** Resolves when no command is running any more, with the operation if it has ended. */
 export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
-  const { context, request, cluster, engine, ending, lock, store } = run
+  const { context, request, cluster, runner, ending, lock, store } = run
   const presenter = createPresenter(context, {
     forecast: forecast.map(({ reason, level, message }) => ({ reason, level, message })),
     footer: 'Ctrl-C stops after the nodes in progress.',
     command: request.commandTitle ?? basename(request.command[0] ?? ''),
-    remarkOn: (node) => (engine.hasRebooted(node) ? 'rebooted' : undefined),
+    remarkOn: (node) => (runner.hasRebooted(node) ? 'rebooted' : undefined),
   })
   const [stopListening, mustGiveUp, stopped] = [listenForSignals(run), watchLock(run), new AbortController()]
   let lastNote = ''
-  await engine.begin((_about, { type, reason, message }) => {
+  await runner.begin((_about, { type, reason, message }) => {
     // A node's failure is also that of the operation.
     if (message !== lastNote) presenter.note({ reason, message, level: type === 'Warning' ? type : 'Info' })
     lastNote = message
@@ -134,7 +134,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
   const polling = keepPolling(run, stopped.signal)
   let [version, view]: [string | undefined, OperationView | undefined] = [undefined, undefined]
   const show = (): void => {
-    const { operation } = engine
+    const { operation } = runner
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
     // That remedy names commands of a server. How to continue a run is known only once it has cleaned up.
@@ -142,8 +142,8 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     view = { ...withEarlierGaps(own, store.record), cluster: cluster.context }
     presenter.operation(view)
   }
-  while (!engine.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {
-    if (context.signal.aborted && !engine.operation?.spec.cancel) await engine.cancel()
+  while (!runner.isOver && !ending.signal.aborted && !lock.lost && !mustGiveUp()) {
+    if (context.signal.aborted && !runner.operation?.spec.cancel) await runner.cancel()
     await clock.after(TICK_MS / 5)
     show()
   }
@@ -151,7 +151,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
   await windDown(run, polling)
   stopListening()
   show()
-  const ended = engine.isOver ? view : undefined
+  const ended = runner.isOver ? view : undefined
   await presenter.done(ended)
   return ended
 }

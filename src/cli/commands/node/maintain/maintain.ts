@@ -15,8 +15,8 @@ import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.t
 import { systemClock as clock } from '../../../../kube/clock.ts'
 import { clientsWith } from '../../../../operator/connect-cluster.ts'
 import { deniedRights } from '../../../../operator/doctor/examination.ts'
-import { Engine } from '../../../../operator/maintain/engine.ts'
 import { listNodes, reopenNodes } from '../../../../operator/maintain/node-marks.ts'
+import { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import { RunLock } from '../../../../operator/maintain/run-lock.ts'
 import { RunStore, readRun, type StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
@@ -112,7 +112,7 @@ async function planAndRun(session: Session, stored: StoredRun | undefined, check
     signal: ending.signal,
   }
   const log = troubleLog(session)
-  const engine = await Engine.start({
+  const runner = await OperationRunner.start({
     store,
     clock,
     log,
@@ -129,22 +129,22 @@ async function planAndRun(session: Session, stored: StoredRun | undefined, check
   })
   lock.reconnect = () => {
     cluster.client.disconnect()
-    return engine.relist()
+    return runner.relist()
   }
   try {
-    const { plan: planned, skipped } = await makePlan({ ...session, engine, store }, nodes)
+    const { plan: planned, skipped } = await makePlan({ ...session, runner, store }, nodes)
     const plan = record.options.reboots ? planned : withLateReboots(planned, stored, nodes)
     request.requireRunnable?.(plan)
-    await showPlan(session, engine, { plan, skipped }, record)
+    await showPlan(session, runner, { plan, skipped }, record)
     warnWithoutPlaceholder(session)
     if (needsHealthyService(request, plan)) await checks.requireHealthyService()
     if (request.isDryRun) return plan.refused === undefined ? EXIT.ok : EXIT.refused
     const requester = await askRequester(session)
     if (!(await claim({ ...session, store, checks }, plan, nodes))) return EXIT.ok
-    const run = { ...session, engine, store, ending, log, skipped, checks }
+    const run = { ...session, runner, store, ending, log, skipped, checks }
     return await endRun(run, await followRun(run, context.quiet ? [] : plan.notes), requester)
   } finally {
-    await engine.close()
+    await runner.close()
     await checks.ended()
   }
 }
@@ -156,17 +156,17 @@ const needsHealthyService = ({ mode }: Session['request'], { refused, totalNodes
 const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
 
 /** The planner decides which nodes are chosen, so with `--only-if` it plans twice. */
-async function makePlan(run: Session & Pick<Run, 'engine' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
-  const { context, request, engine, store } = run
+async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
+  const { context, request, runner, store } = run
   const byName = nodesByName(nodes)
   const nodesOf = (names: readonly string[]): Node[] => names.flatMap((name) => byName.get(name) ?? [])
-  let planned = await engine.plan(context.signal)
+  let planned = await runner.plan(context.signal)
   const chosen = planned.refused === undefined ? chosenNodes(planned) : []
   const skipped = request.onlyIf === undefined ? [] : await askOnlyIf(run, request.onlyIf, nodesOf(chosen))
   if (skipped.length > 0) {
     const names = new Set(skipped.map(({ node }) => node))
     store.record = { ...store.record, nodes: chosen.filter((name) => !names.has(name)) }
-    planned = await engine.plan(context.signal)
+    planned = await runner.plan(context.signal)
   }
   const plan = completePlan({ plan: planned, request, record: store.record, nodes })
   if (plan.refused === undefined) await requirePlaysFor(run, nodesOf(plannedNodes(plan)))

@@ -58,14 +58,14 @@ function trySave(path: string, text: string): string | undefined {
 
 /** `result` is absent if the run could not clean up. `remedy` replaces that of the operation, which names commands of a server. */
 export async function writeReport(
-  { context, request, cluster, engine, store }: Run,
+  { context, request, cluster, runner, store }: Run,
   requestedBy: string,
   result: RunResult | undefined,
   remedy: string | undefined,
 ): Promise<void> {
   const { verb, reportFile, command } = request
-  if (engine.operation === undefined) return
-  const whole = operationReport(engine.operation, await engine.timeline(), Date.now())
+  if (runner.operation === undefined) return
+  const whole = operationReport(runner.operation, await runner.timeline(), Date.now())
   const { id, startedAt } = store.record
   const report: RunReport = {
     ...whole,

@@ -91,13 +91,13 @@ export function retirementResult(record: RunRecord, nodes: readonly Node[], hasS
   return { deletable: hasSucceeded ? namesOf(nodes.filter(isDone)) : [], joined: namesOf(nodes.filter(isLate)) }
 }
 
-const MOST_NAMED = 20
+const MAX_NAMED = 20
 
 /** Returns the last line of a retirement that has succeeded. */
 export function describeDeletable({ deletable, joined }: RetirementResult): string {
   if (deletable.length === 0) return 'The emptied nodes are gone already.'
-  const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MOST_NAMED)}, which may have pods.`
-  return `The emptied nodes may be deleted: ${someOf(deletable, MOST_NAMED)}.${limit}`
+  const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MAX_NAMED)}, which may have pods.`
+  return `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED)}.${limit}`
 }
 
 /** Returns the nodes that `--abort` takes out of their retirement: those of the record, and retired ones that match the selector. */

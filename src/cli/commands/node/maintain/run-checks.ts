@@ -8,7 +8,7 @@ import type { CommandOutcome } from '../../../../core/maintain/record.ts'
 import { valuesOf } from '../../../../core/maintain/targets.ts'
 import { named } from '../../../../core/nodes/state/problem.ts'
 import { truncate } from '../../../../core/nodes/state/step-view.ts'
-import type { EngineChecks } from '../../../../operator/maintain/engine.ts'
+import type { RunnerChecks } from '../../../../operator/maintain/operation-runner.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { runWithOutput } from './node-command.ts'
 import { isText, refusal, type Session } from './session.ts'
@@ -27,7 +27,7 @@ const titleOf = ({ check, node }: CheckResult): string =>
 const describeFailure = (result: CheckResult): string =>
   `${titleOf(result)}: ${describeEnding(result.outcome)}${result.line && `: ${result.line}`}`
 
-export class RunChecks implements EngineChecks {
+export class RunChecks implements RunnerChecks {
   readonly all: readonly RunCheck[]
   readonly timeoutMs: number
   readonly #context: CommandContext
@@ -45,7 +45,7 @@ export class RunChecks implements EngineChecks {
     this.#env = env
   }
 
-  readonly run: EngineChecks['run'] = async (check, node, signal) => {
+  readonly run: RunnerChecks['run'] = async (check, node, signal) => {
     const result = await this.#call(check, node, signal)
     if (!signal.aborted) this.#show(result)
     return result.outcome

@@ -57,7 +57,7 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   output.line()
   printResult(context, ended)
   // An operation that was cut short has no result, which would name these.
-  const down = ended === undefined ? namesOfOngoingGaps(run.engine.operation?.status?.gaps) : []
+  const down = ended === undefined ? namesOfOngoingGaps(run.runner.operation?.status?.gaps) : []
   if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
   output.say('', describeCounts(result))
   printStillCordoned(run, result, ended)

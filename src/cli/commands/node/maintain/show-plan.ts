@@ -7,7 +7,7 @@ import { type RunRecord, unfinishedCommands } from '../../../../core/maintain/re
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { PlannedMove, RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
 import { rolloutPlanView } from '../../../../http/clusters/rollout-plan-view.ts'
-import type { Engine } from '../../../../operator/maintain/engine.ts'
+import type { OperationRunner } from '../../../../operator/maintain/operation-runner.ts'
 import { printPlan } from '../../../nodes/plan-table.ts'
 import type { SkippedNode } from './ask-nodes.ts'
 import { plannedNodes } from './complete-plan.ts'
@@ -40,12 +40,12 @@ function printSkipped(context: Session['context'], skipped: Choice['skipped']): 
 
 export async function showPlan(
   { context, request, cluster }: Session,
-  engine: Engine,
+  runner: OperationRunner,
   { plan, skipped }: Choice,
   record: RunRecord,
 ): Promise<void> {
   const { output, format } = context
-  const view = { ...rolloutPlanView(plan, engine.cluster), cluster: cluster.context, server: cluster.server, skipped }
+  const view = { ...rolloutPlanView(plan, runner.cluster), cluster: cluster.context, server: cluster.server, skipped }
   printSkipped(context, skipped)
   const print = (subject?: Parameters<typeof printPlan>[2]): void => {
     printMoves(context, plan.moves)
@@ -63,10 +63,10 @@ export async function showPlan(
     output.line(`${name} goes first: its command ${retry ? 'runs' : 'does not run'} again.`)
 }
 
-const MOST_MOVES = 50
+const MAX_MOVES = 50
 
 function printMoves({ output, format }: Session['context'], moves: RolloutPlan['moves'] = []): void {
-  const shown = format === 'wide' ? moves : moves.slice(0, MOST_MOVES)
+  const shown = format === 'wide' ? moves : moves.slice(0, MAX_MOVES)
   const placeOf = ({ to, unplaced }: PlannedMove): string =>
     [someOf(to, format === 'wide' ? to.length : undefined), unplaced > 0 && `${unplaced} without a known place`]
       .filter(Boolean)

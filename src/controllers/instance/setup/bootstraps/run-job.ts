@@ -22,7 +22,7 @@ export interface BootstrapJobRun {
 export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
 
 /** Names of Jobs become label values of their pods. */
-const LONGEST_NAME = 63
+const MAX_NAME_LENGTH = 63
 const HASH_LENGTH = 8
 
 /** `<instance>-bootstrap-<bootstrap>` */
@@ -32,7 +32,7 @@ export function bootstrapJobName(instance: string, bootstrap: string): string {
 
 /** Truncates a name that is too long for a label value, and adds a hash to keep it unique. */
 export function fitLabel(name: string): string {
-  if (name.length <= LONGEST_NAME) return name
-  const head = name.slice(0, LONGEST_NAME - HASH_LENGTH - 1).replace(/[-.]+$/, '')
+  if (name.length <= MAX_NAME_LENGTH) return name
+  const head = name.slice(0, MAX_NAME_LENGTH - HASH_LENGTH - 1).replace(/[-.]+$/, '')
   return `${head}-${hash('sha256', name).slice(0, HASH_LENGTH)}`
 }

@@ -25,7 +25,7 @@ export type WithHelm = <T>(
   use: (run: Run, folder: string) => Promise<T>,
 ) => Promise<T>
 
-const LONGEST_MESSAGE = 500
+const MAX_MESSAGE_LENGTH = 500
 
 export function createHelm({ env }: ChartSettings): WithHelm {
   return async (files, signal, use) => {
@@ -79,5 +79,5 @@ function causeIn(text: string): string {
 function failureOf(error: ExecFileException | null, cause: string): Error {
   const { code, signal } = error ?? {}
   if (code === 'ENOENT') return new Error("there is no `helm` on the operator's PATH; install Helm")
-  return new Error(`helm: ${cause.slice(0, LONGEST_MESSAGE) || `it ended with ${signal ?? code}`}`)
+  return new Error(`helm: ${cause.slice(0, MAX_MESSAGE_LENGTH) || `it ended with ${signal ?? code}`}`)
 }

@@ -41,7 +41,7 @@ const canGoFirst = (facts: RunFacts, pod: TrimmedPod): boolean =>
 const riskOf = ({ workload, ready }: WorkloadHealth): number => (ready.length < 2 ? 2 : Number(hasMembers(workload)))
 
 /** Returns `batch.trial` for a pass that evicts. */
-export function trialOf(facts: RunFacts): Batch['trial'] {
+export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const { scheduling } = facts.observed
   const stored = facts.batch?.trial
   const pending = pendingTrial(facts)
@@ -67,7 +67,7 @@ export function trialOf(facts: RunFacts): Batch['trial'] {
 
 /** An empty node is drained at once, but has to wait for the trial pod of another node of its batch. */
 export function dueTrialProblem(facts: RunFacts): Problem | undefined {
-  const trial = lacksProof(facts) && !hasPodsWaitingForBatch(facts) ? trialOf(facts) : undefined
+  const trial = lacksProof(facts) && !hasPodsWaitingForBatch(facts) ? trialPodOf(facts) : undefined
   const pod = findWorkload(facts, trial?.workload)?.pods.find(({ metadata }) => metadata.uid === trial?.pod)
   if (pod === undefined || !isLive(pod)) return undefined
   return {

@@ -16,7 +16,7 @@ import { findWorkload, isLive, isRevised, nodesToDrain } from '../workloads.ts'
 type Interrupted = NonNullable<OperationLock['interrupted']>
 
 /** How many workloads or Jobs a plan or a result names. */
-export const MOST_NAMED = 20
+export const MAX_NAMED = 20
 
 /** The jobs that the drains of the batch are about to end. A node that is not Ready may only be cut off, and still run its jobs. */
 export function jobsToEnd(facts: RunFacts): Interrupted {
@@ -62,4 +62,4 @@ export function notAwaited(facts: RunFacts): string[] {
 }
 
 export const titled = (title: string, names: readonly string[]): string[] =>
-  names.length === 0 ? [] : [`${title}: ${someOf(names, MOST_NAMED)}`]
+  names.length === 0 ? [] : [`${title}: ${someOf(names, MAX_NAMED)}`]

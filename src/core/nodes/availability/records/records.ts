@@ -34,7 +34,7 @@ import { keptForProof } from '../proof/kept-pods.ts'
 import { provesChange } from '../proof/moved-pods.ts'
 import { defaultSoakMs, soakEndsAt, soakProblem, withProof } from '../proof/proof.ts'
 import { withServiceSoak } from '../proof/service-soak.ts'
-import { dueTrialProblem, trialOf } from '../proof/trial-pod.ts'
+import { dueTrialProblem, trialPodOf } from '../proof/trial-pod.ts'
 import { watchedWith } from '../proof/watched-nodes.ts'
 import { strandedProblem } from '../recovery.ts'
 import { hasSickPod } from '../sick-workloads.ts'
@@ -245,7 +245,7 @@ function batchRecords(facts: RunFacts, batch: Batch, evicts: boolean): Batch {
   const waits = (evicts || batch.awaitsSuccessors) && awaitsSuccessors(facts)
   return omitUndefined<Batch>({
     ...batch,
-    ...(evicts && { trial: trialOf(facts), movedClaims: movedClaims(facts, batch) }),
+    ...(evicts && { trial: trialPodOf(facts), movedClaims: movedClaims(facts, batch) }),
     awaitsSuccessors: waits || undefined,
     successorsReadyAt: batch.awaitsSuccessors && !waits ? formatTimestamp(facts.now) : batch.successorsReadyAt,
     startedFirst: bounded(

@@ -12,7 +12,7 @@ import { isOnlyCounted } from './charge.ts'
 import { QUOTAS, quotaOf, storedCharge, usageOf } from './usage.ts'
 
 /** A longer delay would overflow the timer. */
-const LONGEST_WAIT_MS = 3_600_000
+const MAX_WAIT_MS = 3_600_000
 
 export class QuotaStatus {
   readonly #core: Core
@@ -76,7 +76,7 @@ export class QuotaStatus {
 
   #updateAt(key: string, time: number): void {
     if (!Number.isFinite(time)) return
-    const delay = Math.min(time - this.#core.now(), LONGEST_WAIT_MS)
+    const delay = Math.min(time - this.#core.now(), MAX_WAIT_MS)
     this.#timers.set(key, setTimeout(() => this.#queue.add(key), Math.max(0, delay)).unref())
   }
 }

@@ -143,10 +143,10 @@ function containerWarnings({ item, where }: Located): string[] {
 }
 
 /** Each item is compared with all before it, so only so many are. The size of the header is limited anyway. */
-const MOST_COMPARED = 200
+const MAX_COMPARED = 200
 
 function portWarnings(all: readonly Located[]): string[] {
-  const ports = all.slice(0, MOST_COMPARED).map(({ item, where }) => ({
+  const ports = all.slice(0, MAX_COMPARED).map(({ item, where }) => ({
     where,
     name: textAt(item, 'name'),
     port: numberAt(item, 'containerPort'),
@@ -185,7 +185,7 @@ function clashOf(a: { hostPort: number; hostIP: string }, b: typeof a): string |
 function overlappingPaths(volume: unknown): string[] {
   const sources = listAt(volume, 'projected.sources')
   const isProjected = sources.length > 0
-  const files = (isProjected ? sources : [volume]).flatMap(filesOf).slice(0, MOST_COMPARED)
+  const files = (isProjected ? sources : [volume]).flatMap(filesOf).slice(0, MAX_COMPARED)
   const shown = ({ path, source }: (typeof files)[number]): string =>
     isProjected ? `"${path}" (${source})` : `"${path}"`
   const name = `volume "${textAt(volume, 'name')}"`

@@ -26,7 +26,7 @@ interface AdmissionRequest {
 /** The API server's own alphabet and lengths for `generateName`. */
 const SUFFIX_LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const SUFFIX_LENGTH = 5
-const LONGEST_PREFIX = 58
+const MAX_PREFIX_LENGTH = 58
 
 /** The pauses add up to at most 8 seconds, and the guest waits 20 for the webhook. */
 const MAX_ATTEMPTS = 12
@@ -97,7 +97,7 @@ async function createTwin({ host, clock }: Frame, twin: Draft<Service>): Promise
 
 function generatedName(prefix: string | undefined): string | undefined {
   const suffix = Array.from({ length: SUFFIX_LENGTH }, () => SUFFIX_LETTERS[randomInt(SUFFIX_LETTERS.length)])
-  return prefix ? `${prefix.slice(0, LONGEST_PREFIX)}${suffix.join('')}` : undefined
+  return prefix ? `${prefix.slice(0, MAX_PREFIX_LENGTH)}${suffix.join('')}` : undefined
 }
 
 /** Admission comes before validation, so the host is also the first to find a mistake in the Service. */

@@ -42,18 +42,18 @@ import { keepOwnerMark } from './node-marks.ts'
 import { startPrivateHost } from './private-host.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 
-interface EngineOptions extends CommandProviderOptions {
+interface OperationRunnerOptions extends CommandProviderOptions {
   /** The cluster whose nodes are maintained. */
   readonly target: KubeClient
   readonly clientAt: ClientAt
-  readonly checks: EngineChecks
+  readonly checks: RunnerChecks
   /** Returns the API server that holds the run's own two objects. Default: one in this process. */
   readonly startHost?: typeof startPrivateHost
   readonly clock: Clock
   readonly log: Log
 }
 
-export interface EngineChecks {
+export interface RunnerChecks {
   readonly all: readonly RunCheck[]
   /** The time for each call. */
   readonly timeoutMs: number
@@ -62,7 +62,7 @@ export interface EngineChecks {
 }
 
 const checkRunner =
-  ({ all, run }: EngineChecks): AsyncCheck =>
+  ({ all, run }: RunnerChecks): AsyncCheck =>
   async ({ name }, { session }, { node: nodeName, signal }) => {
     const check = all.find((one) => one.name === name)
     const node = nodeName === undefined ? undefined : session?.nodes.get(undefined, nodeName)
@@ -78,9 +78,9 @@ const STATUS_INTERVAL_MS = 200
 const COPY_INTERVAL_MS = 5_000
 const SYNC_POLL_MS = 50
 
-export class Engine {
+export class OperationRunner {
   readonly provider: CommandProvider
-  readonly #options: EngineOptions
+  readonly #options: OperationRunnerOptions
   readonly #deps: ControllerDeps
   readonly #closeHost: () => Promise<void>
   readonly #halting = new AbortController()
@@ -92,25 +92,28 @@ export class Engine {
   #copiedTurns = 0
   #announced: { readonly commands: RunRecord['commands']; readonly readiness: string } | undefined
 
-  static async start(options: EngineOptions): Promise<Engine> {
+  static async start(options: OperationRunnerOptions): Promise<OperationRunner> {
     const { startHost = startPrivateHost, checks, clock } = options
-    const engine = new Engine(options, await startHost(clock))
-    const { client, caches } = engine.#deps
+    const runner = new OperationRunner(options, await startHost(clock))
+    const { client, caches } = runner.#deps
     const { record } = options.store
     const healthChecks = checks.all.map((check) => renderCheck(check, checks.timeoutMs, record.options))
     const cluster = await client.create(MANAGED_CLUSTERS, renderCluster(record.options, healthChecks))
     await Promise.all(
-      [caches.clusters, caches.operations, caches.triggers].map((one) => one.start(engine.#closing.signal)),
+      [caches.clusters, caches.operations, caches.triggers].map((one) => one.start(runner.#closing.signal)),
     )
     const { operation: _claimedLater, ...status } = record.cluster ?? {}
     // A plan puts failed nodes last, but those with a command go first.
     const failedNodes = status.failedNodes?.filter((name) => !record.commands.has(name)) ?? []
     const idle: ManagedClusterStatus = { ...status, failedNodes, state: 'Running' }
     await patchStatus(client, caches.clusters, cluster, idle)
-    return engine
+    return runner
   }
 
-  private constructor(options: EngineOptions, { client, close }: Awaited<ReturnType<typeof startPrivateHost>>) {
+  private constructor(
+    options: OperationRunnerOptions,
+    { client, close }: Awaited<ReturnType<typeof startPrivateHost>>,
+  ) {
     const { target, clientAt, clock, log } = options
     this.#options = options
     this.#closeHost = close
