@@ -123,7 +123,7 @@ async function withRealCluster(): Promise<Figures> {
 /** Checks and loads the compressed file, as a release has it. This includes one start of Kobe without a pool. */
 async function firstLoad(): Promise<Cost> {
   const compress = `gzip < ${NODE_IMAGE_FILE} > packed; mv packed ${NODE_IMAGE_FILE}; sha256sum ${NODE_IMAGE_FILE} > SHA256SUMS`
-  await ok('sh', ['-ec', compress], { cwd: join(world.work, 'release') })
+  await ok('sh', ['-ec', compress], { cwd: join(world.work, 'release'), timeoutMs: 600_000 })
   const read = stopwatch()
   await world.sh(`${UP} --containers --no-pool`)
   const figures = read()
