@@ -73,7 +73,8 @@ function jobName(job: string, matrix: unknown): string {
 }
 
 function jobCredentials(env: Variables, audience: string): Credentials {
-  const [address, token] = [env['ACTIONS_ID_TOKEN_REQUEST_URL'], env['ACTIONS_ID_TOKEN_REQUEST_TOKEN']]
+  const address = env['ACTIONS_ID_TOKEN_REQUEST_URL']
+  const token = env['ACTIONS_ID_TOKEN_REQUEST_TOKEN']
   if (!address || !token) {
     throw new KobeError('config', 'the job has no OIDC token', {
       why: 'it lacks the permission, or runs for a pull request from a fork',

@@ -51,7 +51,8 @@ const REPORTED = 'reported'
 const CANCELLED_REPORT_MS = 5_000
 const HELD = 'lease.json'
 /** What `keep` has noticed, one line each; and why the lease ended, if it did. */
-const [TROUBLE, LOSS] = ['trouble.txt', 'loss.txt']
+const TROUBLE = 'trouble.txt'
+const LOSS = 'loss.txt'
 
 const read = (folder: string, name: string): string => contentOf(join(folder, name))?.toString() ?? ''
 const heldIn = (folder: string): Held | undefined => JSON.parse(read(folder, HELD) || 'null') ?? undefined

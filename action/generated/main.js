@@ -66,7 +66,7 @@ var UserError = class extends Error {
 EXIT.usage, EXIT.failure, EXIT.unavailable, EXIT.timeout, EXIT.unavailable, EXIT.stalled;
 EXIT.notFound, EXIT.usage, EXIT.stalled, EXIT.refused, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.usage, EXIT.quota, EXIT.failure, EXIT.failure, EXIT.failure, EXIT.notFound, EXIT.unproven, EXIT.notFound, EXIT.failure, EXIT.notFound, EXIT.unavailable, EXIT.notFound, EXIT.notFound, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.refused, EXIT.auth;
 EXIT.auth, EXIT.auth, EXIT.notFound, EXIT.unavailable;
-// src/cli/standard-streams.ts
+// src/cli/terminal/standard-streams.ts
 const READER_LEFT = [
 	"EPIPE",
 	"ECONNRESET",
@@ -644,7 +644,7 @@ var init_transport = __esmMin((() => {
 	};
 	isMisconfigured = ({ cause }) => codeOf(cause) in FIX_BY_CODE;
 }));
-// src/cli/printable.ts
+// src/cli/terminal/printable.ts
 init_save_file();
 init_transport();
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
@@ -710,7 +710,8 @@ function jobName(job, matrix) {
 	return isRecord(matrix) ? `${job} (${leaves(matrix).join(", ").slice(0, 100)})` : job;
 }
 function jobCredentials(env, audience) {
-	const [address, token] = [env["ACTIONS_ID_TOKEN_REQUEST_URL"], env["ACTIONS_ID_TOKEN_REQUEST_TOKEN"]];
+	const address = env["ACTIONS_ID_TOKEN_REQUEST_URL"];
+	const token = env["ACTIONS_ID_TOKEN_REQUEST_TOKEN"];
 	if (!address || !token) throw new KobeError("config", "the job has no OIDC token", {
 		why: "it lacks the permission, or runs for a pull request from a fork",
 		fix: "give it `permissions: {id-token: write}`, or set the input `token`"
@@ -820,118 +821,9 @@ function omitUndefined(fields) {
 	return defined;
 }
 var init_omit_undefined = __esmMin((() => {}));
-// src/base/text-encoding.ts
-function decodeText(bytes) {
-	const encoding = encodingOf(bytes);
-	const decoded = encoding === "utf16be" ? Buffer.from(bytes).swap16().toString("utf16le") : bytes.toString(encoding);
-	const mark = [BOM, Buffer.from(BOM).toString("latin1")].find((start) => decoded.startsWith(start)) ?? "";
-	return {
-		text: decoded.slice(mark.length),
-		encode: (text) => encoding === "utf16be" ? Buffer.from(mark + text, "utf16le").swap16() : Buffer.from(mark + text, encoding)
-	};
-}
-function encodingOf(bytes) {
-	const start = bytes.length % 2 === 0 ? bytes.toString("hex", 0, 2) : "";
-	if (/^(fffe|..00)$/.test(start)) return "utf16le";
-	if (/^(feff|00..)$/.test(start)) return "utf16be";
-	return Buffer.from(bytes.toString("utf8")).equals(bytes) ? "utf8" : "latin1";
-}
-var BOM;
-var init_text_encoding = __esmMin((() => {
-	BOM = "﻿";
-}));
-// src/base/size-limits.ts
-var MIB, MAX_FILE_BYTES, overTheLimit;
-var init_size_limits = __esmMin((() => {
-	MIB = 1 << 20;
-	MAX_FILE_BYTES = 16 * MIB;
-	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
-}));
-// src/client/user-file.ts
-function tooLarge(what, maxBytes, fix = "check that it is the right file") {
-	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
-}
-function readAtMost(path, maxBytes) {
-	const descriptor = path === void 0 ? 0 : openSync(path, "r");
-	try {
-		const chunk = Buffer.alloc(CHUNK_BYTES);
-		const parts = [];
-		for (let size = 0; size <= maxBytes;) {
-			const count = readSync(descriptor, chunk);
-			if (count === 0) return Buffer.concat(parts);
-			parts.push(Buffer.from(chunk.subarray(0, count)));
-			size += count;
-		}
-		return;
-	} finally {
-		if (path !== void 0) closeSync(descriptor);
-	}
-}
-function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {}) {
-	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
-	let bytes;
-	try {
-		bytes = readAtMost(path === "-" ? void 0 : resolve(cwd, path), maxBytes);
-	} catch (cause) {
-		const why = cause instanceof Error ? cause.message : void 0;
-		throw new KobeError("config", `${name} cannot be read`, {
-			why,
-			fix: "check the path and its permissions",
-			cause
-		});
-	}
-	if (bytes === void 0) throw tooLarge(name, maxBytes);
-	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
-	if (path !== "-" || text.trim() !== "") return {
-		name,
-		text
-	};
-	throw new KobeError("config", `there is nothing on stdin${flag === void 0 ? "" : ` for ${flag}`}`, { fix: "check that the command before the pipe succeeds and prints something" });
-}
-function syntaxError({ name }, line, problem) {
-	return new KobeError("config", `${name} cannot be parsed`, {
-		why: `line ${line}: ${problem}`,
-		fix: "correct that line"
-	});
-}
-function parseCertificates(file) {
-	const blocks = [...file.text.matchAll(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(?:-----END [\w ]+-----)?/g)];
-	if (blocks.length === 0) throw new KobeError("config", `${file.name} ${file.text.trim() === "" ? "is empty" : "has no PEM certificate"}`, { fix: "use a file with a -----BEGIN CERTIFICATE----- line; `openssl x509 -inform der -in <file>` converts a binary one" });
-	return blocks.map(({ 0: block, index }) => {
-		const pem = `${block.replace(/\s*\n\s*/g, "\n")}\n`;
-		try {
-			new X509Certificate(pem);
-		} catch {
-			throw syntaxError(file, lineAt(file, index), "the certificate that starts here is incomplete or damaged");
-		}
-		return pem;
-	}).join("");
-}
-var CHUNK_BYTES, lineAt;
-var init_user_file = __esmMin((() => {
-	init_size_limits();
-	init_text_encoding();
-	init_errors();
-	CHUNK_BYTES = 65536;
-	lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
-}));
-// src/cli/dotenv.ts
-init_omit_undefined();
-function leaseVariables(lease, kubeconfigPath) {
-	return {
-		KUBECONFIG: kubeconfigPath,
-		KOBE_LEASE_ID: lease.id,
-		KOBE_POOL: lease.profile,
-		...lease.cluster_name === void 0 ? {} : { KOBE_CLUSTER: lease.cluster_name },
-		...lease.expires_at === void 0 ? {} : { KOBE_EXPIRES_AT: lease.expires_at },
-		...lease.url === void 0 ? {} : {
-			KOBE_LEASE_URL: lease.url,
-			KOBE_LEASE_HOST: new URL(lease.url).hostname
-		}
-	};
-}
 // src/client/probe-cluster.ts
 init_is_record();
+init_omit_undefined();
 init_errors();
 init_transport();
 const PROBE_TIMEOUT_MS = 5e3;
@@ -1018,7 +910,8 @@ function createSchedule(clock, options) {
 	return (error) => {
 		failures += 1;
 		isPatient ||= isKnownToPass(error);
-		const [leftMs, advisedMs] = [deadline - clock.now(), (error.retryAfterSeconds ?? 0) * 1e3];
+		const leftMs = deadline - clock.now();
+		const advisedMs = (error.retryAfterSeconds ?? 0) * 1e3;
 		if (failures > maxRetries || leftMs <= advisedMs) return void 0;
 		if (!isPatient && (failures > BRIEF_RETRIES || isMisconfigured(error))) return void 0;
 		const pauseMs = Math.min(retryPauseMs(failures, advisedMs), leftMs);
@@ -1097,7 +990,8 @@ async function poll({ clock = systemClock }, wait) {
 		});
 	};
 	for (let expectServer = wait.expectServer;; expectServer = true) {
-		const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)];
+		const readAt = clock.now();
+		const patienceMs = Math.min(leftMs(), OUTAGE_PATIENCE_MS);
 		const options = {
 			signal,
 			patienceMs,
@@ -1238,9 +1132,9 @@ function ended(lease) {
 init_errors();
 init_retry();
 const BEATS_PER_TIMEOUT = 4;
-const SHORTEST_PAUSE_MS = 500;
+const MIN_PAUSE_MS = 500;
 const RETRY_MS = 1e3;
-const SHORTEST_MARGIN_MS = 5e3;
+const MIN_MARGIN_MS = 5e3;
 const ENDED_REASONS = new Set([
 	"lease_not_found",
 	"lease_ended",
@@ -1296,16 +1190,14 @@ var LeaseKeeper = class {
 			if (this.#lostResult !== void 0) throw this.#lostResult;
 			if (outage === void 0) return;
 			if (this.#clock.now() > deadline) throw this.#notReady("ended", outage);
-			await this.#clock.pause(SHORTEST_PAUSE_MS, {});
+			await this.#clock.pause(MIN_PAUSE_MS, {});
 		}
 	}
 	async #run() {
 		const clock = this.#clock;
-		let [readAt, renewAt, reads] = [
-			clock.now() + READ_INTERVAL_MS,
-			clock.now() + this.#renewalPauseMs(),
-			0
-		];
+		let readAt = clock.now() + READ_INTERVAL_MS;
+		let renewAt = clock.now() + this.#renewalPauseMs();
+		let reads = 0;
 		for (;;) {
 			const dueAt = Math.min(readAt, renewAt);
 			await clock.pause(Math.max(0, dueAt - clock.now()), {
@@ -1327,11 +1219,11 @@ var LeaseKeeper = class {
 	#renewalPauseMs() {
 		const beatMs = this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT;
 		if (this.#isFailing) return Math.min(RETRY_MS, beatMs);
-		return Math.max(SHORTEST_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()));
+		return Math.max(MIN_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()));
 	}
 	#untilExtensionMs() {
 		if (this.#extendBy === void 0 || this.expiresAt === void 0) return Number.POSITIVE_INFINITY;
-		const marginMs = Math.max(SHORTEST_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5);
+		const marginMs = Math.max(MIN_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5);
 		return Date.parse(this.expiresAt) - marginMs - Date.now();
 	}
 	async #renew() {
@@ -1527,11 +1419,9 @@ var Bundle = class {
 		return kept;
 	}
 	async *#objects(what, path) {
-		let [left, pageItems, next] = [
-			MAX_ITEMS,
-			PAGE.firstItems,
-			""
-		];
+		let left = MAX_ITEMS;
+		let pageItems = PAGE.firstItems;
+		let next = "";
 		while (left > 0) {
 			const { body, count } = await this.read(what, (limit) => `${path}limit=${limit}${next}`, pageItems);
 			const page = body ?? {};
@@ -1684,7 +1574,8 @@ async function discover(bundle, collected) {
 	const read = async (path) => (await bundle.read(`the kinds of ${path}`, () => path)).body ?? {};
 	const { groups = [] } = await read("/apis");
 	const versions = groups.flatMap(({ name, versions = [] }) => versions.map(({ groupVersion }) => [name, `/apis/${groupVersion}`]));
-	const [custom, skipped] = [new Map(), new Set()];
+	const custom = new Map();
+	const skipped = new Set();
 	const add = (group, plural, path) => {
 		const name = group === "" ? plural : `${plural}.${group}`;
 		if (custom.size + skipped.size >= MAX_KINDS) bundle.omit("kinds", `only the first ${MAX_KINDS}`);
@@ -1831,9 +1722,9 @@ function someOf(names, most = 3) {
 }
 // src/diagnostics/summary.ts
 init_is_record();
-const MOST_OBJECTS = 10;
-const MOST_WARNINGS = 5;
-const LONGEST_LINE = 240;
+const MAX_OBJECTS = 10;
+const MAX_WARNINGS = 5;
+const MAX_LINE_LENGTH = 240;
 const ROUTINE_WARNING = /^(CgroupV1|InvalidDiskCapacity)$/;
 const GOOD_PHASE = /^(active|available|bound|completed?|deployed|done|healthy|provisioned|ready|running|succeeded|synced)$/i;
 const BAD_CONDITION = /^((Ready|Available|Synced|Healthy|Accepted|Programmed|PodScheduled)=(False|Unknown)|(Failed|Stalled|Degraded)=True)$/;
@@ -1855,7 +1746,7 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 	}));
 	const known = told.map((cause) => cause.replace(/^its pods are/, ""));
 	const isNews = (text) => !known.some((cause) => cause !== "" && String(text).includes(cause));
-	const shown = troubled.slice(0, MOST_OBJECTS);
+	const shown = troubled.slice(0, MAX_OBJECTS);
 	const causes = shown.map(({ kind, metadata, status, why }) => {
 		const event = events.find((one) => isAbout(one, metadata));
 		const cause = event === void 0 || why.includes(String(event["message"]).replace(/^Error: /, "")) ? [] : [event["reason"], event["message"]];
@@ -1870,17 +1761,17 @@ function summarize({ resources, logs = [], withStatus = [] }, told = []) {
 		const same = causes.filter(({ kind, why }) => kind === one.kind && why === one.why);
 		return same[0] === one ? `not ready: ${one.kind} ${someOf(same.map(({ name }) => name), 2)}: ${one.why}` : [];
 	});
-	const more = troubled.length > MOST_OBJECTS ? [`not ready: ${troubled.length - MOST_OBJECTS} more`] : [];
+	const more = troubled.length > MAX_OBJECTS ? [`not ready: ${troubled.length - MAX_OBJECTS} more`] : [];
 	const isPlacedSince = (event) => event["reason"] === "FailedScheduling" && each(resources["pods"]).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)["nodeName"]);
 	const others = events.filter((event) => event["type"] === "Warning" && !ROUTINE_WARNING.test(String(event["reason"])) && isNews(event["message"]) && !isPlacedSince(event) && !shown.some(({ metadata }) => isAbout(event, metadata)));
 	return [
 		...lines,
 		...more,
-		...unfinishedJobs(each(resources["pods"]), logs).slice(0, MOST_WARNINGS),
+		...unfinishedJobs(each(resources["pods"]), logs).slice(0, MAX_WARNINGS),
 		...others.slice(-5).map(describeWarning)
 	].map((line) => shortened(line.replace(/\s+/g, " ")));
 }
-const shortened = (line) => line.length <= LONGEST_LINE ? line : `${line.slice(0, 157)}...${line.slice(-80)}`;
+const shortened = (line) => line.length <= MAX_LINE_LENGTH ? line : `${line.slice(0, 157)}...${line.slice(-80)}`;
 function unfinishedJobs(pods, logs) {
 	return pods.filter(({ status }) => fields(status)["phase"] === "Running" && !podTrouble(fields(status))).flatMap(({ metadata }) => {
 		const { namespace, name, ownerReferences } = fields(metadata);
@@ -1936,7 +1827,7 @@ function describeWarning({ involvedObject, reason, message }) {
 	const about = fields(involvedObject);
 	return texts(": ", "warning", texts(" ", about["kind"], nameOf(about)), reason, message);
 }
-// src/cli/unpack-diagnostics.ts
+// src/cli/leases/unpack-diagnostics.ts
 init_error_code();
 init_error_message();
 init_is_record();
@@ -1969,9 +1860,9 @@ function logFile(log) {
 	}];
 }
 const jsonText = (value) => `${JSON.stringify(value, null, 2)}\n`;
-const LONGEST_PART = 80;
+const MAX_PART_LENGTH = 80;
 function plainName(name) {
-	return String(name ?? "").replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, "_").replace(/^[.-]+/, "_").slice(0, LONGEST_PART) || "_";
+	return String(name ?? "").replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, "_").replace(/^[.-]+/, "_").slice(0, MAX_PART_LENGTH) || "_";
 }
 function withoutClashes(files) {
 	const taken = new Set();
@@ -2027,7 +1918,7 @@ function writeNew(path, content) {
 }
 const lstatOf = (path) => lstatSync(path, { throwIfNoEntry: false });
 const alreadyThere = (path) => new UserError(`${path} already exists`, { fix: "choose another --output-dir, or overwrite it with --force" });
-// src/cli/failure-report.ts
+// src/cli/commands/with-lease/failure-report.ts
 init_error_code();
 init_error_message();
 init_errors();
@@ -2095,30 +1986,6 @@ function guestOf(lease, signal) {
 		}
 	};
 }
-// src/cli/progress.ts
-const FIRST_REPEAT_MS = 3e4;
-const MAX_REPEAT_MS = 3e5;
-function createLogProgress(stderr, now = () => performance.now()) {
-	const printed = new Set();
-	let intervalMs = FIRST_REPEAT_MS;
-	let printedAt = 0;
-	return {
-		show(text) {
-			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
-			if (printed.has(wording)) {
-				if (now() - printedAt < intervalMs) return;
-				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
-			}
-			printed.add(wording);
-			printedAt = now();
-			stderr.write(`${text}\n`);
-		},
-		done() {
-			printed.clear();
-			intervalMs = FIRST_REPEAT_MS;
-		}
-	};
-}
 // src/api/simulation-report.ts
 const SIMULATION_REPORT_PATH = "/simulation";
 const NO_CONTROLLER = "NoController";
@@ -2126,7 +1993,7 @@ const FINAL_WAIT_MS = {
 	strict: 3e4,
 	otherwise: 3e3
 };
-// src/cli/simulation-report.ts
+// src/cli/commands/with-lease/simulation-report.ts
 init_is_record();
 init_errors();
 init_transport();
@@ -2134,7 +2001,7 @@ const LIMITS = {
 	timeoutMs: 2 * FINAL_WAIT_MS.strict,
 	maxResponseBytes: 4 << 20
 };
-const MOST_LINES = 20;
+const MAX_LINES = 20;
 async function readReport(lease, path, signal) {
 	const access = accessOf(lease);
 	if (!URL.canParse(access.server)) return void 0;
@@ -2158,13 +2025,13 @@ const readFinalReport = async (lease, signal) => await readReport(lease, `/simul
 const isReport = (body) => isRecord(body) && Array.isArray(body["waiting"]) && Array.isArray(body["passed"]);
 function describe(findings, told) {
 	const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]));
-	const lines = [...byCause].slice(0, MOST_LINES).map(([cause, { reason, message }]) => {
+	const lines = [...byCause].slice(0, MAX_LINES).map(([cause, { reason, message }]) => {
 		const subjects = findings.filter((one) => one.reason === reason && one.message === message).map(({ subject }) => subject);
-		const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MOST_LINES)})`;
+		const line = `${told.has(message) ? `${reason}, as above` : cause} (${someOf(subjects, MAX_LINES)})`;
 		told.add(message);
 		return line;
 	});
-	return byCause.size > MOST_LINES ? [...lines, `and ${byCause.size - MOST_LINES} more`] : lines;
+	return byCause.size > MAX_LINES ? [...lines, `and ${byCause.size - MAX_LINES} more`] : lines;
 }
 async function isStrictCluster(lease, signal) {
 	const report = await readReport(lease, SIMULATION_REPORT_PATH, signal);
@@ -2210,7 +2077,7 @@ function describeCounts({ jobs, tests }) {
 }
 function describeSkips({ skippedWebhooks = {} }) {
 	const skips = Object.entries(skippedWebhooks).map(([name, calls]) => `${name} (${plural(calls, "call")})`);
-	return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MOST_LINES)}`];
+	return skips.length === 0 ? [] : [`webhooks were skipped, because no container ran: ${someOf(skips, MAX_LINES)}`];
 }
 function declaring(flag, findings) {
 	const entries = [...new Set(findings.flatMap(({ declarations = [] }) => declarations))].sort();
@@ -2229,6 +2096,139 @@ function remedies(findings, told) {
 	const lines = [...present ? [`fix: correct the reference; or, if ${writer} would provide it, ${how(present, "assumePresent")}`] : [], ...ready ? [`fix: to mark such objects Ready, ${how(ready, "assumeReady")}`] : []].filter((line) => !told.has(line));
 	for (const line of lines) told.add(line);
 	return lines;
+}
+// src/base/text-encoding.ts
+function decodeText(bytes) {
+	const encoding = encodingOf(bytes);
+	const decoded = encoding === "utf16be" ? Buffer.from(bytes).swap16().toString("utf16le") : bytes.toString(encoding);
+	const mark = [BOM, Buffer.from(BOM).toString("latin1")].find((start) => decoded.startsWith(start)) ?? "";
+	return {
+		text: decoded.slice(mark.length),
+		encode: (text) => encoding === "utf16be" ? Buffer.from(mark + text, "utf16le").swap16() : Buffer.from(mark + text, encoding)
+	};
+}
+function encodingOf(bytes) {
+	const start = bytes.length % 2 === 0 ? bytes.toString("hex", 0, 2) : "";
+	if (/^(fffe|..00)$/.test(start)) return "utf16le";
+	if (/^(feff|00..)$/.test(start)) return "utf16be";
+	return Buffer.from(bytes.toString("utf8")).equals(bytes) ? "utf8" : "latin1";
+}
+var BOM;
+var init_text_encoding = __esmMin((() => {
+	BOM = "﻿";
+}));
+// src/base/size-limits.ts
+var MIB, MAX_FILE_BYTES, overTheLimit;
+var init_size_limits = __esmMin((() => {
+	MIB = 1 << 20;
+	MAX_FILE_BYTES = 16 * MIB;
+	overTheLimit = (maxBytes) => `larger than the limit of ${maxBytes / MIB} MiB`;
+}));
+// src/client/user-file.ts
+function tooLarge(what, maxBytes, fix = "check that it is the right file") {
+	return new KobeError("config", `${what} is ${overTheLimit(maxBytes)}`, { fix });
+}
+function readAtMost(path, maxBytes) {
+	const descriptor = path === void 0 ? 0 : openSync(path, "r");
+	try {
+		const chunk = Buffer.alloc(CHUNK_BYTES);
+		const parts = [];
+		for (let size = 0; size <= maxBytes;) {
+			const count = readSync(descriptor, chunk);
+			if (count === 0) return Buffer.concat(parts);
+			parts.push(Buffer.from(chunk.subarray(0, count)));
+			size += count;
+		}
+		return;
+	} finally {
+		if (path !== void 0) closeSync(descriptor);
+	}
+}
+function readUserFile(path, { flag, cwd = ".", maxBytes = MAX_FILE_BYTES } = {}) {
+	const name = [flag, path === "-" ? "stdin" : path].filter(Boolean).join(" ");
+	let bytes;
+	try {
+		bytes = readAtMost(path === "-" ? void 0 : resolve(cwd, path), maxBytes);
+	} catch (cause) {
+		const why = cause instanceof Error ? cause.message : void 0;
+		throw new KobeError("config", `${name} cannot be read`, {
+			why,
+			fix: "check the path and its permissions",
+			cause
+		});
+	}
+	if (bytes === void 0) throw tooLarge(name, maxBytes);
+	const text = decodeText(bytes).text.replace(/\r\n?/g, "\n");
+	if (path !== "-" || text.trim() !== "") return {
+		name,
+		text
+	};
+	throw new KobeError("config", `there is nothing on stdin${flag === void 0 ? "" : ` for ${flag}`}`, { fix: "check that the command before the pipe succeeds and prints something" });
+}
+function syntaxError({ name }, line, problem) {
+	return new KobeError("config", `${name} cannot be parsed`, {
+		why: `line ${line}: ${problem}`,
+		fix: "correct that line"
+	});
+}
+function parseCertificates(file) {
+	const blocks = [...file.text.matchAll(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(?:-----END [\w ]+-----)?/g)];
+	if (blocks.length === 0) throw new KobeError("config", `${file.name} ${file.text.trim() === "" ? "is empty" : "has no PEM certificate"}`, { fix: "use a file with a -----BEGIN CERTIFICATE----- line; `openssl x509 -inform der -in <file>` converts a binary one" });
+	return blocks.map(({ 0: block, index }) => {
+		const pem = `${block.replace(/\s*\n\s*/g, "\n")}\n`;
+		try {
+			new X509Certificate(pem);
+		} catch {
+			throw syntaxError(file, lineAt(file, index), "the certificate that starts here is incomplete or damaged");
+		}
+		return pem;
+	}).join("");
+}
+var CHUNK_BYTES, lineAt;
+var init_user_file = __esmMin((() => {
+	init_size_limits();
+	init_text_encoding();
+	init_errors();
+	CHUNK_BYTES = 65536;
+	lineAt = ({ text, linesBefore = 0 }, offset) => linesBefore + text.slice(0, offset).split("\n").length;
+}));
+// src/cli/leases/dotenv.ts
+function leaseVariables(lease, kubeconfigPath) {
+	return {
+		KUBECONFIG: kubeconfigPath,
+		KOBE_LEASE_ID: lease.id,
+		KOBE_POOL: lease.profile,
+		...lease.cluster_name === void 0 ? {} : { KOBE_CLUSTER: lease.cluster_name },
+		...lease.expires_at === void 0 ? {} : { KOBE_EXPIRES_AT: lease.expires_at },
+		...lease.url === void 0 ? {} : {
+			KOBE_LEASE_URL: lease.url,
+			KOBE_LEASE_HOST: new URL(lease.url).hostname
+		}
+	};
+}
+// src/cli/terminal/progress.ts
+const FIRST_REPEAT_MS = 3e4;
+const MAX_REPEAT_MS = 3e5;
+function createLogProgress(stderr, now = () => performance.now()) {
+	const printed = new Set();
+	let intervalMs = FIRST_REPEAT_MS;
+	let printedAt = 0;
+	return {
+		show(text) {
+			const wording = text.replaceAll(/(\d+[hms]? ?)+/g, "");
+			if (printed.has(wording)) {
+				if (now() - printedAt < intervalMs) return;
+				intervalMs = Math.min(intervalMs * 2, MAX_REPEAT_MS);
+			}
+			printed.add(wording);
+			printedAt = now();
+			stderr.write(`${text}\n`);
+		},
+		done() {
+			printed.clear();
+			intervalMs = FIRST_REPEAT_MS;
+		}
+	};
 }
 // src/client/event-parser.ts
 function createEventParser() {
@@ -2574,7 +2574,7 @@ function createApi(target, defaults = {}) {
 	};
 }
 function attemptTimeoutMs(leftMs, timeoutMs = ANSWER_TIMEOUT_MS) {
-	return Math.min(timeoutMs, Math.max(SHORTEST_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
+	return Math.min(timeoutMs, Math.max(MIN_ATTEMPT_MS, Math.ceil(leftMs / 1e3 + .1) * 1e3));
 }
 function createStream({ onEvent, onOpen }) {
 	const parser = createEventParser();
@@ -2662,7 +2662,7 @@ function claimsOf(jwt) {
 		return {};
 	}
 }
-var CREATE_OPTIONS, SHORTEST_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
+var CREATE_OPTIONS, MIN_ATTEMPT_MS, IDEMPOTENT, TAKE_A_KEY;
 var init_api = __esmMin((() => {
 	init_is_record();
 	init_omit_undefined();
@@ -2675,7 +2675,7 @@ var init_api = __esmMin((() => {
 		patienceMs: 12e4,
 		graceMs: 3e3
 	};
-	SHORTEST_ATTEMPT_MS = 5e3;
+	MIN_ATTEMPT_MS = 5e3;
 	IDEMPOTENT = [
 		"planRolloutOfSettings",
 		"planRotation",
@@ -2912,7 +2912,8 @@ const LOCAL = "this job";
 const REPORTED = "reported";
 const CANCELLED_REPORT_MS = 5e3;
 const HELD = "lease.json";
-const [TROUBLE, LOSS] = ["trouble.txt", "loss.txt"];
+const TROUBLE = "trouble.txt";
+const LOSS = "loss.txt";
 const read = (folder, name) => contentOf(join(folder, name))?.toString() ?? "";
 const heldIn = (folder) => JSON.parse(read(folder, HELD) || "null") ?? void 0;
 function connect(runner, { target, audience }) {

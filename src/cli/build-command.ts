@@ -52,7 +52,8 @@ function addSynonyms(command: Command): void {
   if ((find('--timeout') || find('--wait-timeout')) && !find('--wait') && !find('--follow'))
     command.addOption(new Option('--wait'))
   for (const [flags, meant] of SYNONYMS) {
-    const [synonym, option] = [new Option(flags), find(meant)]
+    const synonym = new Option(flags)
+    const option = find(meant)
     if (option === undefined || find(synonym.long ?? '')) continue
     command.addOption(synonym).on(`option:${synonym.name()}`, (value: string | undefined) => {
       command.setOptionValue(option.attributeName(), value ?? true)

@@ -88,7 +88,8 @@ function changeList(text: string, list: YAMLSeq, before: readonly unknown[], aft
       return []
     }
     const dash = text.lastIndexOf(`\n${indent}-`, rangeOf(item)[0])
-    const [from, to] = [dash + 1, lineEnd(text, rangeOf(item)[1])]
+    const from = dash + 1
+    const to = lineEnd(text, rangeOf(item)[1])
     return [{ from, to, text: linesOf(commentsIn(text.slice(from, to))) }]
   })
   const end = lineEnd(text, rangeOf(list.items.at(-1))[1])

@@ -106,7 +106,9 @@ class LeaseKeeper {
 
   async #run(): Promise<void> {
     const clock = this.#clock
-    let [readAt, renewAt, reads] = [clock.now() + READ_INTERVAL_MS, clock.now() + this.#renewalPauseMs(), 0]
+    let readAt = clock.now() + READ_INTERVAL_MS
+    let renewAt = clock.now() + this.#renewalPauseMs()
+    let reads = 0
     for (;;) {
       const dueAt = Math.min(readAt, renewAt)
       // The timer does not keep the process alive; once that exits, the idle timeout ends the lease.

@@ -83,7 +83,8 @@ export async function accessIn(path: string, mark: LeaseMark): Promise<ClusterAc
   const file = read(path)
   if (!mentions(file, mark)) return undefined
   const { cluster, user } = entriesOf(await configOf(file), mark)
-  const [server, token] = [cluster?.cluster?.server, user?.user?.token]
+  const server = cluster?.cluster?.server
+  const token = user?.user?.token
   return server && token ? { server, token, caData: cluster?.cluster?.['certificate-authority-data'] } : undefined
 }
 

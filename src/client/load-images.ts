@@ -193,7 +193,8 @@ async function ctrImages(load: Load, pod: string, ...args: string[]): Promise<st
 async function completeNames(load: Load, pod: string, names: readonly string[]): Promise<Map<string, string>> {
   const images = await imagesIn(load, pod)
   for (const name of names) {
-    const [full, digest] = [fullName(name), images.get(name)]
+    const full = fullName(name)
+    const digest = images.get(name)
     if (digest !== undefined && full !== name) {
       await ctrImages(load, pod, 'tag', '--force', '--', name, full)
       // Otherwise it would replace a later image that arrives under the full name.

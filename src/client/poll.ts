@@ -33,7 +33,8 @@ export async function poll<T>({ clock = systemClock }: KobeApi, wait: Poll<T>): 
     return new KobeError('timeout', message, { ...details, ...(outage && { why: outage.message, cause: outage }) })
   }
   for (let expectServer = wait.expectServer; ; expectServer = true) {
-    const [readAt, patienceMs] = [clock.now(), Math.min(leftMs(), OUTAGE_PATIENCE_MS)]
+    const readAt = clock.now()
+    const patienceMs = Math.min(leftMs(), OUTAGE_PATIENCE_MS)
     const options = { signal, patienceMs, expectServer, leftMs: leftMs(), timeoutMs: ATTEMPT_TIMEOUT_MS }
     const value = await wait.read(options, leftMs()).catch((error: unknown) => {
       if (!isTransient(error)) throw error

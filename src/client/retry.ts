@@ -108,7 +108,8 @@ function createSchedule(clock: Clock, options: RetryOptions): (error: KobeError)
     failures += 1
     // A server that was busy may refuse connections next, while it restarts.
     isPatient ||= isKnownToPass(error)
-    const [leftMs, advisedMs] = [deadline - clock.now(), (error.retryAfterSeconds ?? 0) * 1000]
+    const leftMs = deadline - clock.now()
+    const advisedMs = (error.retryAfterSeconds ?? 0) * 1000
     if (failures > maxRetries || leftMs <= advisedMs) return undefined
     if (!isPatient && (failures > BRIEF_RETRIES || isMisconfigured(error))) return undefined
     const pauseMs = Math.min(retryPauseMs(failures, advisedMs), leftMs)

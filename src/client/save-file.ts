@@ -43,7 +43,8 @@ export function contentOf(path: string): Buffer | undefined {
 /** A new file gets mode 0600 and its directories 0700. Throws `KobeError` `file`. */
 export function saveFile(path: string, content: Buffer | string): void {
   writing(path, () => {
-    const [target, after] = [linkTarget(path), Buffer.from(content)]
+    const target = linkTarget(path)
+    const after = Buffer.from(content)
     const stats = fs.statSync(target, { throwIfNoEntry: false })
     if (stats === undefined) replaceFile(target, after)
     else if (stats.isFile()) changeFile(target, stats, after)

@@ -129,7 +129,8 @@ export function parseJson(file: UserFile): ParsedFile {
 
 /** V8 gives no position for an unexpected token, so this bisects for the longest start that only ends too early. */
 function jsonErrorOffset(text: string): number {
-  let [valid, invalid] = [0, text.trimEnd().length]
+  let valid = 0
+  let invalid = text.trimEnd().length
   while (invalid - valid > 1) {
     const middle = Math.floor((valid + invalid) / 2)
     if (isStartOfJson(text.slice(0, middle))) valid = middle

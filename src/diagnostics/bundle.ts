@@ -83,7 +83,9 @@ export class Bundle {
   }
 
   async *#objects(what: string, path: string): AsyncGenerator<KubeObject> {
-    let [left, pageItems, next] = [MAX_ITEMS, PAGE.firstItems, '']
+    let left = MAX_ITEMS
+    let pageItems = PAGE.firstItems
+    let next = ''
     while (left > 0) {
       const { body, count } = await this.read(what, (limit) => `${path}limit=${limit}${next}`, pageItems)
       const page = (body ?? {}) as { items?: KubeObject[] | null; metadata?: { continue?: string } }

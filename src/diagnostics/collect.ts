@@ -101,7 +101,8 @@ async function discover(bundle: Bundle, collected: readonly string[]) {
   const versions = groups.flatMap(({ name, versions = [] }) =>
     versions.map(({ groupVersion }) => [name, `/apis/${groupVersion}`] as const),
   )
-  const [custom, skipped] = [new Map<string, string>(), new Set<string>()]
+  const custom = new Map<string, string>()
+  const skipped = new Set<string>()
   const add = (group: string, plural: string, path: string): void => {
     const name = group === '' ? plural : `${plural}.${group}`
     if (custom.size + skipped.size >= MAX_KINDS) bundle.omit('kinds', `only the first ${MAX_KINDS}`)

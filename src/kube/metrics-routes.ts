@@ -20,7 +20,9 @@ export const METRICS_ROOT = `/apis/${apiVersion}`
 const ROUTE = /^(?:\/namespaces\/([a-z0-9-]+))?\/(pods|nodes)(?:\/([a-z0-9.-]+))?$/
 const KINDS = { pods: 'PodMetrics', nodes: 'NodeMetrics' }
 const DISCOVERY = {
-  ...{ kind: 'APIResourceList', apiVersion: 'v1', groupVersion: apiVersion },
+  kind: 'APIResourceList',
+  apiVersion: 'v1',
+  groupVersion: apiVersion,
   resources: Object.entries(KINDS).map(([name, kind]) => {
     return { name, singularName: '', namespaced: name === 'pods', kind, verbs: ['get', 'list'] }
   }),

@@ -62,8 +62,10 @@ export const isSignatureScheme = (authorization: string): boolean => /^ssh-signa
 /** Undefined if a parameter is missing or malformed. */
 export function parseSignature(authorization: string): SignatureHeader | undefined {
   const read = (name: string, value: string) => new RegExp(`[ ,]${name}="(${value})"`).exec(authorization)?.[1]
-  const [fingerprint, timestamp] = [read('fingerprint', 'SHA256:[\\w+/]{43}'), read('timestamp', '\\d{1,12}')]
-  const [nonce, signature] = [read('nonce', '[^"]{1,256}'), read('signature', '[\\w+/=]{1,1024}')]
+  const fingerprint = read('fingerprint', 'SHA256:[\\w+/]{43}')
+  const timestamp = read('timestamp', '\\d{1,12}')
+  const nonce = read('nonce', '[^"]{1,256}')
+  const signature = read('signature', '[\\w+/=]{1,1024}')
   return fingerprint && timestamp && nonce && signature ? { fingerprint, timestamp, nonce, signature } : undefined
 }
 

@@ -104,7 +104,8 @@ const EVENT_LOOP_SAMPLE_MS = 100
 
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
   const { log, namespace } = options
-  const [stopping, stopped] = [new AbortController(), new AbortController()]
+  const stopping = new AbortController()
+  const stopped = new AbortController()
   const registry = new Registry()
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS })
   const caches = createCaches(options)

@@ -24,7 +24,8 @@ export async function registryFiles(member: HostMember, input: K3sInput): Promis
 
 async function readRegistry({ host: { client, name: namespace } }: HostMember, host: string, name: string) {
   const secret = await getIfPresent(client, SECRETS, { namespace, name })
-  const [auth, ca] = [loginOf(secret, host), secretText(secret, 'ca.crt')]
+  const auth = loginOf(secret, host)
+  const ca = secretText(secret, 'ca.crt')
   if (auth !== undefined || ca !== undefined) return { auth, ca }
   const why = secret === undefined ? 'does not exist' : 'has neither a login for it nor a CA'
   const fix = 'It needs the keys username and password, .dockerconfigjson, or ca.crt'
@@ -33,7 +34,8 @@ async function readRegistry({ host: { client, name: namespace } }: HostMember, h
 }
 
 function loginOf(secret: Secret | undefined, host: string): object | undefined {
-  const [username, password] = [secretText(secret, 'username'), secretText(secret, 'password')]
+  const username = secretText(secret, 'username')
+  const password = secretText(secret, 'password')
   if (username !== undefined && password !== undefined) return { username, password }
   return dockerLogin(secretText(secret, '.dockerconfigjson'), host)
 }

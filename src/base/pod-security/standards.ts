@@ -23,11 +23,9 @@ export function standardsOf(labels: Readonly<Record<string, string>> = {}): Reco
     const { [`${PREFIX}${mode}`]: level = 'privileged', [`${PREFIX}${mode}-version`]: version = '' } = labels
     return { level: LEVELS.includes(level) ? level : ifInvalid, version: VERSION.test(version) ? version : 'latest' }
   }
-  const [enforce, audit, warn] = [
-    read('enforce', 'restricted'),
-    read('audit', 'privileged'),
-    read('warn', 'privileged'),
-  ]
+  const enforce = read('enforce', 'restricted')
+  const audit = read('audit', 'privileged')
+  const warn = read('warn', 'privileged')
   if (`${PREFIX}warn` in labels || enforce.level !== labels[`${PREFIX}enforce`]) return { enforce, audit, warn }
   // Without a level of its own, `warn` follows `enforce`, so that a workload whose pods will be refused gets a warning.
   const { version } = `${PREFIX}warn-version` in labels ? warn : enforce

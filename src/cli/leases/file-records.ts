@@ -39,7 +39,8 @@ function readState(path: string): StateFile {
 export function readRecords(env: Environment): readonly FileRecord[] {
   const { kubeconfigs = [], lease_artifacts: older } = readState(statePath(env))
   const earlier = Object.entries(older ?? {}).flatMap(([key, artifact]) => {
-    const [path, at] = [artifact?.kubeconfig_path, key.lastIndexOf('::')]
+    const path = artifact?.kubeconfig_path
+    const at = key.lastIndexOf('::')
     return typeof path === 'string' ? [{ endpoint: key.slice(0, at), id: key.slice(at + 2), path }] : []
   })
   return [...earlier, ...kubeconfigs]

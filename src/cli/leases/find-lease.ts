@@ -89,7 +89,8 @@ function searchLeases(
   target: string | undefined,
   scope: LeaseScope,
 ): readonly LeaseSummary[] {
-  const [active, ended] = [all.filter(isActive), all.filter((lease) => !isActive(lease))]
+  const active = all.filter(isActive)
+  const ended = all.filter((lease) => !isActive(lease))
   const order = { active: [active], 'active first': [active, ended], 'ended first': [ended, active] }[scope]
   const named = order.map((leases) => (target === undefined ? leases : matching(leases, target)))
   return named.find((leases) => leases.length > 0) ?? []

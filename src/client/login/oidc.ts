@@ -70,7 +70,8 @@ const send: oidc.CustomFetch = async (url, { method, headers, body, signal }) =>
 
 /** The token's lifetime is used instead of its expiry, because this machine's clock may be wrong. */
 export function loginOf({ issuer, clientId }: Issuer, tokens: Tokens, refreshToken?: string): OidcLogin {
-  const [idToken, claims] = [tokens.id_token, tokens.claims()]
+  const idToken = tokens.id_token
+  const claims = tokens.claims()
   if (idToken === undefined || claims === undefined) throw notLoggedIn(`${issuer} returned no ID token`)
   const lifetimeMs = (claims.exp - claims.iat) * 1000
   const renewAt = Date.now() + lifetimeMs - Math.min(RENEW_EARLY_MS, lifetimeMs / 2)

@@ -77,7 +77,8 @@ export class CacheSize {
 
   /** A client for the informer of one kind. It trims page by page, so the full objects of a list never pile up. */
   clientFor<K extends KubeObject>(client: KubeClient, { trim, keep }: Reduction<K>): KubeClient {
-    const [size, onGrowth] = [new KindSize(), this.#onGrowth]
+    const size = new KindSize()
+    const onGrowth = this.#onGrowth
     this.#kinds.push(size)
     const reducing = {
       async list(type: ResourceType<K>, options?: ListOptions) {

@@ -59,7 +59,13 @@ export async function checkWorkers(
   const { members, ungrouped } = groupMembers(cluster, { machines, nodes, runsEtcd, now })
   return checkCluster(
     {
-      ...{ cluster, ungrouped, nodesKnown: true, machinesKnown: true, etcd: undefined, health: [], freezes: [] },
+      cluster,
+      ungrouped,
+      nodesKnown: true,
+      machinesKnown: true,
+      etcd: undefined,
+      health: [],
+      freezes: [],
       members: members.map((one) => ({
         ...one,
         workload: workloadOf(cluster.spec, podsByNode.get(one.name) ?? [], false, now),

@@ -106,7 +106,8 @@ const rulesOf = memoize(({ spec }: ManagedCluster) => JSON.stringify([spec.order
 
 /** Kept until the node's pods or the rules change. A pod's protection also ends with time, so such a result is not kept. */
 function idleWorkload(cluster: ManagedCluster, pods: readonly TrimmedPod[], now: number): WorkloadFacts {
-  const [known, rules] = [idleWorkloads.get(pods), rulesOf(cluster)]
+  const known = idleWorkloads.get(pods)
+  const rules = rulesOf(cluster)
   if (known?.rules === rules) return known.workload
   const workload = workloadOf(cluster.spec, pods, false, now)
   if (!workload.protectedPods?.length) idleWorkloads.set(pods, { rules, workload })

@@ -187,7 +187,8 @@ async function copy(pass: InstancePass, action: CopyAction): Promise<void> {
   const state = await copyMember(pass, member, action)
   if (state.state === 'Copying' && pass.memory.changes !== before) return
   const field = action.kind === 'ForkMember' ? 'fork' : 'copy'
-  const [last, at] = [pass.memory.evidence[field], pass.deps.clock.now()]
+  const last = pass.memory.evidence[field]
+  const at = pass.deps.clock.now()
   // Each step of a copy has its own message, and is a wait of its own.
   const since = last?.message === state.message ? (last.since ?? at) : at
   note(pass, { [field]: { ...state, at, since } })

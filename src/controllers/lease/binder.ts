@@ -228,7 +228,8 @@ export class Binder {
   }
 
   #grantOf(lease: ClusterLease) {
-    const [{ policies, pools }, { namespace }] = [this.#deps.caches, lease.metadata]
+    const { policies, pools } = this.#deps.caches
+    const { namespace } = lease.metadata
     return leaseGrant(lease, (name) => policies.get(namespace, name), rootPoolsIn(pools, namespace))
   }
 }

@@ -66,7 +66,8 @@ export class PodWatch {
     session: ClusterSession | undefined,
   ): Pick<NodesObserved, 'gaps' | 'preempted' | 'scheduling'> {
     const { operation, cluster } = observed
-    const [lock, now] = [lockOf(cluster), this.#clock.now()]
+    const lock = lockOf(cluster)
+    const now = this.#clock.now()
     if (hasEnded(operation) || WITHOUT_NODES.has(operation.spec.type)) return {}
     // The caches of a cluster that does not fit in memory must not be kept alive.
     if (observed.tooLarge !== undefined) this.stop()

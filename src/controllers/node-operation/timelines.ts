@@ -37,7 +37,8 @@ class TimelineRecorder {
 
   /** Returns the time until a write is due, if one was postponed. */
   async record(observed: NodesObserved, plan: NodeOperationPlan): Promise<number | undefined> {
-    const [{ operation }, { status }] = [observed, plan]
+    const { operation } = observed
+    const { status } = plan
     const { clock } = this.#deps
     if (hasEnded(operation) || status.startedAt === undefined) return undefined
     try {

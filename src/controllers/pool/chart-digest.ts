@@ -107,7 +107,9 @@ function createLimit(): (stats: Stats) => void {
 }
 
 function filesOf(root: string, files: Files): Map<string, string> {
-  const [found, count, rootStats] = [new Map<string, string>(), createLimit(), statSync(root)]
+  const found = new Map<string, string>()
+  const count = createLimit()
+  const rootStats = statSync(root)
   const add = (name: string, path: string, stats: Stats): void => {
     if (!stats.isFile()) throw new Error(`${path} is not a regular file`)
     if (name !== '' && files.isPrivate(path, stats)) return

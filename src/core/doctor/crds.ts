@@ -32,7 +32,8 @@ const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecor
 function lackingIn(servedSchema: unknown, wantedSchema: unknown, path: string): string[] {
   if (!isRecord(wantedSchema) || path === '.metadata') return []
   if (!isRecord(servedSchema)) return [path.slice(1)]
-  const [served, wanted] = [servedSchema['enum'], wantedSchema['enum']]
+  const served = servedSchema['enum']
+  const wanted = wantedSchema['enum']
   const refused = Array.isArray(served) && Array.isArray(wanted) ? wanted.filter((one) => !served.includes(one)) : []
   return [
     ...refused.map((value) => `the value ${value} of ${path.slice(1)}`),

@@ -27,10 +27,8 @@ export const nodeSaysDoNotDisrupt = (annotations: Readonly<Record<string, string
 
 /** To Karpenter, a duration protects the pod for that long after its start. */
 function hasExpired({ metadata, status }: TrimmedPod, now: number): boolean {
-  const [lastsMs, startedAt] = [
-    parseDuration(metadata.annotations?.[KARPENTER] ?? ''),
-    parseTimestamp(status?.startTime),
-  ]
+  const lastsMs = parseDuration(metadata.annotations?.[KARPENTER] ?? '')
+  const startedAt = parseTimestamp(status?.startTime)
   return lastsMs !== undefined && startedAt !== undefined && now >= startedAt + lastsMs
 }
 

@@ -36,7 +36,8 @@ const selectionsBy = memoize((services: readonly Service[]) =>
 )
 
 export const podsByService = memoize(({ pods, services = NO_SERVICES }: SchedulingFacts) => {
-  const [index, selectionsOf] = [new Map<Service, readonly TrimmedPod[]>(), selectionsBy(services)]
+  const index = new Map<Service, readonly TrimmedPod[]>()
+  const selectionsOf = selectionsBy(services)
   for (const own of podsByController(pods).values())
     for (const [service, selected] of selectionsOf(own))
       index.set(service, index.get(service)?.concat(selected) ?? selected)

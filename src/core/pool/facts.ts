@@ -62,7 +62,7 @@ export interface Trial extends TrialStatus {
 export const awaitsResume = ({ history, fallback }: PoolFacts): boolean =>
   history.pause !== undefined && fallback !== undefined
 
-/** The decisions of the rules so far. Each rule receives the planned of the earlier ones and returns its additions. */
+/** The decisions of the rules so far. Each rule receives the plan of the earlier ones and returns its additions. */
 export interface PartialPlan {
   readonly actions: readonly PoolAction[]
   readonly notes: readonly Note[]

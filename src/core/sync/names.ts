@@ -61,7 +61,8 @@ export const isSynced = ({ metadata }: DraftObject): boolean => metadata.labels?
 /** The guest object that a host object stands for. Undefined if the syncer did not create it. */
 export function guestOf(host: DraftObject): GuestRef | undefined {
   const { labels = {}, annotations = {} } = host.metadata
-  const [namespace, name] = [labels[NAMESPACE_LABEL], annotations[NAME_ANNOTATION]]
+  const namespace = labels[NAMESPACE_LABEL]
+  const name = annotations[NAME_ANNOTATION]
   if (!isSynced(host) || namespace === undefined || name === undefined) return undefined
   return { namespace, name, uid: annotations[UID_ANNOTATION] ?? '' }
 }

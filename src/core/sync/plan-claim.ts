@@ -129,7 +129,10 @@ function renderStandIn(guest: PersistentVolumeClaim, host: PersistentVolumeClaim
   return {
     metadata: { name: standInName(guest), labels: { [SYNCED_LABEL]: 'true' } },
     spec: {
-      ...{ accessModes, volumeMode, storageClassName, capacity },
+      accessModes,
+      volumeMode,
+      storageClassName,
+      capacity,
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid },
       ...RECLAIM,
       csi: { driver: 'vkobe.kobe.kunobi.ninja', volumeHandle: host.metadata.name },

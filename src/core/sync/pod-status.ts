@@ -53,7 +53,14 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
   const { phase = 'Pending', reason, message, hostIP, hostIPs, podIP, podIPs, startTime } = reworded(seen)
   return omitUndefined<FullStatus>({
     ...guest.status,
-    ...{ phase, reason, message, hostIP, hostIPs, podIP, podIPs, startTime },
+    phase,
+    reason,
+    message,
+    hostIP,
+    hostIPs,
+    podIP,
+    podIPs,
+    startTime,
     observedGeneration: generation(seen, guest.status),
     conditions: nonEmpty([...fromGuest, ...fromHost]),
     containerStatuses: nonEmpty(own(seen.containerStatuses, containers)),

@@ -60,12 +60,18 @@ export function replay(
   options: PoolOptions,
 ): Prediction {
   const { warm, ceiling, maxConcurrentCreates, scaleUpThreshold } = options
-  const [timeout, surplusSeconds] = [(options.queueTimeoutMs ?? NEVER) / 1000, (options.scaleDownAfterMs ?? 0) / 1000]
+  const timeout = (options.queueTimeoutMs ?? NEVER) / 1000
+  const surplusSeconds = (options.scaleDownAfterMs ?? 0) / 1000
   // `ready` has the times at which members became idle. The others have the times at which they leave that state.
-  const [ready, creating, used, recentlyLeased] = [new Times(), new Times(), new Times(), new Times()]
+  const ready = new Times()
+  const creating = new Times()
+  const used = new Times()
+  const recentlyLeased = new Times()
   const waits: number[] = []
   // The queue is the jobs from `head` up to `tail`.
-  let [head, tail, idleSeconds] = [0, 0, 0]
+  let head = 0
+  let tail = 0
+  let idleSeconds = 0
   const arrival = (index: number): number => jobs[index]?.at ?? NEVER
 
   function serve(now: number): void {

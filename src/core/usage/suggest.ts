@@ -77,7 +77,8 @@ function lowest(
 ): number {
   const passes = (value: number): boolean => isEnough(predict(demand, { ...options, [setting]: value }))
   const most = demand.jobs.length + demand.heldUntil.length + options.warm
-  let [low, high] = [options[setting], options[setting]]
+  let low = options[setting]
+  let high = options[setting]
   while (high < most && !passes(high)) [low, high] = [high + 1, high * 2 + 1]
   while (low < high) {
     const middle = Math.floor((low + high) / 2)

@@ -97,7 +97,8 @@ export class NamespaceFurniture {
     const { store } = this.#core
     const owner = store.get('namespaces', namespace)
     if (owner === undefined || owner.object.metadata.deletionTimestamp !== undefined) return
-    const [found, data] = [store.get('configmaps', keyOf(namespace, ROOT_CA)), { 'ca.crt': this.#rootCa }]
+    const found = store.get('configmaps', keyOf(namespace, ROOT_CA))
+    const data = { 'ca.crt': this.#rootCa }
     if (!equalJson(found?.object['data'], data)) {
       const object = found?.object ?? newObject(this.#core, 'ConfigMap', { name: ROOT_CA, namespace })
       store.put('configmaps', keyOf(namespace, ROOT_CA), { ...object, metadata: { ...object.metadata }, data }, found)

@@ -71,6 +71,7 @@ export const loadCopy = (copy: Buffer): StoreContent => withNewId(parseCopy(copy
 export function withNewId({ rows, revision }: StoreContent): StoreContent {
   const system = rows.find(({ resource, key }) => resource === 'namespaces' && key === 'kube-system')
   if (system === undefined) return { rows, revision }
-  const [before, after] = [`"uid":"${JSON.parse(system.text).metadata.uid}"`, `"uid":"${randomUUID()}"`]
+  const before = `"uid":"${JSON.parse(system.text).metadata.uid}"`
+  const after = `"uid":"${randomUUID()}"`
   return { rows: rows.map((row) => ({ ...row, text: row.text.replaceAll(before, after) })), revision }
 }

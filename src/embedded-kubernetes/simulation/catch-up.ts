@@ -55,7 +55,8 @@ function retry(controllers: World['controllers'], object: KubeObject): void {
 
 /** Returns a check of whether the server still has what the cache has now. */
 function markCache({ client }: World, cache: Informer<KubeObject>): () => Promise<boolean> {
-  const [version, count] = [cache.lastResourceVersion(), cache.list().length]
+  const version = cache.lastResourceVersion()
+  const count = cache.list().length
   return async () => {
     const { items } = await client.list(cache.type)
     return items.length === count && !items.some(({ metadata }) => isNewer(metadata.resourceVersion, version))

@@ -95,7 +95,7 @@ async function firstWithRule(
   throw denial(credential, withoutRule)
 }
 
-/** Lazily yields one verified for each policy that accepts the credential. */
+/** Lazily yields one verified credential for each policy that accepts the credential. */
 async function* proofs(
   verifiers: readonly CredentialVerifier[],
   credential: Credential,

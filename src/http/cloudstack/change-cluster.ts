@@ -66,7 +66,8 @@ export const updateKubernetesCluster: Command = {
     const { params } = call
     const cluster = await clusterOf(call)
     const settings = settingsOf(params, cluster)
-    const [isRollout, maxUnavailable] = [params.flag('rollout'), params.count('maxunavailable')]
+    const isRollout = params.flag('rollout')
+    const maxUnavailable = params.count('maxunavailable')
     if (maxUnavailable !== undefined && !isRollout) throw invalidParameter('maxunavailable', 'needs rollout=true')
     if (params.flag('cancelrollout')) {
       if (isRollout || settings) throw invalidParameter('cancelrollout', 'cannot be combined with rollout or settings')
@@ -92,7 +93,9 @@ export const scaleKubernetesCluster: Command = {
   async run(call) {
     const { params } = call
     const cluster = await clusterOf(call)
-    const [settings, size, ids] = [settingsOf(params, cluster), params.count('size'), params.text('nodeids')]
+    const settings = settingsOf(params, cluster)
+    const size = params.count('size')
+    const ids = params.text('nodeids')
     if ([settings, size, ids].filter((given) => given !== undefined).length !== 1)
       throw invalidParameter('size, nodeids, nodeofferings or serviceofferingid', 'give exactly one')
     const group = params.text('group')

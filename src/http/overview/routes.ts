@@ -138,7 +138,8 @@ async function* changes(
     const principal = await stillAllowed(services, request)
     if (principal === undefined) return
     for (const [collection, feed] of joined) {
-      const [entries, before] = [feed.entries(), sent.get(collection)]
+      const entries = feed.entries()
+      const before = sent.get(collection)
       if (entries === undefined || (entries === before?.entries && principal.rule === before.rule)) continue
       const items = visible(collection, entries, principal, request.query)
       sent.set(collection, { entries, rule: principal.rule, items })

@@ -25,7 +25,9 @@ const timeoutsOf = (leases: readonly LeaseEntry[]): number => leases.filter(({ t
 export function poolUsage(pool: ClusterPool, defaultCreates: number, record: UsageRecord, nowMs: number): PoolUsage {
   const now = Math.max(record.since, toSeconds(nowMs))
   const options = resolvePoolOptions(pool.spec, defaultCreates)
-  const [leases, intervals, demand] = [requestedLeases(record), intervalsOf(record, now), demandOf(record, now)]
+  const leases = requestedLeases(record)
+  const intervals = intervalsOf(record, now)
+  const demand = demandOf(record, now)
   const {
     bound = [],
     queued = [],

@@ -61,7 +61,8 @@ export async function underDeadline<R>(
   exchange: (cancellation: Cancellation) => Promise<R>,
 ): Promise<R> {
   signal?.throwIfAborted()
-  let [late, hasProgressed] = [false, false]
+  let late = false
+  let hasProgressed = false
   const cancellation = new Cancellation(() => {
     hasProgressed = true
     onData()

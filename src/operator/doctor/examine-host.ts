@@ -155,7 +155,8 @@ async function preconditionsOf({ client }: Examiner, { set, namespace }: Need): 
 
 /** The operator may neither read the namespace nor create pods in it, but Pod Security also comments on a StatefulSet. */
 async function tryPrivileged(client: KubeClient, namespace: string): Promise<PrivilegedTrial> {
-  const [name, labels] = ['kobe-doctor', { app: 'kobe-doctor' }]
+  const name = 'kobe-doctor'
+  const labels = { app: 'kobe-doctor' }
   const containers = [{ name, image: name, securityContext: { privileged: true } }]
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers } } }
   const warnings: string[] = []

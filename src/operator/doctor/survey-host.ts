@@ -21,7 +21,9 @@ export async function surveyHost(client: KubeClient, namespace: string): Promise
   ])
   const addresses = pods.flatMap(({ spec, status }) => (spec.hostNetwork ? [] : (status?.podIPs ?? [])))
   return {
-    ...{ cilium, openShift, amazonVpcCni },
+    cilium,
+    openShift,
+    amazonVpcCni,
     publicPod: addresses.map(({ ip }) => ip).find((ip) => isPublic(ip)),
     architectures: [...new Set(nodes.flatMap(({ metadata }) => metadata.labels?.[ARCH_LABEL] ?? []))].sort(),
   }

@@ -96,7 +96,8 @@ async function setUp(client: KubeClient, needs: AccountNeeds, options: AccessOpt
   const isNew = (await getIfPresent(client, SECRETS, ACCOUNT)) === undefined
   const token = await applyAccount(client, renderAccount(needs), options.signal)
   if (typeof token !== 'string') return token
-  const [server, kubeconfig] = [new URL(endpoint.server).origin, kubeconfigFor(endpoint, token)]
+  const server = new URL(endpoint.server).origin
+  const kubeconfig = kubeconfigFor(endpoint, token)
   if (!(await isTokenRefused(kubeconfig))) return { server, kubeconfig }
   // An earlier token may be in use at another address.
   if (isNew) await client.delete(SECRETS, ACCOUNT)

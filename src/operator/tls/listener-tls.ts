@@ -34,7 +34,8 @@ export async function openFileTls(options: ListenerOptions, dir: string, context
     const trust =
       tlsCa === undefined ? {} : { ca: parseCertificates(readUserFile(tlsCa, { flag: '--tls-ca' })), caFile: tlsCa }
     if (tlsCert !== undefined && tlsKey !== undefined) {
-      const [cert, key] = [readUserFile(tlsCert, { flag: '--tls-cert' }), readUserFile(tlsKey, { flag: '--tls-key' })]
+      const cert = readUserFile(tlsCert, { flag: '--tls-cert' })
+      const key = readUserFile(tlsKey, { flag: '--tls-key' })
       const pair = loadKeyPair(cert, key, host, context.clock.now())
       const given = { ...pair, ...(pair.ca !== undefined && { caFile: tlsCert }), ...trust }
       return { ...given, ends: certificateEnds(undefined, given) }

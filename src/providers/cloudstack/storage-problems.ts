@@ -34,7 +34,8 @@ export function storageChecks(cloud: CloudStackClient, offerings: readonly Offer
 
   return {
     async offering(instance: Instance): Promise<string | undefined> {
-      const [from, to] = [byId(instance.vm.serviceofferingid), nextOffering(instance)]
+      const from = byId(instance.vm.serviceofferingid)
+      const to = nextOffering(instance)
       if (to === undefined) return undefined
       const mismatch = from && storageMismatch(from, to)
       if (mismatch)

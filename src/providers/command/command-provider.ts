@@ -87,7 +87,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   }
   function machinesOf(api: ClusterApi): Machine[] {
     const { record } = store
-    const [nodes, present] = [nodesOf(api), api.nodes.list()]
+    const nodes = nodesOf(api)
+    const present = api.nodes.list()
     const retired = [...record.commands]
       .filter(([, command]) => command.retirement && isFinished(command))
       .map(([name, command]): Machine => {
@@ -143,8 +144,13 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         if (machineOf(api, node).command?.stage === 'Due') await start(api, node)
         return machineOf(api, node)
       }),
-    ...{ stop: refuse, start: refuse, applySettings: refuse, terminate: refuse, createMachines: refuse },
-    ...{ upgradeMachine: refuse, clusterUpgradeStep: refuse },
+    stop: refuse,
+    start: refuse,
+    applySettings: refuse,
+    terminate: refuse,
+    createMachines: refuse,
+    upgradeMachine: refuse,
+    clusterUpgradeStep: refuse,
     etcdHealth: kubeadmEtcdHealth,
     serves: kubeadmServes,
     validateSettings: async () => [],

@@ -49,7 +49,8 @@ async function copyFiles(from: string, to: string): Promise<boolean> {
 }
 
 async function generationOf(folder: string): Promise<string> {
-  const [data, wal] = [join(folder, memberFile.data), join(folder, WAL)]
+  const data = join(folder, memberFile.data)
+  const wal = join(folder, WAL)
   if (!existsSync(data)) return ''
   const { ino, mtimeMs } = await stat(data)
   if (!existsSync(wal)) return `${ino} ${mtimeMs}`

@@ -69,7 +69,8 @@ const KUBELET: Mounted = {
 }
 
 function registries(input: K3sInput): Mounted[] {
-  const [name, source] = ['registries', `${input.name}-registries`]
+  const name = 'registries'
+  const source = `${input.name}-registries`
   const mount = { name, mountPath: '/etc/rancher/k3s/registries.yaml', subPath: 'registries.yaml', readOnly: true }
   if (!hasRegistries(input)) return hasMirrors(input) ? [{ mount, volume: { name, configMap: { name: source } } }] : []
   return [

@@ -16,7 +16,8 @@ interface Keys {
 function parseKeys(text: string, profile: string): Keys | undefined {
   const section = text.split(/^\s*\[(?:profile\s+)?/m).find((part) => part.startsWith(`${profile}]`)) ?? ''
   const value = (name: string) => new RegExp(`^\\s*aws_${name}\\s*[=:]\\s*"?([^\\s"]+)`, 'mi').exec(section)?.[1]
-  const [accessKeyId, secretAccessKey] = [value('access_key_id'), value('secret_access_key')]
+  const accessKeyId = value('access_key_id')
+  const secretAccessKey = value('secret_access_key')
   if (accessKeyId === undefined || secretAccessKey === undefined) return undefined
   return omitUndefined({ accessKeyId, secretAccessKey, sessionToken: value('session_token') })
 }

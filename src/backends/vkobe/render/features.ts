@@ -24,8 +24,13 @@ export function featureSettings(input: VkobeInput): Pick<SyncerSettings, 'ingres
   const { annotations, allowedAnnotations, ignoredAnnotations, gateway } = ingress ?? {}
   return {
     ingress: ingress && {
-      ...{ host: memberHost(input, ingress), className: ingress.className, tls: ingress.scheme === 'https' },
-      ...{ annotations, allowedAnnotations, ignoredAnnotations, gateway },
+      host: memberHost(input, ingress),
+      className: ingress.className,
+      tls: ingress.scheme === 'https',
+      annotations,
+      allowedAnnotations,
+      ignoredAnnotations,
+      gateway,
     },
     metricsApi: metricsApi ? { port: METRICS_API_PORT, clientCaFile: `${PKI_DIR}/${FRONT_PROXY_CA}` } : undefined,
   }

@@ -145,7 +145,8 @@ async function copyMembers(dir: StateDir, copy: StateDir, signal: AbortSignal): 
   const entries = existsSync(dir.members) ? await readdir(dir.members, { withFileTypes: true }) : []
   for (const entry of entries) {
     signal.throwIfAborted()
-    const [from, to] = [join(dir.members, entry.name), join(copy.members, entry.name)]
+    const from = join(dir.members, entry.name)
+    const to = join(copy.members, entry.name)
     if (entry.isDirectory()) await backUpMember(from, to)
     else if (entry.name.endsWith('.snapshot') && existsSync(from)) await cp(from, to)
   }

@@ -48,7 +48,8 @@ export async function setUpAccess(
 ): Promise<string> {
   const { cwd, signal, output } = context
   const kubeconfigPath = resolve(cwd, stringOption(input, 'adminKubeconfig') ?? '')
-  const [server, caFile] = [stringOption(input, 'accountServer'), stringOption(input, 'accountCaFile')]
+  const server = stringOption(input, 'accountServer')
+  const caFile = stringOption(input, 'accountCaFile')
   if (server !== undefined && URL.parse(server)?.protocol !== 'https:')
     throw usageError('--account-server is not an https URL', 'write it like https://192.0.2.10:6443')
   const ca =

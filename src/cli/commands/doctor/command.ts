@@ -52,7 +52,8 @@ async function examine(context: CommandContext, input: CommandInput): Promise<Re
     return {
       findings: await (await import('../../../backends/embedded/container-engine/examine-engine.ts')).examineEngine(),
     }
-  const [kubeconfig, namespace] = [stringOption(input, 'kubeconfig'), stringOption(input, 'namespace')]
+  const kubeconfig = stringOption(input, 'kubeconfig')
+  const namespace = stringOption(input, 'namespace')
   if (kubeconfig !== undefined) {
     requireCurrentNode('doctor --kubeconfig')
     const { examineFromOutside } = await import('./run-doctor.ts')

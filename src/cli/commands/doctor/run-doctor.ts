@@ -93,7 +93,8 @@ async function storedCertificates(client: KubeClient, deployment: Deployment | u
   const name = args.map((arg) => /^--tls-secret=(.+)/.exec(String(arg))?.[1]).find(Boolean)
   const own = secretText(await getIfPresent(client, SECRETS, { namespace, name: CA_SECRET }), CA_FILE)
   const given = name === undefined ? undefined : await getIfPresent(client, SECRETS, { namespace, name })
-  const [cert, ca] = [secretText(given, 'tls.crt'), secretText(given, 'ca.crt')]
+  const cert = secretText(given, 'tls.crt')
+  const ca = secretText(given, 'ca.crt')
   const ends = { ...certificateEnds(undefined, omitUndefined({ cert, ca })), ...(own && { ca: endOf(own) }) }
   const verdicts = judgeCertificates(ends, systemClock.now())
   if (!own)

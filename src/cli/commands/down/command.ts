@@ -32,7 +32,8 @@ export const downCommand = defineCommand({
   async run(context, input) {
     requireServerRuntime('down')
     const { runDown } = await import('./down.ts')
-    const [given, purge] = [stringOption(input, 'stateDir'), input.options['purge'] === true]
+    const given = stringOption(input, 'stateDir')
+    const purge = input.options['purge'] === true
     const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
     const caFile = join(stateDir, 'tls', 'ca.crt')
     const ca = readIfPossible(caFile)

@@ -178,7 +178,8 @@ async function findOrRequestLease(
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
   const pool = flags.pool ?? (from === undefined ? await choosePool(context, limits) : undefined)
-  const [idleTimeout, waitTimeoutMs] = [flags.idleTimeout, leftMs()]
+  const idleTimeout = flags.idleTimeout
+  const waitTimeoutMs = leftMs()
   const { signal, output } = context
   const onTrouble = ({ message }: KobeError) => output.note(message)
   const lease = await requestLease(api, {

@@ -31,7 +31,8 @@ export const loadCommand = defineCommand({
   ],
   async run(context, input) {
     const { output, signal } = context
-    const [[target, path], names] = [input.args, listOption(input, 'image')]
+    const [target, path] = input.args
+    const names = listOption(input, 'image')
     if ((path === undefined) === (names.length === 0))
       throw usageError(
         'name either an archive or --image',

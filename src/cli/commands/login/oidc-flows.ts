@@ -55,7 +55,9 @@ export function onDevice({ output, signal }: CommandContext, offer: Offer): Prom
 
 export function inBrowser({ output, signal, env }: CommandContext, offer: Offer): Promise<OidcLogin> {
   const logIn = async (config: oidc.Configuration) => {
-    const [verifier, state, nonce] = [oidc.randomPKCECodeVerifier(), oidc.randomState(), oidc.randomNonce()]
+    const verifier = oidc.randomPKCECodeVerifier()
+    const state = oidc.randomState()
+    const nonce = oidc.randomNonce()
     const url = oidc.buildAuthorizationUrl(config, {
       ...parametersOf(offer),
       redirect_uri: REDIRECT.href,

@@ -12,7 +12,8 @@ export async function choosePorts(
   client: KubeClient,
 ): Promise<{ httpsPort: number; httpPort: number }> {
   async function choose(name: 'httpsPort' | 'httpPort', host: string, usual: number): Promise<number> {
-    const [given, last] = [options[name], settings[name]]
+    const given = options[name]
+    const last = settings[name]
     if (given !== 0 || !last) return given ?? (last || usual)
     if (!(await isTaken(host, last))) return last
     output.note(`warning: port ${last} of the last start is taken by another program, so Kobe uses a free one`)

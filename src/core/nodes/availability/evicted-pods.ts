@@ -48,7 +48,8 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
   const waiting = byController(facts, lacksNode)
   const unready = byController(facts, (pod) => isUnready(pod, facts.now) || (isLive(pod) && isFlapping(pod, facts.now)))
   return uids.map((uid) => {
-    const [record, placed] = [known.get(uid), placedCount(facts, uid)]
+    const record = known.get(uid)
+    const placed = placedCount(facts, uid)
     // A pod that was only starting at the first eviction must not excuse a failure for the rest of the operation.
     const isWhole = !waiting.has(uid) && !unready.has(uid) && placed >= (record?.placed ?? 0) + (record?.pending ?? 0)
     if (record === undefined || isWhole || belongsToRevised(facts, uid))

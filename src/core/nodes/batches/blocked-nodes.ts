@@ -204,7 +204,9 @@ const MAX_PODS = 10_000
 /** Returns the turn of each node: lower numbers go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
-  const [turns, mending, refused] = [turnsByFindings(drainFindings(facts)), mendingNodes(facts), refusedNodes(facts)]
+  const turns = turnsByFindings(drainFindings(facts))
+  const mending = mendingNodes(facts)
+  const refused = refusedNodes(facts)
   const failed = new Set(cluster.status?.failedNodes)
   const withoutRoom = scheduling && findingsOf(scheduling).withoutRoom
   const byRoom = (name: string): number =>

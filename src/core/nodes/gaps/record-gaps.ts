@@ -122,7 +122,8 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
   }
   for (const { subject, change } of steps) move(subject, -change)
   for (const { subject, pod, change, at, isDone } of steps) {
-    const [ready, needed] = [move(subject, change), subject.majority ?? 1]
+    const ready = move(subject, change)
+    const needed = subject.majority ?? 1
     if (ready >= needed) ledger.end(subject, at)
     else if (ready - change === needed && !isDone && !isDismissed(scheduling, pod)) ledger.begin(subject, at)
   }

@@ -55,7 +55,8 @@ export function describeGaps(record: GapRecord | undefined, now: number): string
       .sort(([, a], [, b]) => totalSeconds(b, now) - totalSeconds(a, now))
       .map(([name, own]) => `${name} for ${describeLength(own, now)}`)
   const blind = unwatched.map(({ since, until }) => {
-    const [from, to] = [momentOf(since, now), momentOf(until, now)]
+    const from = momentOf(since, now)
+    const to = momentOf(until, now)
     return `up to ${formatDuration(Math.max(1, Math.ceil((to - from) / 1000)) * 1000)} from ${formatTimestamp(from)}`
   })
   return [

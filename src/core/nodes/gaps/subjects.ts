@@ -49,7 +49,9 @@ export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod:
     ...own,
     ...services.map(
       (service): Subject => ({
-        ...{ uid: service.metadata.uid, name: nameWithKind('Service', service), loses: 'EveryPod' },
+        uid: service.metadata.uid,
+        name: nameWithKind('Service', service),
+        loses: 'EveryPod',
         workload: ownerName(pod),
         pods: podsByService(scheduling).get(service) ?? [],
       }),
@@ -58,7 +60,8 @@ export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod:
 }
 
 function ownerSubjects(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
-  const [name, owner] = [ownerName(pod), controllerOf(pod)]
+  const name = ownerName(pod)
+  const owner = controllerOf(pod)
   const workload = workloadNamed(scheduling, name)
   if (workload !== undefined) return subjectsOfWorkload(workload)
   if (owner === undefined) return []

@@ -46,7 +46,8 @@ export function imageChangesWith(
   const { imageChanges } = facts.observed.cluster.status ?? {}
   if (member === undefined || isRolledBack(facts, member)) return imageChanges
   const { group } = member
-  const [from, to] = [member.machine?.settings.image, replacementTarget(facts, member).settings.image]
+  const from = member.machine?.settings.image
+  const to = replacementTarget(facts, member).settings.image
   if (from === undefined || to === undefined || from === to) return imageChanges
   const others = imageChanges?.filter((one) => one.group !== group && facts.groups.has(one.group)) ?? []
   return [...others, { group, from, to }]

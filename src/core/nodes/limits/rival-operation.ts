@@ -37,7 +37,8 @@ export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesO
 }
 
 function claimedBefore(other: ManagedCluster, own: ManagedCluster): boolean {
-  const [theirs, ours] = [lockOf(other), lockOf(own)]
+  const theirs = lockOf(other)
+  const ours = lockOf(own)
   if (theirs === undefined) return false
   if (ours === undefined) return true
   if (theirs.outcome !== undefined) return false

@@ -134,7 +134,8 @@ export function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): Fo
 
 /** A second pod cannot share a volume, a node's devices or whatever made its owner choose `Recreate`. */
 function singleReplica(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause {
-  const [cause, window] = ['one replica', 'choose a time at which it may be down']
+  const cause = 'one replica'
+  const window = 'choose a time at which it may be down'
   if (placements.every(hasNoOtherNode)) return { cause: `${cause}, which fits on no other node`, fix: window }
   if (workload.kind !== 'Deployment') return { cause, fix: 'run two replicas' }
   if (workload.object.spec.strategy?.type === 'Recreate' || workload.pods.some((pod) => exclusiveClaim(facts, pod)))

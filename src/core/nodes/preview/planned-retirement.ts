@@ -82,7 +82,8 @@ function idleWorkloadNotes(facts: RunFacts): Note[] {
     scheduling.nodes
       .filter(({ metadata }) => [facts.byName.get(metadata.name) ?? []].flat().some(matches))
       .map(restartedNode)
-  const [chosen, staying] = [nodesThat(isDue), nodesThat(isStaying)]
+  const chosen = nodesThat(isDue)
+  const staying = nodesThat(isStaying)
   const names = allWorkloads(facts).flatMap(({ kind, name, object, pods }) => {
     const spec = object?.spec.template.spec
     if (spec === undefined || kind === 'ReplicaSet' || pods.length > 0) return []

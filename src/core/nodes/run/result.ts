@@ -208,7 +208,8 @@ const excludedNodes = (facts: RunFacts): string[] =>
 
 function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
   if (phase !== 'Failed') return []
-  const [undrainable, work] = [undrainableNodes(facts), workOf(facts)]
+  const undrainable = undrainableNodes(facts)
+  const work = workOf(facts)
   // The failure itself names the batch that could not begin.
   const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
   // A suspect node has been drained already. A pod without a controller there is usually that of the check which has blamed it.

@@ -50,7 +50,8 @@ export function offsetIntervals(timeZone: string, range: Interval): OffsetInterv
 /** Bisects; no zone changes its offset twice in a day. Returns `end` if nothing changes. */
 function firstChange({ start, end }: Interval, hasChanged: (instant: number) => boolean): number {
   if (!hasChanged(end)) return end
-  let [before, after] = [start, end]
+  let before = start
+  let after = end
   while (after - before > 1) {
     const middle = before + Math.ceil((after - before) / 2)
     if (hasChanged(middle)) after = middle

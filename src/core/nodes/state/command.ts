@@ -27,7 +27,8 @@ export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): b
 /** The time between `since` and `now` that commands have taken. Where they overlap, it counts once. */
 export function commandTimeMs({ members }: ClusterFacts, since: number, now: number): number {
   const spans = members.flatMap(({ machine }) => machine?.command?.span ?? []).sort((a, b) => a.from - b.from)
-  let [total, counted] = [0, since]
+  let total = 0
+  let counted = since
   for (const { from, to = now } of spans) {
     const end = Math.min(to, now)
     total += Math.max(0, end - Math.max(from, counted))

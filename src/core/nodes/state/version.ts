@@ -33,7 +33,8 @@ export const withLeadingV = (version: string): string => (version.startsWith('v'
 /** Negative if `left` is older. What is not a version is older than every version. */
 export function compareVersions(left: string | undefined, right: string | undefined): number {
   if (left === right) return 0
-  const [a, b] = [parseVersion(left), parseVersion(right)]
+  const a = parseVersion(left)
+  const b = parseVersion(right)
   if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined)
   return a.major - b.major || a.minor - b.minor || a.patch - b.patch || comparePrereleases(a.prerelease, b.prerelease)
 }
@@ -50,7 +51,8 @@ type Comparison = Pick<ClusterNode, 'ignoresRevision'>
 /** Negative if `version` is short of the target. One that names no revision, such as a provider's record, is not compared by it. */
 export function compareToTarget(version: string | undefined, target: string | undefined, how: Comparison = {}): number {
   const order = compareVersions(version, target)
-  const [has, wanted] = [version?.match(REVISION), target?.match(REVISION)]
+  const has = version?.match(REVISION)
+  const wanted = target?.match(REVISION)
   if (order !== 0 || !has || !wanted || how.ignoresRevision) return order
   return has[1] === wanted[1] ? Number(has[2]) - Number(wanted[2]) : -1
 }

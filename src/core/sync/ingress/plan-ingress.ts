@@ -134,7 +134,8 @@ function twinSpec(guest: Ingress, { className, tls }: IngressSettings): object {
     host,
     http: http && {
       paths: http.paths.map(({ path, pathType, backend: { service } }) => ({
-        ...{ path, pathType },
+        path,
+        pathType,
         backend: { service: { name: backendName(guest, service?.name ?? ''), port: service?.port } },
       })),
     },

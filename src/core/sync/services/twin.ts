@@ -27,7 +27,11 @@ export function twinSpec({ metadata, spec = {} }: Draft<Service>, { settings }: 
   const { serviceTypes = [], loadBalancerNodePorts = false } = settings.policy
   const hasNodePorts = type !== 'ClusterIP' && (loadBalancerNodePorts || serviceTypes.includes('NodePort'))
   const ports = spec.ports?.map(({ name, protocol, appProtocol, port, targetPort, nodePort }) => ({
-    ...{ name, protocol, appProtocol, port, targetPort },
+    name,
+    protocol,
+    appProtocol,
+    port,
+    targetPort,
     nodePort: hasNodePorts ? nodePort : undefined,
   }))
   return {

@@ -100,7 +100,8 @@ export function compareElements(left: PathElement, right: PathElement): number {
 }
 
 function compareKeys(left: Record<string, unknown>, right: Record<string, unknown>): number {
-  const [names, others] = [Object.keys(left).sort(), Object.keys(right).sort()]
+  const names = Object.keys(left).sort()
+  const others = Object.keys(right).sort()
   for (const [index, name] of names.entries()) {
     const other = others[index]
     if (other === undefined) return 1

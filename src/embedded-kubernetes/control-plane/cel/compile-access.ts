@@ -73,7 +73,8 @@ function findItem({ items }: ListValue, key: CelValue): CelValue | undefined {
 }
 
 export function compileIndex(compiler: Compiler, node: Node & { op: '[]' | '[?]' }, scope: Scope): Compiled {
-  const [operand, index] = [compiler.compile(node.args[0], scope), compiler.compile(node.args[1], scope)]
+  const operand = compiler.compile(node.args[0], scope)
+  const index = compiler.compile(node.args[1], scope)
   const unwrapped = operand.type.kind === 'optional' ? itemOf(operand.type) : operand.type
   const type = itemType(unwrapped, index.type)
   if (type === undefined) {
@@ -95,7 +96,8 @@ function itemType(container: CelType, index: CelType): CelType | undefined {
 
 function readIndex(operand: Run, index: Run): Run {
   return (frame) => {
-    const [container, key] = [operand(frame), index(frame)]
+    const container = operand(frame)
+    const key = index(frame)
     frame.meter.spend(1)
     const value = find(container, key)
     if (value !== undefined) return value

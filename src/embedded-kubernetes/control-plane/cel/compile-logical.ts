@@ -6,7 +6,8 @@ import type { Compiled, Compiler, Frame, Run, Scope } from './compiled.ts'
 import type { Node } from './syntax.ts'
 
 export function compileLogical(compiler: Compiler, node: Node & { op: '&&' | '||' }, scope: Scope): Compiled {
-  const [left, right] = [compiler.compile(node.args[0], scope), compiler.compile(node.args[1], scope)]
+  const left = compiler.compile(node.args[0], scope)
+  const right = compiler.compile(node.args[1], scope)
   for (const [index, { type }] of [left, right].entries()) {
     const operand = node.args[index]
     if (operand !== undefined && !isAssignable(type, BOOL)) {

@@ -15,7 +15,8 @@ import {
 
 export function equalValues(left: CelValue, right: CelValue): boolean {
   if (left === right) return true
-  const [a, b] = [numberOf(left), numberOf(right)]
+  const a = numberOf(left)
+  const b = numberOf(right)
   // biome-ignore lint/suspicious/noDoubleEquals: a bigint and a number are the same number only to the loose operator.
   if (a !== undefined && b !== undefined) return a == b
   return equalContainers(left, right) ?? equalScalars(left, right)
@@ -31,7 +32,8 @@ function equalContainers(left: CelValue, right: CelValue): boolean | undefined {
 function equalScalars(left: CelValue, right: CelValue): boolean {
   if (left instanceof OptionalValue) return right instanceof OptionalValue && equalOptionals(left, right)
   if (left instanceof Uint8Array) return right instanceof Uint8Array && Buffer.compare(left, right) === 0
-  const [a, b] = [identityOf(left), identityOf(right)]
+  const a = identityOf(left)
+  const b = identityOf(right)
   return a !== undefined && a === b
 }
 
@@ -75,7 +77,8 @@ export function itemKey(item: CelValue, keys: readonly string[]): string {
 function equalObjects(left: ObjectValue, right: ObjectValue): boolean {
   if (left.names.length !== right.names.length) return false
   return left.names.every((name) => {
-    const [a, b] = [left.get(name), right.get(name)]
+    const a = left.get(name)
+    const b = right.get(name)
     return a !== undefined && equalAt(a, b)
   })
 }
@@ -91,7 +94,8 @@ function equalMaps(left: MapValue, right: MapValue): boolean {
  * @throws CelError if the two values cannot be ordered
  */
 export function compareValues(left: CelValue, right: CelValue): number {
-  const [a, b] = [ordered(left), ordered(right)]
+  const a = ordered(left)
+  const b = ordered(right)
   if (a === undefined || b === undefined || a.family !== b.family) throw noSuchOverload()
   if (typeof a.value === 'string' && typeof b.value === 'string') return compareText(a.value, b.value)
   if (a.value instanceof Uint8Array && b.value instanceof Uint8Array) return Buffer.compare(a.value, b.value)

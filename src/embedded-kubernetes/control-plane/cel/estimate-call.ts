@@ -132,7 +132,8 @@ const split: CostOf = ({ target, args: [, limit] }) => {
 const join: CostOf = (call) => {
   const { target, args } = call
   if (target === undefined) return undefined
-  const [list, [separator]] = [sizeOf(target), args]
+  const list = sizeOf(target)
+  const [separator] = args
   const items = multiplySizes(list, itemSize(call, target) ?? fixedSize(0))
   const gaps = { min: Math.max(0, list.min - 1), max: Math.max(0, list.max - 1) }
   const size = separator === undefined ? items : addSizes(items, multiplySizes(sizeOf(separator), gaps))

@@ -87,7 +87,8 @@ class ExpressionEstimator implements Estimator {
   }
 
   #index(node: Node & { op: '[]' }, locals: Locals): NodeEstimate {
-    const [operand, index] = [this.estimate(node.args[0], locals), this.estimate(node.args[1], locals)]
+    const operand = this.estimate(node.args[0], locals)
+    const index = this.estimate(node.args[1], locals)
     const cost = plus(operand.cost, index.cost, 1)
     if (operand.type.kind === 'optional') return { cost, path: [] }
     const part = operand.type.kind === 'list' ? ITEMS : VALUES

@@ -59,7 +59,8 @@ export class Aggregator {
   }
 
   #destination({ spec }: StoredObject, path: string, { name: user, groups, extra = {} }: UserInfo): Destination {
-    const [namespace, name] = [textAt(spec, 'service.namespace'), textAt(spec, 'service.name')]
+    const namespace = textAt(spec, 'service.namespace')
+    const name = textAt(spec, 'service.name')
     const { cert, key } = this.#options.frontProxy
     const local = this.#options.localApis?.[`${namespace}/${name}`]
     const trust = {
@@ -106,7 +107,8 @@ export class Aggregator {
   }
 
   async #discover(apiService: StoredObject): Promise<ResourceDefinition[]> {
-    const [group, version] = [textAt(apiService, 'spec.group'), textAt(apiService, 'spec.version')]
+    const group = textAt(apiService, 'spec.group')
+    const version = textAt(apiService, 'spec.version')
     const signal = AbortSignal.any([this.#stopping.signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
     const answer = await fetchFrom(this.#destination(apiService, `/apis/${group}/${version}`, OWN_USER), signal)
     const text = await textOf(answer, MAX_DISCOVERY_BYTES)
@@ -118,7 +120,8 @@ export class Aggregator {
 function definitionsOf(own: { group: string; version: string }, resources: readonly unknown[]): ResourceDefinition[] {
   const described = resources.map((resource) => {
     const [plural = '', subresource] = textAt(resource, 'name').split('/')
-    const [group, version] = [textAt(resource, 'group', own.group), textAt(resource, 'version', own.version)]
+    const group = textAt(resource, 'group', own.group)
+    const version = textAt(resource, 'version', own.version)
     const kind = { group, version, kind: textAt(resource, 'kind'), verbs: listAt(resource, 'verbs') }
     return { resource, plural, subresource, kind }
   })
@@ -127,7 +130,10 @@ function definitionsOf(own: { group: string; version: string }, resources: reado
     .map(({ resource, plural, kind }) => {
       const parts = described.filter((one) => one.plural === plural && one.subresource !== undefined)
       const definition: Partial<Record<keyof ResourceDefinition, unknown>> = {
-        ...{ ...kind, ...own, plural, origin: 'custom' },
+        ...kind,
+        ...own,
+        plural,
+        origin: 'custom',
         singular: textAt(resource, 'singularName'),
         namespaced: at(resource, 'namespaced') === true,
         shortNames: listAt(resource, 'shortNames'),

@@ -143,7 +143,8 @@ function columnsOf(version: JsonObject): PrinterColumn[] {
 }
 
 function columnOf(column: JsonObject): PrinterColumn {
-  const [format, description] = [textAt(column, 'format'), textAt(column, 'description')]
+  const format = textAt(column, 'format')
+  const description = textAt(column, 'description')
   const priority = own(column, 'priority')
   return {
     name: textAt(column, 'name'),

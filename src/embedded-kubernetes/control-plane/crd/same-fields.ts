@@ -3,7 +3,8 @@ import { equalJson, isObject, type JsonObject } from '../schema/json.ts'
 import { schemaOf } from './crd-spec.ts'
 
 export function haveSameFields(left: JsonObject, right: JsonObject): boolean {
-  const [one, other] = [schemaOf(left), schemaOf(right)]
+  const one = schemaOf(left)
+  const other = schemaOf(right)
   // A schema without properties says nothing about the fields of its objects.
   if (!isObject(one?.['properties']) || other === undefined) return false
   return equalJson(fieldsOf(one), fieldsOf(other))

@@ -84,7 +84,8 @@ const IMMUTABLE = 'field is immutable'
 function checkUnchanged(spec: JsonObject, old: JsonObject, established: boolean): FieldError[] {
   const fields = [...(established ? ['scope', 'names.kind'] : []), 'group', 'names.plural']
   return fields.flatMap((field) => {
-    const [value, before] = [read(spec, field), read(old, field)]
+    const value = read(spec, field)
+    const before = read(old, field)
     return equalJson(value, before) ? [] : [invalidError(childPath('spec', field), value, IMMUTABLE)]
   })
 }

@@ -29,7 +29,8 @@ export function checkRequiredNames(names: JsonObject): FieldError[] {
 
 /** Validates the syntax of the names that are set. */
 export function checkNames(names: JsonObject, path: string): FieldError[] {
-  const [kind, listKind] = [textAt(names, 'kind'), textAt(names, 'listKind')]
+  const kind = textAt(names, 'kind')
+  const listKind = textAt(names, 'listKind')
   return [
     ...['plural', 'singular'].flatMap((name) => checkLabel(textAt(names, name), childPath(path, name))),
     ...['kind', 'listKind'].flatMap((name) => checkKind(textAt(names, name), childPath(path, name))),

@@ -5,7 +5,8 @@ const STABILITY = { '': 3, beta: 2, alpha: 1 }
 
 /** Negative when `left` is preferred to `right`. */
 export function compareVersions(left: string, right: string): number {
-  const [first, second] = [rank(left), rank(right)]
+  const first = rank(left)
+  const second = rank(right)
   for (const [index, value] of first.entries()) {
     const difference = (second[index] ?? 0) - value
     if (difference !== 0) return difference

@@ -56,7 +56,8 @@ function annotationsOf(binding: unknown): [string, string][] {
 /** A scheduler names the pod that it placed, which may have been replaced or changed since. @throws ApiError 409 */
 function requireSamePod(definition: ResourceDefinition, current: Entry, binding: unknown): void {
   const { metadata } = current.object
-  const [uid, resourceVersion] = [at(binding, 'metadata.uid'), at(binding, 'metadata.resourceVersion')]
+  const uid = at(binding, 'metadata.uid')
+  const resourceVersion = at(binding, 'metadata.resourceVersion')
   if (uid && uid !== metadata.uid) throw wrongUid(definition, String(uid), metadata)
   if (resourceVersion && resourceVersion !== metadata.resourceVersion)
     throw conflict(definition, metadata.name, MODIFIED)

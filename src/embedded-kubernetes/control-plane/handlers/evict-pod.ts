@@ -106,7 +106,8 @@ function isBehind({ metadata }: StoredObject, status: JsonObject): boolean {
 function exhaustedConditions({ metadata }: StoredObject, status: JsonObject, time: string): unknown[] {
   const conditions: unknown[] = Array.isArray(status['conditions']) ? status['conditions'] : []
   const others = conditions.filter((one) => !isObject(one) || one['type'] !== 'DisruptionAllowed')
-  const [type, reason] = ['DisruptionAllowed', 'InsufficientPods']
+  const type = 'DisruptionAllowed'
+  const reason = 'InsufficientPods'
   const observedGeneration = metadata.generation
   return [...others, { type, status: 'False', observedGeneration, lastTransitionTime: time, reason, message: '' }]
 }

@@ -56,7 +56,8 @@ function* patchSteps(
   const view = viewOf(definition, current)
   const document = yield* step(apply.shares === true && isAlreadyNormal(definition) ? view.object : view.copy())
   const body = yield* step(patched(apply, document))
-  const [target, caller] = [targetOf(request), callerOf(request)]
+  const target = targetOf(request)
+  const caller = callerOf(request)
   const write = { definition, namespace, findings, dryRun, owners, caller, current, target, isPatch: true }
   return yield* updateObject(core, apply.print === undefined ? write : { ...write, printPatch: apply.print }, body)
 }

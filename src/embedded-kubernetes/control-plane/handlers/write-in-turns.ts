@@ -66,7 +66,8 @@ function guardInputs(request: ApiRequest): (hasWaited: boolean) => void {
 
 function isSameNamespace(now: Entry | undefined, before: Entry | undefined): boolean {
   if (now === before) return true
-  const [one, other] = [now?.object.metadata, before?.object.metadata]
+  const one = now?.object.metadata
+  const other = before?.object.metadata
   return one?.uid === other?.uid && one?.deletionTimestamp === other?.deletionTimestamp
 }
 

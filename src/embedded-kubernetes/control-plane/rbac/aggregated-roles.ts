@@ -43,7 +43,8 @@ export class AggregatedRoles {
 
   #pass(): { aggregated: number; written: number } {
     const entries = [...this.#store.collection(CLUSTER_ROLES).entries()]
-    let [aggregated, written] = [0, 0]
+    let aggregated = 0
+    let written = 0
     for (const entry of entries) {
       const selectors = selectorsOf(entry.object)
       if (selectors.length === 0) continue

@@ -38,7 +38,8 @@ function reconcile(core: Core): void {
     ...served.keys(),
     ...[...store.collection(API_SERVICES).entries()].map(({ key }) => key),
   ])) {
-    const [entry, version] = [store.get(API_SERVICES, name), served.get(name)]
+    const entry = store.get(API_SERVICES, name)
+    const version = served.get(name)
     if (entry === undefined) {
       if (version !== undefined)
         store.put(API_SERVICES, name, withCondition(core, render(core, name, version), LOCAL), undefined)

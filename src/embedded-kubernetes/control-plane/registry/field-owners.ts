@@ -31,7 +31,8 @@ export function sentOwners(body: unknown): unknown {
 
 /** Restores the old `managedFields` timestamps if nothing else has changed, so that the write is a no-op. */
 export function keepTimes(next: StoredObject, live: StoredObject): void {
-  const [owners, before] = [next.metadata.managedFields, live.metadata.managedFields]
+  const owners = next.metadata.managedFields
+  const before = live.metadata.managedFields
   if (owners === before || owners === undefined || before === undefined || owners.length !== before.length) return
   if (equalJson(owners.map(withoutTime), before.map(withoutTime)) && equalJson(unowned(next), unowned(live))) {
     next.metadata.managedFields = before

@@ -127,7 +127,7 @@ function withoutSubject(definition: ResourceDefinition, message: string): string
   return message.startsWith(subject) ? message.slice(subject.length) : message
 }
 
-/** @throws ApiError if the incoming is not a new state of `old` */
+/** @throws ApiError if the incoming object is not a new state of `old` */
 function defaulted(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): StoredObject {
   const { definition } = request
   placeInNamespace(request, incoming.meta)

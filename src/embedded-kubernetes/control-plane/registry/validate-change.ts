@@ -21,7 +21,8 @@ interface Change {
 }
 
 export function* validateChange(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
-  const [meta, old] = [change.object.metadata, change.old.metadata]
+  const meta = change.object.metadata
+  const old = change.old.metadata
   const updated = [
     ...(meta.uid === old.uid ? [] : [invalidError('metadata.uid', meta.uid, 'field is immutable')]),
     ...validateMetadataUpdate(meta, old),

@@ -68,7 +68,8 @@ export function parseExactJson(text: string): unknown {
 const WHOLE_LONG_INTEGER = /(?<![\d.eE+-])-?\d{16,19}(?![\d.eE])/g
 
 function mark(text: string): string {
-  let [at, inString] = [0, false]
+  let at = 0
+  let inString = false
   return text.replace(WHOLE_LONG_INTEGER, (digits, offset: number) => {
     for (; at < offset; at += text[at] === '\\' ? 2 : 1) if (text[at] === '"') inString = !inString
     return inString ? digits : `"${MARK}${digits}"`

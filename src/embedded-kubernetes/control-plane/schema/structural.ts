@@ -32,7 +32,8 @@ export function checkStructural(schema: unknown, path: string): FieldError[] {
 }
 
 function byText(left: FieldError, right: FieldError): number {
-  const [a, b] = [`${left.field}: ${left.message}`, `${right.field}: ${right.message}`]
+  const a = `${left.field}: ${left.message}`
+  const b = `${right.field}: ${right.message}`
   if (a === b) return 0
   return a < b ? -1 : 1
 }

@@ -20,7 +20,9 @@ export function validateUpdate(schema: Schema, value: unknown, old: unknown, res
 
 /** A write of the status is checked against the status's schema alone, so its messages name fields from there. */
 export function validateStatusUpdate(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
-  const [own, status, before] = [schema.properties?.['status'], fieldIn(value, 'status'), fieldIn(old, 'status')]
+  const own = schema.properties?.['status']
+  const status = fieldIn(value, 'status')
+  const before = fieldIn(old, 'status')
   if (own === undefined || status === undefined) return []
   if (isDeeperThan(status, MAX_DEPTH - 1))
     return [forbiddenError('', `must not be nested deeper than ${MAX_DEPTH} levels`)]

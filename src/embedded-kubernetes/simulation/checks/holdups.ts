@@ -120,7 +120,8 @@ export class Holdups {
     if (current === undefined) return false
     if (about.kind === 'PersistentVolumeClaim') return (current as PersistentVolumeClaim).status?.phase !== 'Bound'
     if (about.kind !== 'Pod') return true
-    const [then, now] = [about as Pod, current as Pod]
+    const then = about as Pod
+    const now = current as Pod
     // No Event marks the start of an init container.
     if (stageOf(then).kind === 'init') return stageKey(then) === stageKey(now)
     return !isReady(now) && now.status?.phase !== 'Succeeded'

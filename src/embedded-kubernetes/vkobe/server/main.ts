@@ -68,7 +68,10 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
   })
   const clientCa = read('server-ca.crt')
   return {
-    ...{ host, port, version, clientCa },
+    host,
+    port,
+    version,
+    clientCa,
     storage: { type: 'sqlite', path: store.path, durable: store.durable },
     storageLimitBytes: store.limitBytes,
     tls: pair('apiserver'),

@@ -24,8 +24,10 @@ const ingressKeys = (backend: KubeObject): string[] =>
 
 export function createIngressPart(frame: Frame, settings: IngressSettings): Part {
   const { guest, host, place } = frame
-  const [ingresses, classes] = [guest.cache(INGRESSES), guest.cache(INGRESS_CLASSES)]
-  const [services, backends] = [guest.cache(SERVICES), host.cache(SERVICES)]
+  const ingresses = guest.cache(INGRESSES)
+  const classes = guest.cache(INGRESS_CLASSES)
+  const services = guest.cache(SERVICES)
+  const backends = host.cache(SERVICES)
   ingresses.addIndex('services', (one) => serviceNamesOf(one).map((name) => keyOf(one.metadata.namespace, name)))
   ingresses.addIndex('routes', routesOf)
   const sharing = (ingress: Ingress) => [
@@ -39,7 +41,9 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
     type: INGRESSES,
     plan: (pair, { namespace, name }) =>
       planIngress({
-        ...{ ...pair, place, settings },
+        ...pair,
+        place,
+        settings,
         services: (pair.guest ? serviceNamesOf(pair.guest) : []).flatMap((one) => services.get(namespace, one) ?? []),
         backends: backends.byIndex('ingress', keyOf(namespace, name)),
         routes: routesFor(keyOf(namespace, name)),

@@ -10,7 +10,8 @@ import type { Frame } from './frame.ts'
 /** Its first pass waits for `after`. */
 export function keepInGuest(frame: Frame, type: ResourceType, wanted: DraftObject, after?: Promise<void>): Controller {
   const { namespace, name = '' } = wanted.metadata
-  const [cache, key] = [frame.guest.cache(type), keyOf(namespace, name)]
+  const cache = frame.guest.cache(type)
+  const key = keyOf(namespace, name)
   const controller = new ReconcileLoop({
     name: `${type.plural}/${name}`,
     clock: frame.clock,

@@ -14,7 +14,8 @@ export function nodeSync({ guest, settings, place }: Frame): PairSpec<Node> {
       planNode({ ...pair, settings, place, hasPods: () => pods.byIndex('node', name).length > 0 }),
     sources: (controller) => [
       pods.on(({ type, object, old }) => {
-        const [[before], [after]] = [nodeOf(old), type === 'DELETED' ? [] : nodeOf(object)]
+        const [before] = nodeOf(old)
+        const [after] = type === 'DELETED' ? [] : nodeOf(object)
         if (before !== after) controller.enqueue(before ?? after ?? '')
       }),
     ],

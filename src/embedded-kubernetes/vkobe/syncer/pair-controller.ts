@@ -33,7 +33,8 @@ const REJECTED_RETRY_MS = 10_000
 
 export function createPairController<T extends KubeObject>(frame: Frame, spec: PairSpec<T>): Controller {
   const { type } = spec
-  const [guests, hosts] = [frame.guest.cache(type), frame.host.cache(type)]
+  const guests = frame.guest.cache(type)
+  const hosts = frame.host.cache(type)
   return new ReconcileLoop({
     name: type.plural,
     maxDelayMs: REJECTED_RETRY_MS,

@@ -20,7 +20,9 @@ const keysOf = (kind: Kind, pod: Pod): string[] =>
 
 export function podSync(frame: Frame): PairSpec<Pod> {
   const { guest, host, settings, place, clock } = frame
-  const [pods, services, namespaces] = [guest.cache(PODS), guest.cache(SERVICES), guest.cache(NAMESPACES)]
+  const pods = guest.cache(PODS)
+  const services = guest.cache(SERVICES)
+  const namespaces = guest.cache(NAMESPACES)
   const secrets = host.cache(SECRETS)
   pods.addIndex('claims', (pod) => keysOf('claims', pod))
   services.addIndex('namespace', ({ metadata }) => [metadata.namespace ?? ''])

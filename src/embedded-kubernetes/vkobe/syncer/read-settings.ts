@@ -6,8 +6,15 @@ import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { SyncerError } from './frame.ts'
 
 const REQUIRED = {
-  ...{ guestKubeconfig: 'string', hostNamespace: 'string', owner: 'string', syncerHost: 'string' },
-  ...{ apiIp: 'string', dnsIp: 'string', ports: 'object', tls: 'object', policy: 'object' },
+  guestKubeconfig: 'string',
+  hostNamespace: 'string',
+  owner: 'string',
+  syncerHost: 'string',
+  apiIp: 'string',
+  dnsIp: 'string',
+  ports: 'object',
+  tls: 'object',
+  policy: 'object',
 }
 
 export const readSyncerSettings = (path: string): SyncerSettings => readSettings(path, REQUIRED)

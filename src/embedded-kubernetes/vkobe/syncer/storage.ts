@@ -21,7 +21,8 @@ function claimKeys(volume: PersistentVolume): string[] {
 }
 
 export function claimSync({ guest, host, settings, place }: Frame): PairSpec<PersistentVolumeClaim> {
-  const [volumes, classes] = [guest.cache(PERSISTENT_VOLUMES), host.cache(STORAGE_CLASSES)]
+  const volumes = guest.cache(PERSISTENT_VOLUMES)
+  const classes = host.cache(STORAGE_CLASSES)
   volumes.addIndex('claim', claimKeys)
   return {
     type: VOLUME_CLAIMS,

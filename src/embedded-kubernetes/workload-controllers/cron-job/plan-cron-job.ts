@@ -136,8 +136,12 @@ function statusOf({ cronJob, jobs }: ObservedCronJob, active: readonly Job[]): o
   const references = active.map(
     ({ metadata: { name, namespace, uid, resourceVersion } }) =>
       cronJob.status?.active?.find((listed) => listed.uid === uid) ?? {
-        ...{ apiVersion: 'batch/v1', kind: JOBS.kind },
-        ...{ name, namespace, uid, resourceVersion },
+        apiVersion: 'batch/v1',
+        kind: JOBS.kind,
+        name,
+        namespace,
+        uid,
+        resourceVersion,
       },
   )
   const successes = [cronJob.status?.lastSuccessfulTime, ...jobs.map(({ status }) => status?.completionTime)]

@@ -18,7 +18,8 @@ export function createDaemonSetController(deps: ManagerDeps): ManagedController 
   const failures = new Map<string, Map<string, { count: number; until: number }>>()
 
   function noteFailure(daemonSet: DaemonSet, node: string): void {
-    const [key, now] = [objectKey(daemonSet), deps.clock.now()]
+    const key = objectKey(daemonSet)
+    const now = deps.clock.now()
     const recent = new Map([...(failures.get(key) ?? [])].filter(([, { until }]) => now < until + BACKOFF.maxMs))
     const count = (recent.get(node)?.count ?? 0) + 1
     failures.set(key, recent.set(node, { count, until: now + backoffMs(count, BACKOFF) }))

@@ -68,7 +68,8 @@ function sharedScales({ deployment, current, old }: ScaleInput, all: readonly Re
 /** The largest goes first and takes what rounding leaves. Among equals, the newer one grows and the older one shrinks. */
 function proportionalScales(deployment: Deployment, active: readonly ReplicaSet[]): Scales {
   const desired = desiredOf(deployment)
-  const [total, allowed] = [sumOf(active, specReplicas), desired && desired + limitsOf(deployment).maxSurge]
+  const total = sumOf(active, specReplicas)
+  const allowed = desired && desired + limitsOf(deployment).maxSurge
   const grows = allowed > total
   const ordered = (grows ? active.toReversed() : active).toSorted((a, b) => specReplicas(b) - specReplicas(a))
   let left = allowed - total

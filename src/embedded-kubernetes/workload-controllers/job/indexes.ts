@@ -26,7 +26,8 @@ export function rangesOf(job: Job, text: string | undefined, pods: readonly Pod[
   const all = [...named, ...pods.map((pod): Range => [indexOf(pod), indexOf(pod)])]
   const merged: Range[] = []
   for (const [first, end] of all.filter(([at]) => at >= 0 && at <= highest).sort(([a], [b]) => a - b)) {
-    const [previous, last] = [merged.at(-1), Math.min(end, highest)]
+    const previous = merged.at(-1)
+    const last = Math.min(end, highest)
     if (previous !== undefined && first <= previous[1] + 1) previous[1] = Math.max(previous[1], last)
     else merged.push([first, last])
   }

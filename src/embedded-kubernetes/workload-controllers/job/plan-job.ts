@@ -122,7 +122,8 @@ function endJob(progress: Progress, verdict: CoreCondition): Plan {
 
 function statusOf(progress: Progress, countable: readonly Pod[]): object {
   const { job, pods, active, completedIndexes, failedIndexes, now } = progress
-  const [succeeded, failed] = [tally(job, countable, 'succeeded'), tally(job, countable, 'failed')]
+  const succeeded = tally(job, countable, 'succeeded')
+  const failed = tally(job, countable, 'failed')
   const uncounted = Object.entries({ succeeded: succeeded.uncounted, failed: failed.uncounted })
   return {
     ...job.status,

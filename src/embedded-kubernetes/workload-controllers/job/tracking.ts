@@ -41,7 +41,8 @@ export const trueCondition = ({ status }: Job, ...types: string[]) =>
 const listed = ({ status }: Job): Set<string> => new Set(Object.values(status?.uncountedTerminatedPods ?? {}).flat())
 
 export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
-  const [known, own] = [listed(job), new Set(job.status?.uncountedTerminatedPods?.[outcome])]
+  const known = listed(job)
+  const own = new Set(job.status?.uncountedTerminatedPods?.[outcome])
   const tracked = pods.filter(isTracked)
   const pending = tracked.filter(({ metadata }) => own.has(metadata.uid))
   const fresh = tracked.filter((pod) => !known.has(pod.metadata.uid) && outcomeOf(job, pod) === outcome)

@@ -24,7 +24,8 @@ export const waitsForConsumer = (claim: PersistentVolumeClaim, classes: readonly
 
 /** Returns why the volume does not satisfy the claim, if it does not. */
 export function mismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): string | undefined {
-  const [has, wants] = [volume.spec, claim.spec]
+  const has = volume.spec
+  const wants = claim.spec
   const differences = {
     'requested PV is too small': sizeOf(has.capacity) < sizeOf(wants.resources?.requests),
     'storageClassName does not match': classNameOf(volume) !== classNameOf(claim),

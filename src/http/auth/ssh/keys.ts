@@ -26,7 +26,8 @@ const FINGERPRINT = /^SHA256:[A-Za-z0-9+/]{43}$/
 export const keysOf = memoize(parseKeys)
 
 function parseKeys({ authorizedKeys, revokedKeys }: SshAuth): Keys {
-  const [authorized, revoked] = [authorizedKeys.map(parseLine), revokedKeys.map(revokedBy)]
+  const authorized = authorizedKeys.map(parseLine)
+  const revoked = revokedKeys.map(revokedBy)
   const ignored = (field: string, values: readonly unknown[], expected: string) =>
     values.flatMap((value, index) =>
       value ? [] : `spec.auth.ssh.${field}[${index}] has no effect: it is not ${expected}`,

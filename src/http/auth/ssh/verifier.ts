@@ -30,7 +30,8 @@ export function createSshVerifier(deps: HttpDeps, allPolicies: () => readonly Ac
     const { fingerprint, timestamp, nonce, signature } = header
     requireFresh(Number(timestamp), deps.clock.now())
     const signed = { audience: deps.namespace, timestamp, nonce, method: request.method, path: request.url }
-    const [hasBody, isWithoutBody] = [announcesBody(request.headers), isSignedBy(key, signed, signature)]
+    const hasBody = announcesBody(request.headers)
+    const isWithoutBody = isSignedBy(key, signed, signature)
     if (!isWithoutBody && !(hasBody && isSignedBy(key, { ...signed, body: await readBody(request) }, signature))) {
       const detail = `It must cover the method, path, query and body as they reach Kobe, for the audience ${deps.namespace}.`
       throw refuse('signature_wrong', detail)

@@ -124,7 +124,9 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     command: request.commandTitle ?? basename(request.command[0] ?? ''),
     remarkOn: (node) => (runner.hasRebooted(node) ? 'rebooted' : undefined),
   })
-  const [stopListening, mustGiveUp, stopped] = [listenForSignals(run), watchLock(run), new AbortController()]
+  const stopListening = listenForSignals(run)
+  const mustGiveUp = watchLock(run)
+  const stopped = new AbortController()
   let lastNote = ''
   await runner.begin((_about, { type, reason, message }) => {
     // A node's failure is also that of the operation.

@@ -45,7 +45,8 @@ export function chooseNodes({ selection: { selector = {} } }: MaintainRequest, n
 
 /** A resume keeps `--replace`. It may add a command, but without the earlier one, machines would be left running unnoticed. */
 export function withStoredRetirement(request: MaintainRequest, { options }: RunRecord): MaintainRequest {
-  const [stored, given] = [options.retirement, request.options.retirement]
+  const stored = options.retirement
+  const given = request.options.retirement
   if (stored === undefined || given === undefined) return request
   if (given.replaces && !stored.replaces)
     throw usageError('the unfinished run has no --replace', 'remove it, or give the run up with --abort')

@@ -62,7 +62,8 @@ export async function startEarlyLease(
   const { backend, pool, namespace } = options
   const profile = request.body.profile ?? ''
   const id = leaseNameOf(keyHash({ type: ADMIN, identity: ADMIN }, request.body.idempotencyKey ?? ''))
-  const [clusterName, token] = [instanceName(profile, 1), randomBytes(TOKEN_BYTES).toString('hex')]
+  const clusterName = instanceName(profile, 1)
+  const token = randomBytes(TOKEN_BYTES).toString('hex')
   const member = {
     namespace,
     name: clusterName,

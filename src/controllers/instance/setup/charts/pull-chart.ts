@@ -64,7 +64,8 @@ export function pullChart(
 ): Promise<Buffer> {
   const url = new URL(repository)
   const { protocol, host } = url
-  const [{ username, password }, ca] = [loginOf(access.secret, host), casOf(access)]
+  const { username, password } = loginOf(access.secret, host)
+  const ca = casOf(access)
   const auth = Buffer.from(`${username}:${password}`).toString('base64')
   // Registry clients keep the login of Docker Hub under its oldest address.
   const registry = /(^|\.)docker\.io$/.test(host) ? 'https://index.docker.io/v1/' : host

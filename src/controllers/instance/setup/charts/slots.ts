@@ -17,7 +17,8 @@ interface Turn {
 }
 
 export function createSlots(clock: Clock): WithSlot {
-  const [waiting, running] = [new Set<Turn>(), new Set<Turn>()]
+  const waiting = new Set<Turn>()
+  const running = new Set<Turn>()
   const heldBy = ({ template }: Turn): number => [...running].filter((turn) => turn.template === template).length
   let cancelTimer: (() => void) | undefined
 

@@ -80,7 +80,12 @@ function damageTo(facts: RunFacts, { workload, baseline: ready, unreadyOnNodes }
     .filter((member) => !isWork(facts, member) || blamedNodes(facts.lock).includes(member.name))
     .map((member) => member.name)
   return omitUndefined<Damage>({
-    ...{ uid, name, ready, owner, services, primaryOf },
+    uid,
+    name,
+    ready,
+    owner,
+    services,
+    primaryOf,
     // Starting the new pod first is a revision that the operation has made itself.
     revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
     since: facts.lock.startedAt,

@@ -53,7 +53,9 @@ const violations = (item: LimitRangeItem, { resources }: TrimmedContainer): stri
   )
 
 function violatedBound(item: LimitRangeItem, name: string, [request, limit]: [string, string]): string | undefined {
-  const [min, max, ratio] = [item.min?.[name], item.max?.[name], item.maxLimitRequestRatio?.[name]]
+  const min = item.min?.[name]
+  const max = item.max?.[name]
+  const ratio = item.maxLimitRequestRatio?.[name]
   const amount = (quantity: string): number => amountOf(name, quantity)
   if (min && amount(request) < amount(min)) return `requires at least ${min} of ${name}, not ${request}`
   if (max && amount(limit) > amount(max)) return `allows at most ${max} of ${name}, not ${limit}`

@@ -33,7 +33,8 @@ export function applyDefaults(range: StoredObject, pod: StoredObject): boolean {
 /** Returns what it set, such as `cpu, memory request`. */
 function fill(container: Fields, item: unknown): string[] {
   return DEFAULTS.flatMap(([source, side, noun]) => {
-    const [defaults, given] = [fieldsAt(item, source), fieldsAt(container, `resources.${side}`)]
+    const defaults = fieldsAt(item, source)
+    const given = fieldsAt(container, `resources.${side}`)
     const missing = Object.keys(defaults).filter((name) => !Object.hasOwn(given, name))
     if (missing.length === 0) return []
     ensureFields(container, 'resources')[side] = { ...defaults, ...given }

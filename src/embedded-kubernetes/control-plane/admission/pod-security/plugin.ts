@@ -62,10 +62,12 @@ function checkPod(store: Store, request: AdmissionRequest, pod: Pod, isEnforced:
 }
 
 async function checkNamespace(store: Store, request: AdmissionRequest): Promise<void> {
-  const [labels, oldLabels] = [request.object?.metadata.labels, request.oldObject?.metadata.labels]
+  const labels = request.object?.metadata.labels
+  const oldLabels = request.oldObject?.metadata.labels
   const errors = labelErrors(labels)
   if (errors.length > 0 && !equalJson(errors, labelErrors(oldLabels))) throw invalid(request.kind, request.name, errors)
-  const [next, old] = [standardsOf(labels).enforce, standardsOf(oldLabels).enforce]
+  const next = standardsOf(labels).enforce
+  const old = standardsOf(oldLabels).enforce
   if (next.level === 'privileged' || (next.version === old.version && !isStricter(next, old))) return
   for (const warning of await inTurns(checkExistingPods(store, request.name, next))) request.warn(warning)
 }

@@ -38,7 +38,8 @@ export function compileProgram(
     if (always !== undefined) return { text, problem: `${INSTANTIATION_FAILED}${always}` }
     return { text, problem: `${COMPILATION_FAILED}${formatIssues(text, issues)}` }
   }
-  const [actual, names] = [resultName(result.expression.type), wanted.map(resultName)]
+  const actual = resultName(result.expression.type)
+  const names = wanted.map(resultName)
   if (names.length === 0 || names.includes(actual)) return { text, expression: result.expression }
   const expected = names.length === 1 ? names[0] : `one of [${names.join(' ')}]`
   return { text, problem: `must evaluate to ${expected} but got ${actual}` }

@@ -40,7 +40,8 @@ function checkBinding(
   { user, object, oldObject }: AdmissionRequest,
   policies: string,
 ): FieldError | undefined {
-  const [{ paramRef, policyName = '' }, old] = [specOf(object), specOf(oldObject)]
+  const { paramRef, policyName = '' } = specOf(object)
+  const old = specOf(oldObject)
   if (paramRef === undefined || (equalJson(paramRef, old.paramRef) && policyName === old.policyName)) return undefined
   const { name, namespace } = paramRef
   const policy = host.core.store.get(policies, policyName)?.object

@@ -18,7 +18,8 @@ const MAX_ANNOTATION_BYTES = 5 * 1024
 export function validateValidatingPolicy(policy: Field): void {
   const spec = policy.get('spec')
   const compiled = validateShared(spec, () => undefined)
-  const [validations, annotations] = [spec.get('validations'), spec.get('auditAnnotations')]
+  const validations = spec.get('validations')
+  const annotations = spec.get('auditAnnotations')
   if (validations.isEmpty && annotations.isEmpty) {
     for (const field of [validations, annotations])
       field.missing('validations or auditAnnotations must contain at least one item')
@@ -27,7 +28,8 @@ export function validateValidatingPolicy(policy: Field): void {
   const items = spec.items('auditAnnotations')
   if (items.length > MAX_ANNOTATIONS) annotations.invalid(`must not have more than ${MAX_ANNOTATIONS} auditAnnotations`)
   for (const [index, item] of items.entries()) {
-    const [key, value] = [item.get('key'), item.get('valueExpression')]
+    const key = item.get('key')
+    const value = item.get('valueExpression')
     key.with(`${policy.get('metadata.name').text}/${key.text}`).is(qualifiedName)
     if (Buffer.byteLength(value.text.trim()) > MAX_ANNOTATION_BYTES)
       value.missing(`must not exceed ${MAX_ANNOTATION_BYTES} bytes in length`)

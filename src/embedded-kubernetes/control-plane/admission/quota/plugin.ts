@@ -40,7 +40,8 @@ function whyRefused(
   const enforced = entries.filter((entry) => core.controllers !== false || at(entry.object, 'status.hard'))
   const limiting = enforced.map(quotaOf).filter(({ limits }) => limits.has(resource))
   if (limiting.length === 0) return undefined
-  const [next, old] = [chargeOf(resource, object), oldObject && chargeOf(resource, oldObject)]
+  const next = chargeOf(resource, object)
+  const old = oldObject && chargeOf(resource, oldObject)
   // An object that is older than its quota can still be labelled and finalized.
   if (isDeepStrictEqual(next, old)) return undefined
   const quotas = limiting.filter((quota) => covers(quota, next))

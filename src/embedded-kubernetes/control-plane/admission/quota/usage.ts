@@ -74,12 +74,14 @@ interface Usage {
 
 export function usageOf({ store, now }: WriteCore, quota: Quota, resource: string): Usage {
   const names = [...(quota.limits.get(resource)?.keys() ?? [])]
-  const [objects, prefix] = [store.collection(resource), `${quota.namespace}/`]
+  const objects = store.collection(resource)
+  const prefix = `${quota.namespace}/`
   const each = (count: number): ResourceList => new Map(names.map((name) => [name, wholeQuantity(count)]))
   let fallsAt = Number.POSITIVE_INFINITY
   if (isOnlyCounted(resource)) return { used: each(quota.scopes.length === 0 ? objects.count(prefix) : 0), fallsAt }
   const used = each(0)
-  const [time, counts] = [now(), names.filter((name) => name.startsWith('count/'))]
+  const time = now()
+  const counts = names.filter((name) => name.startsWith('count/'))
   for (const entry of objects.entries(prefix)) {
     const charge = storedCharge(resource, entry)
     if (!covers(quota, charge)) continue

@@ -117,7 +117,8 @@ function checkIdentity(original: StoredObject, converted: JsonObject, apiVersion
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
-    const [before, after] = [textOf(original.metadata[field]), textOf(asObject(converted['metadata'])[field])]
+    const before = textOf(original.metadata[field])
+    const after = textOf(asObject(converted['metadata'])[field])
     if (before !== after) throw failed(`returned invalid object: must have the same ${title}: ${before} != ${after}`)
   }
 }

@@ -18,8 +18,10 @@ export const apiServiceStrategy: Strategy = {
 }
 
 function validateApiService(apiService: Field): void {
-  const [name, spec] = [apiService.get('metadata.name'), apiService.get('spec')]
-  const [group, version] = [spec.get('group'), spec.get('version')]
+  const name = apiService.get('metadata.name')
+  const spec = apiService.get('spec')
+  const group = spec.get('group')
+  const version = spec.get('version')
   if (name.text !== `${version.text}.${group.text}`)
     name.invalid(`must be \`spec.version+"."+spec.group\`: "${version.text}.${group.text}"`)
   if (version.text !== 'v1') group.required('only v1 may have an empty group')

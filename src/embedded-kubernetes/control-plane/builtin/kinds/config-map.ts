@@ -12,7 +12,8 @@ const WHEN_IMMUTABLE = 'field is immutable when `immutable` is set'
 
 export const configMapStrategy: Strategy = {
   validate(configMap) {
-    const [data, binary] = [configMap.get('data'), configMap.get('binaryData')]
+    const data = configMap.get('data')
+    const binary = configMap.get('binaryData')
     for (const key of data.keys()) {
       data.entry(key).with(key).is(dataKey)
       if (binary.entry(key).isSet) data.entry(key).with(key).invalid('duplicate of key present in binaryData')

@@ -27,7 +27,8 @@ export const daemonSetStrategy: Strategy = {
   prepareForUpdate(daemonSet, old) {
     keepHostPorts(daemonSet, old)
     const before = templateGeneration(old)
-    const [next, previous] = [cloneJson(fieldsAt(daemonSet, 'spec')), fieldsAt(old, 'spec')]
+    const next = cloneJson(fieldsAt(daemonSet, 'spec'))
+    const previous = fieldsAt(old, 'spec')
     defaultPodTemplate(next)
     countTemplate(daemonSet, before + Number(!equalJson(next['template'], previous['template'])))
   },
@@ -44,7 +45,8 @@ export const daemonSetStrategy: Strategy = {
     defaultPodTemplate(spec)
   },
   validate(daemonSet) {
-    const [spec, strategy] = [daemonSet.get('spec'), daemonSet.get('spec.updateStrategy')]
+    const spec = daemonSet.get('spec')
+    const strategy = daemonSet.get('spec.updateStrategy')
     validateSelectedPods(spec, 'DaemonSet')
     spec.notNegative('minReadySeconds', 'revisionHistoryLimit')
     if (strategy.get('type').text === 'RollingUpdate') validateRollingUpdate(strategy.get('rollingUpdate'))
@@ -54,7 +56,8 @@ export const daemonSetStrategy: Strategy = {
 }
 
 function validateRollingUpdate(rolling: Field): void {
-  const [unavailable, surge] = [rolling.get('maxUnavailable'), rolling.get('maxSurge')]
+  const unavailable = rolling.get('maxUnavailable')
+  const surge = rolling.get('maxSurge')
   for (const bound of [unavailable, surge]) validateIntOrPercent(bound)
   if (isZero(unavailable) && isZero(surge)) unavailable.missing('cannot be 0 when maxSurge is 0')
   if (!isZero(unavailable) && !isZero(surge)) surge.invalid('may not be set when maxUnavailable is non-zero')

@@ -38,7 +38,8 @@ export const deploymentStrategy: Strategy = {
 }
 
 function validateStrategy(strategy: Field): void {
-  const [type, rolling] = [strategy.get('type').text, strategy.get('rollingUpdate')]
+  const type = strategy.get('type').text
+  const rolling = strategy.get('rollingUpdate')
   if (type === 'Recreate') rolling.forbidden("may not be specified when strategy `type` is 'Recreate'")
   else if (type === 'RollingUpdate') validateBounds(rolling.get('maxUnavailable'), rolling.get('maxSurge'))
   else strategy.oneOf('Recreate', 'RollingUpdate')

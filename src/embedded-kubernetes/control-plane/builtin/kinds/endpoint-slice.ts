@@ -14,7 +14,8 @@ export const endpointSliceStrategy: Strategy = {
     }
   },
   validate(slice) {
-    const [type, ports] = [slice.get('addressType'), slice.items('ports')]
+    const type = slice.get('addressType')
+    const ports = slice.items('ports')
     type.required()?.oneOf('FQDN', 'IPv4', 'IPv6')
     slice.onWrite.get('endpoints').atMostItems(1000)
     for (const endpoint of slice.items('endpoints')) validateEndpoint(endpoint, type.text)

@@ -15,7 +15,8 @@ export const eventStrategy: Strategy = {
     const isNew = event.get('eventTime').isSet
     if (isNew) validateReporter(event)
     // Events about cluster-scoped objects belong in the `default` namespace. Those with an `eventTime` have more choice.
-    const [namespace, about] = [event.get('metadata.namespace').text, event.get('involvedObject.namespace')]
+    const namespace = event.get('metadata.namespace').text
+    const about = event.get('involvedObject.namespace')
     const isFree = isNew && (!about.isEmpty || namespace === 'kube-system')
     if (!isFree && namespace !== (about.text || 'default')) about.invalid('does not match event.namespace')
   },
@@ -43,7 +44,8 @@ function validateLength(field: Field, max: number): void {
 const MAX_LENGTHS = { reportingInstance: 128, action: 128, reason: 128, note: 1024 }
 
 function validateNewEvent(event: Field): void {
-  const [controller, type] = [event.get('reportingController'), event.get('type')]
+  const controller = event.get('reportingController')
+  const type = event.get('type')
   controller.required()
   controller.or('').is(qualifiedName)
   for (const name of ['reportingInstance', 'action', 'reason']) event.get(name).required()

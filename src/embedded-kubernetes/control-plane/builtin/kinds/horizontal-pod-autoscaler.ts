@@ -28,7 +28,8 @@ export const autoscalerStrategy: Strategy = {
 
 function defaultBehavior(behavior: Fields): void {
   const policy = (type: string, value: number) => ({ type, value, periodSeconds: 15 })
-  const [up, down] = [ensureFields(behavior, 'scaleUp'), ensureFields(behavior, 'scaleDown')]
+  const up = ensureFields(behavior, 'scaleUp')
+  const down = ensureFields(behavior, 'scaleDown')
   setDefault(up, 'stabilizationWindowSeconds', 0)
   for (const rules of [up, down]) setDefault(rules, 'selectPolicy', 'Max')
   setDefault(up, 'policies', [policy('Pods', 4), policy('Percent', 100)])
@@ -36,7 +37,8 @@ function defaultBehavior(behavior: Fields): void {
 }
 
 function validateReplicas(spec: Field): void {
-  const [min, max] = [spec.get('minReplicas'), spec.get('maxReplicas').or(0)]
+  const min = spec.get('minReplicas')
+  const max = spec.get('maxReplicas').or(0)
   min.atLeast(1)
   if (max.value === 0) max.missing('must be set and greater than 0')
   max.atLeast(0, 'must be greater than 0')

@@ -21,7 +21,8 @@ export const ingressClassStrategy: Strategy = {
 }
 
 function validateParameters(parameters: Field): void {
-  const [scope, namespace] = [parameters.get('scope'), parameters.get('namespace')]
+  const scope = parameters.get('scope')
+  const namespace = parameters.get('namespace')
   validateTypedReference(parameters)
   scope.oneOf('Cluster', 'Namespace')
   if (scope.text === 'Namespace') namespace.required("`parameters.scope` is set to 'Namespace'")?.is(dnsLabel)

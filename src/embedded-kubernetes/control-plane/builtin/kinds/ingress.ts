@@ -43,7 +43,8 @@ function validateIngress(ingress: Field): void {
 }
 
 function validateRoute(route: Field): void {
-  const [type, path] = [route.get('pathType'), route.get('path')]
+  const type = route.get('pathType')
+  const path = route.get('path')
   type.required('pathType must be specified')?.oneOf('Exact', 'ImplementationSpecific', 'Prefix')
   if (type.text === 'Exact' || type.text === 'Prefix') path.or('').is(literalPath)
   else path.is(absolutePath)

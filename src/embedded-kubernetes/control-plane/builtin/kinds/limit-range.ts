@@ -70,7 +70,8 @@ function validateLimitOrder(limit: Field): void {
     const above = lower === 'defaultRequest' && upper === 'default' ? 'default limit' : LIMIT_WORDS[upper]
     for (const name of limit.get(lower).keys()) {
       const entryOf = (side: string) => limit.get(side).entry(name)
-      const [low, high] = [entryOf(lower), entryOf(upper)]
+      const low = entryOf(lower)
+      const high = entryOf(upper)
       const detail = `${LIMIT_WORDS[lower]} value ${low.text} is greater than ${above} value ${high.text}`
       if (low.amount > high.amount) entryOf(blamed).with(entryOf(shown).value).invalid(detail)
     }
@@ -90,7 +91,8 @@ function validateRatios(limit: Field): void {
 
 function validateFixedDefaults(limit: Field): void {
   for (const name of limit.get('default').keys()) {
-    const [most, least] = [limit.get('default').entry(name), limit.get('defaultRequest').entry(name)]
+    const most = limit.get('default').entry(name)
+    const least = limit.get('defaultRequest').entry(name)
     if (!mayOvercommit(name) && least.isSet && least.amount !== most.amount)
       least.invalid(`default value ${most.text} must equal to defaultRequest value ${least.text} in ${name}`)
   }

@@ -31,7 +31,8 @@ function validateNetworkPolicy(policy: Field): void {
 }
 
 function validatePortRange(range: Field): void {
-  const [first, last] = [range.get('port'), range.get('endPort')]
+  const first = range.get('port')
+  const last = range.get('endPort')
   range.get('protocol').oneOf('TCP', 'UDP', 'SCTP')
   range.present('port', 'endPort').forEach(validatePort)
   if (last.number < first.number) last.with(first.value).invalid('must be greater than or equal to `port`')

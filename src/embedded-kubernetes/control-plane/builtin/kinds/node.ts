@@ -24,7 +24,8 @@ export const nodeStrategy: Strategy = {
   },
   validateUpdate(node, old) {
     node.keeps(old, 'spec.externalID')
-    const [spec, before] = [node.get('spec'), old.get('spec')]
+    const spec = node.get('spec')
+    const before = old.get('spec')
     for (const [name, reported] of Object.entries({ podCIDR: 'podCIDRs', providerID: 'providerID' }))
       if (!before.get(name).isEmpty && spec.differs(before, name))
         spec.get(reported).refuse(`node updates may not change ${name} except from "" to valid`)

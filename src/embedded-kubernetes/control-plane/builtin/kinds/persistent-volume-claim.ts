@@ -47,7 +47,8 @@ export function validateClaimSpec(spec: Field): void {
   validateModesAndClass(spec)
   spec.get('resources').with(spec.get('resources.requests').value).entry('storage').required()?.ifSet(validateSize)
   for (const source of spec.present('dataSource', 'dataSourceRef')) {
-    const [group, kind] = [source.get('apiGroup'), source.get('kind')]
+    const group = source.get('apiGroup')
+    const kind = source.get('kind')
     source.get('name').required()
     kind.required()
     if (!group.isEmpty) group.is(subdomain)
@@ -71,7 +72,8 @@ export function validateModesAndClass(spec: Field): void {
 }
 
 function validateReferences(spec: Field): void {
-  const [source, reference] = [spec.get('dataSource'), spec.get('dataSourceRef')]
+  const source = spec.get('dataSource')
+  const reference = spec.get('dataSourceRef')
   if (source.isSet && reference.isSet && ['apiGroup', 'kind', 'name'].some((name) => source.differs(reference, name)))
     spec.with({}).invalid('must match dataSourceRef')
   if (!spec.get('volumeAttributesClassName').isEmpty) spec.get('volumeAttributesClassName').is(subdomain)
@@ -115,7 +117,9 @@ function validateReductions(claim: Field, old: Field): void {
 /** The annotation that named the class before the field existed may only move into that field. */
 function validateClassAnnotation(claim: Field, old: Field): void {
   const legacyOf = (owner: Field) => owner.get('metadata.annotations').child('volume.beta.kubernetes.io/storage-class')
-  const [after, before, name] = [legacyOf(claim), legacyOf(old), 'spec.storageClassName']
+  const after = legacyOf(claim)
+  const before = legacyOf(old)
+  const name = 'spec.storageClassName'
   const hasMoved = !after.isSet && !old.get(name).isSet && claim.get(name).value === before.value
   if (after.text !== before.text && !hasMoved) after.invalid(IMMUTABLE)
 }

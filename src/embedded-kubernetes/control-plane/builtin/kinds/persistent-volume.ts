@@ -24,7 +24,8 @@ export const persistentVolumeStrategy: Strategy = {
   validate: validatePersistentVolume,
   validateUpdate: validateVolumeUpdate,
   prepareForStatus(volume, old, { time }) {
-    const [status, since] = [ensureFields(volume, 'status'), textAt(old, 'status.lastPhaseTransitionTime', time)]
+    const status = ensureFields(volume, 'status')
+    const since = textAt(old, 'status.lastPhaseTransitionTime', time)
     setDefault(status, 'phase', 'Pending')
     setDefault(status, 'lastPhaseTransitionTime', since)
     if (status['phase'] !== at(old, 'status.phase') && status['lastPhaseTransitionTime'] === since)
@@ -59,12 +60,14 @@ const SECRETS = ['controllerPublish', 'controllerExpand', 'nodePublish', 'nodeEx
 
 function validatePersistentVolume(volume: Field): void {
   const spec = volume.get('spec')
-  const [capacity, affinity] = [spec.get('capacity'), spec.get('nodeAffinity')]
+  const capacity = spec.get('capacity')
+  const affinity = spec.get('nodeAffinity')
   spec.get('accessModes').required()
   validateModesAndClass(spec)
   if (capacity.keys().join() !== 'storage') capacity.required()?.oneOf('storage')
   validateSize(capacity.entry('storage'))
-  const [policy, attributes] = [spec.get('persistentVolumeReclaimPolicy'), spec.get('volumeAttributesClassName')]
+  const policy = spec.get('persistentVolumeReclaimPolicy')
+  const attributes = spec.get('volumeAttributesClassName')
   policy.oneOf('Delete', 'Recycle', 'Retain')
   if (policy.text === 'Recycle' && posix.normalize(spec.get('hostPath.path').text) === '/')
     policy.onWrite.refuse("may not be 'recycle' for a hostPath mount of '/'")

@@ -16,7 +16,8 @@ export const podTemplateStrategy: Strategy = {
 export function validatePodTemplate(template: Field): void {
   // kube-apiserver leaves `metadata` out of these paths.
   const metadata = template.with(template.get('metadata').value)
-  const [spec, annotations] = [template.get('spec'), metadata.get('annotations')]
+  const spec = template.get('spec')
+  const annotations = metadata.get('annotations')
   validateLabels(metadata.get('labels'))
   for (const key of annotations.keys()) annotations.with(key).is((text) => qualifiedName(text.toLowerCase()))
   validatePodSpec(spec)

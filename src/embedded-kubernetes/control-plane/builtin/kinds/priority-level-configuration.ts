@@ -34,7 +34,8 @@ function defaultPriorityLevel(level: StoredObject): void {
 }
 
 function validateLimits(level: Field): void {
-  const [limited, queuing] = [level.get('spec.limited'), level.get('spec.limited.limitResponse.queuing')]
+  const limited = level.get('spec.limited')
+  const queuing = level.get('spec.limited.limitResponse.queuing')
   const response = limited.get('limitResponse.type')
   level.get('spec.type').oneOf('Exempt', 'Limited')
   response.oneOf('Queue', 'Reject')

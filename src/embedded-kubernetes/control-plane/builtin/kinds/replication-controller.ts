@@ -20,7 +20,8 @@ export const replicationControllerStrategy: Strategy = {
     if (isFields(spec['template'])) defaultPodTemplate(spec)
   },
   validate(controller) {
-    const [spec, selector] = [controller.get('spec'), controller.get('spec.selector')]
+    const spec = controller.get('spec')
+    const selector = controller.get('spec.selector')
     spec.notNegative('replicas', 'minReadySeconds')
     if (selector.keys().length === 0) selector.missing()
     if (!spec.get('template').required()) return

@@ -75,11 +75,9 @@ function areConflicting(scopes: readonly string[]): boolean {
 }
 
 function validateOperator(requirement: Field): void {
-  const [scope, operator, values] = [
-    requirement.get('scopeName').text,
-    requirement.get('operator'),
-    requirement.get('values'),
-  ]
+  const scope = requirement.get('scopeName').text
+  const operator = requirement.get('operator')
+  const values = requirement.get('values')
   const isFlag = Object.hasOwn(LIMITED_BY, scope) && !scope.endsWith('Class')
   if (isFlag && operator.text !== 'Exists') operator.invalid(ONLY_EXISTS)
   if (['In', 'NotIn'].includes(operator.text)) {

@@ -37,7 +37,8 @@ function bindingStrategy(kinds: readonly string[], namespaced: boolean): Strateg
 }
 
 function validateSubject(subject: Field, namespaced: boolean): void {
-  const [kind, group] = [subject.get('kind').or(''), subject.get('apiGroup').or('')]
+  const kind = subject.get('kind').or('')
+  const group = subject.get('apiGroup').or('')
   const name = subject.get('name').required()
   kind.oneOf('ServiceAccount', 'User', 'Group')
   if (kind.text === 'User' || kind.text === 'Group') group.oneOf(GROUP)

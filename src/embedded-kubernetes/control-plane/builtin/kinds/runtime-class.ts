@@ -10,7 +10,8 @@ import { validateToleration } from './pod/scheduling.ts'
 export const runtimeClassStrategy: Strategy = {
   validate(runtime) {
     runtime.get('handler').is(dnsLabel)
-    const [overhead, scheduling] = [runtime.onWrite.get('overhead'), runtime.onWrite.get('scheduling')]
+    const overhead = runtime.onWrite.get('overhead')
+    const scheduling = runtime.onWrite.get('scheduling')
     validateAmounts(overhead.get('limits').with(overhead.get('podFixed').value), containerResource)
     validateLabels(scheduling.get('nodeSelector'))
     scheduling.items('tolerations').forEach(validateToleration)

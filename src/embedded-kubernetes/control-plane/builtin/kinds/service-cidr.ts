@@ -13,7 +13,8 @@ export const serviceCidrStrategy: Strategy = {
   },
   // A range of the other family may be added.
   validateUpdate(range, old) {
-    const [after, before] = [range.items('spec.cidrs'), old.items('spec.cidrs')]
+    const after = range.items('spec.cidrs')
+    const before = old.items('spec.cidrs')
     if (after.length < before.length) range.keeps(old, 'spec.cidrs')
     for (const [index, { text }] of before.entries()) if (after[index]?.text !== text) after[index]?.invalid(IMMUTABLE)
   },

@@ -20,7 +20,8 @@ export function validateSelector(selector: Field): void {
 }
 
 export function validateExpression(expression: Field): void {
-  const [operator, values] = [expression.get('operator'), expression.get('values')]
+  const operator = expression.get('operator')
+  const values = expression.get('values')
   if (['In', 'NotIn'].includes(operator.text)) values.required("must be specified when `operator` is 'In' or 'NotIn'")
   else if (!['Exists', 'DoesNotExist'].includes(operator.text)) operator.invalid('not a valid selector operator')
   else if (!values.isEmpty) values.refuse("may not be specified when `operator` is 'Exists' or 'DoesNotExist'")

@@ -63,8 +63,10 @@ export function validateResources(resources: Field): void {
 export const mayOvercommit = (name: string): boolean => !isExtended(name) && !name.startsWith('hugepages-')
 
 function validateRequest(resources: Field, name: string): void {
-  const [requests, limits] = [resources.get('requests'), resources.get('limits')]
-  const [request, limit] = [requests.with(requests.entry(name).value), limits.entry(name)]
+  const requests = resources.get('requests')
+  const limits = resources.get('limits')
+  const request = requests.with(requests.entry(name).value)
+  const limit = limits.entry(name)
   if (mayOvercommit(name)) {
     if (request.amount > limit.amount) request.invalid(`must be less than or equal to ${name} limit of ${limit.text}`)
   } else if (!limit.isSet) limits.missing('Limit must be set for non overcommitable resources')

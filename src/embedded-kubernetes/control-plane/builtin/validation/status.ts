@@ -44,7 +44,9 @@ export function validateConditions(object: Field): void {
 
 export function validateLoadBalancer(object: Field): void {
   for (const ingress of object.items('status.loadBalancer.ingress')) {
-    const [ip, mode, hostname] = [ingress.get('ip'), ingress.get('ipMode'), ingress.get('hostname')]
+    const ip = ingress.get('ip')
+    const mode = ingress.get('ipMode')
+    const hostname = ingress.get('hostname')
     ip.is(ipAddress)
     if (ip.isSet) mode.oneOf('Proxy', 'VIP')
     else mode.forbidden('may not be specified when `ip` is not set')

@@ -43,7 +43,8 @@ function problemOf(text: string): string {
 const of = (value: OpaqueValue): Version => value.payload as Version
 
 function compare(left: OpaqueValue, right: OpaqueValue): bigint {
-  const [a, b] = [of(left), of(right)]
+  const a = of(left)
+  const b = of(right)
   for (const [index, number] of a.numbers.entries()) {
     const other = b.numbers[index] ?? 0n
     if (number !== other) return number < other ? -1n : 1n
@@ -65,7 +66,8 @@ function comparePre(left: readonly string[], right: readonly string[]): bigint {
 /** Numeric identifiers sort before alphanumeric ones. */
 function comparePart(left: string, right: string): bigint {
   if (left === right) return 0n
-  const [a, b] = [/^\d+$/.test(left), /^\d+$/.test(right)]
+  const a = /^\d+$/.test(left)
+  const b = /^\d+$/.test(right)
   if (a !== b) return a ? -1n : 1n
   const isLess = a ? BigInt(left) < BigInt(right) : left < right
   return isLess ? -1n : 1n

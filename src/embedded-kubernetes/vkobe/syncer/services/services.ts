@@ -43,7 +43,9 @@ export function createServicesPart(frame: Frame): Part {
 function createBuiltInController(frame: Frame, onComplete: () => void): Controller {
   const { guest, settings, clock, log } = frame
   const webhooks = guest.cache(MUTATING_WEBHOOKS)
-  const [services, endpoints, slices] = [guest.cache(SERVICES), guest.cache(ENDPOINTS), guest.cache(ENDPOINT_SLICES)]
+  const services = guest.cache(SERVICES)
+  const endpoints = guest.cache(ENDPOINTS)
+  const slices = guest.cache(ENDPOINT_SLICES)
   const url = `https://${settings.syncerHost}:${settings.ports.webhook}/services`
   const webhook = webhookConfiguration(url, readFileSync(settings.tls.caFile, 'base64'))
   const plan = (): Action[] => [

@@ -52,7 +52,8 @@ function withAnyAddress({ spec: { clusterIP: _, ...spec } = {}, ...twin }: Draft
 }
 
 export function createSliceController(frame: Frame): Controller {
-  const [slices, services] = [frame.guest.cache(ENDPOINT_SLICES), frame.guest.cache(SERVICES)]
+  const slices = frame.guest.cache(ENDPOINT_SLICES)
+  const services = frame.guest.cache(SERVICES)
   slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
   return createPairController(frame, {
     type: ENDPOINT_SLICES,

@@ -32,7 +32,8 @@ export function validateJobSpec(spec: Field): void {
 }
 
 function validateIndexed(spec: Field): void {
-  const [completions, parallelism] = [spec.get('completions'), spec.get('parallelism')]
+  const completions = spec.get('completions')
+  const parallelism = spec.get('parallelism')
   const maxFailed = spec.get('maxFailedIndexes')
   completions.required('when completion mode is Indexed')
   parallelism.atMost(MAX_INDEXES, `must be less than or equal to ${MAX_INDEXES} when completion mode is Indexed`)
@@ -72,7 +73,9 @@ function validateFailureRule(rule: Field, spec: Field, containers: ReadonlySet<s
 }
 
 function validateExitCodes(codes: Field, containers: ReadonlySet<string>): void {
-  const [operator, name, values] = [codes.get('operator'), codes.get('containerName'), codes.items('values')]
+  const operator = codes.get('operator')
+  const name = codes.get('containerName')
+  const values = codes.items('values')
   operator.oneOf('In', 'NotIn')
   if (name.isSet && !containers.has(name.text))
     name.invalid('must be one of the container or initContainer names in the pod template')
@@ -92,7 +95,8 @@ function validateSuccessPolicy(spec: Field): void {
     ?.atMostItems(20)
   for (const rule of spec.items('successPolicy.rules')) {
     if (rule.keys().length === 0) rule.missing('at least one of succeededCount or succeededIndexes must be specified')
-    const [count, total] = [rule.get('succeededCount'), countIndexes(rule, 'succeededIndexes', completions)]
+    const count = rule.get('succeededCount')
+    const total = countIndexes(rule, 'succeededIndexes', completions)
     count.atLeast(0)
     count.atMost(completions, `must be less than or equal to ${completions} (the number of specified completions)`)
     if (rule.get('succeededIndexes').isSet)
@@ -106,7 +110,8 @@ function validateSuccessPolicy(spec: Field): void {
 /** Counts the indexes of a list such as `1,3-5`, and reports its first fault. */
 export function countIndexes(owner: Field, name: string, completions: number): number {
   const list = owner.get(name)
-  let [total, previous] = [0, -1]
+  let total = 0
+  let previous = -1
   for (const range of list.isEmpty ? [] : list.text.split(',')) {
     const fault = rangeFault(range, previous, completions)
     if (fault !== undefined) {

@@ -36,7 +36,8 @@ export function validateJobStatus(job: Field): void {
 function validateOutcome(job: Field): void {
   const conditions = job.get('status.conditions')
   const holds = (type: string) => hasCondition(job, type)
-  const [success, failure] = [SUCCESS.find(holds), FAILURE.find(holds)]
+  const success = SUCCESS.find(holds)
+  const failure = FAILURE.find(holds)
   if (success && failure) conditions.wrong(`cannot set ${success}=True and ${failure}=true conditions`)
   for (const [final, announced] of [SUCCESS, FAILURE])
     if (holds(final) && !holds(announced))
@@ -75,7 +76,8 @@ export function validateJobProgress(job: Field, old: Field): void {
 }
 
 function validateTimesKept(job: Field, old: Field): void {
-  const [start, end] = [job.get('status.startTime'), job.get('status.completionTime')]
+  const start = job.get('status.startTime')
+  const end = job.get('status.completionTime')
   const hasMoved = ({ path }: Field) => old.get(path).isSet && secondAt(job, path) !== secondAt(old, path)
   if (end.isSet && hasMoved(end)) job.keeps(old, end.path)
   const isResuming = hasCondition(old, 'Suspended') && hasCondition(job, 'Suspended', 'False')

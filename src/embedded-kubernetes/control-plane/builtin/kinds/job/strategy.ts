@@ -85,7 +85,8 @@ function inheritLabels(job: StoredObject): void {
 }
 
 function validateGenerated(job: Field): void {
-  const [selector, labels] = [job.get('spec.selector'), job.get('spec.template.metadata.labels')]
+  const selector = job.get('spec.selector')
+  const labels = job.get('spec.template.metadata.labels')
   const expected: Record<string, string> = {
     ...Object.fromEntries(UID_LABELS.map((label) => [label, job.get('metadata.uid').text])),
     ...Object.fromEntries(NAME_LABELS.map((label) => [label, job.get('metadata.name').text])),
@@ -96,7 +97,8 @@ function validateGenerated(job: Field): void {
 }
 
 function validateHostnames(job: Field): void {
-  const [spec, name] = [job.get('spec'), job.get('metadata.name')]
+  const spec = job.get('spec')
+  const name = job.get('metadata.name')
   const last = spec.get('completions').number - 1
   if (spec.get('completionMode').text === 'Indexed' && last >= 0 && dnsLabel(`${name.text}-${last}`).length > 0)
     name.invalid(`will not able to create pod with invalid DNS label: ${name.text}-${last}`)

@@ -53,7 +53,8 @@ export function validateProfilesMatch(annotations: Field, spec: Field): void {
   if (!annotations.isSet) return
   validateMatch('seccomp', annotations.entry(POD_SECCOMP), spec.get('securityContext.seccompProfile'))
   for (const container of containersIn(spec)) {
-    const [name, own] = [container.get('name').text, container.get('securityContext.appArmorProfile')]
+    const name = container.get('name').text
+    const own = container.get('securityContext.appArmorProfile')
     validateMatch('seccomp', annotations.entry(SECCOMP + name), container.get('securityContext.seccompProfile'))
     const effective = own.with(own.value ?? spec.get('securityContext.appArmorProfile').value)
     validateMatch('apparmor', annotations.entry(APP_ARMOR + name), effective)
@@ -62,14 +63,17 @@ export function validateProfilesMatch(annotations: Field, spec: Field): void {
 
 function validateMatch(title: string, annotation: Field, profile: Field): void {
   if (!annotation.isSet || !profile.isSet) return
-  const [wanted, type, file] = [seccompOf(annotation.text), profile.get('type'), profile.get('localhostProfile')]
+  const wanted = seccompOf(annotation.text)
+  const type = profile.get('type')
+  const file = profile.get('localhostProfile')
   if (wanted?.type !== type.text) type.refuse(`${title} type in annotation and field must match`)
   else if (type.text === 'Localhost' && wanted.localhostProfile !== file.value)
     file.refuse(`${title} profile in annotation and field must match`)
 }
 
 export function validateAnnotationUpdate(pod: Field, old: Field): void {
-  const [after, before] = [pod.get('metadata.annotations'), old.get('metadata.annotations')]
+  const after = pod.get('metadata.annotations')
+  const before = old.get('metadata.annotations')
   for (const key of new Set([...after.keys(), ...before.keys()])) {
     if (!(key === MIRROR || key.startsWith(APP_ARMOR)) || after.entry(key).value === before.entry(key).value) continue
     const what = key === MIRROR ? 'mirror pod annotation' : 'AppArmor annotations'

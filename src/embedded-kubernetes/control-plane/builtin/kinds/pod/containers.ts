@@ -93,7 +93,8 @@ function validateHostPorts(containers: readonly Field[], onHostNetwork: boolean)
 }
 
 function validateResizePolicy(container: Field, spec: Field): void {
-  const [list, policies] = [container.get('resizePolicy'), container.items('resizePolicy')]
+  const list = container.get('resizePolicy')
+  const policies = container.items('resizePolicy')
   unique(policies.map((policy) => policy.with(policy.get('resourceName').value)))
   for (const policy of policies) {
     list.with(policy.get('resourceName').value).required()?.oneOf('cpu', 'memory')

@@ -50,7 +50,8 @@ function validateValueFrom(source: Field, literal: Field): void {
     if (reference.get('resource').text.includes('.hugepages-')) validateDivisor(reference.onWrite, 'hugepages')
   })
   for (const reference of source.present('configMapKeyRef', 'secretKeyRef')) {
-    const [name, key] = [reference.get('name'), reference.get('key')]
+    const name = reference.get('name')
+    const key = reference.get('key')
     name.or('').is(subdomain)
     key.required()?.is(dataKey)
   }

@@ -32,9 +32,11 @@ function validateClaim(claim: Field): void {
 
 /** A container uses a claim either as a whole or by its requests. */
 function validateClaimUses(uses: readonly Field[], declared: ReadonlySet<string>): void {
-  const [keys, names] = [new Set<string>(), new Set<string>()]
+  const keys = new Set<string>()
+  const names = new Set<string>()
   for (const use of uses) {
-    const [name, request] = [use.get('name').text, use.get('request').text]
+    const name = use.get('name').text
+    const request = use.get('request').text
     const [key, rivals] = request === '' ? [name, names] : [`${name}/${request}`, keys]
     const repeated = [name, key].find((one) => rivals.has(one))
     if (repeated !== undefined) use.with(repeated).duplicate()
@@ -80,7 +82,8 @@ function validateTotals(spec: Field, resources: Field): void {
   for (const [index, container] of spec.items('containers').entries()) {
     const limits = container.get('resources.limits')
     for (const name of limits.keys()) {
-      const [own, most] = [limits.entry(name), resources.get('limits').entry(name)]
+      const own = limits.entry(name)
+      const most = resources.get('limits').entry(name)
       const place = resources.get('containers').entry(String(index)).entry(name).get('limits')
       if (own.amount > most.amount)
         place.with(own.value).invalid(`must be less than or equal to pod limits of ${most.text}`)

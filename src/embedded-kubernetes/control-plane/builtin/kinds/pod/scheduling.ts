@@ -74,7 +74,9 @@ function validatePodSelection(owner: Field): void {
 }
 
 export function validateToleration(toleration: Field): void {
-  const [key, operator, effect] = [toleration.get('key'), toleration.get('operator'), toleration.get('effect')]
+  const key = toleration.get('key')
+  const operator = toleration.get('operator')
+  const effect = toleration.get('effect')
   const value = operator.with(toleration.get('value').value)
   key.is(qualifiedName)
   if (key.isEmpty && operator.text !== 'Exists')
@@ -88,7 +90,8 @@ export function validateToleration(toleration: Field): void {
 }
 
 function validateSpread(constraint: Field): void {
-  const [action, minDomains] = [constraint.get('whenUnsatisfiable'), constraint.get('minDomains')]
+  const action = constraint.get('whenUnsatisfiable')
+  const minDomains = constraint.get('minDomains')
   for (const count of constraint.present('maxSkew', 'minDomains')) count.atLeast(1, 'must be greater than zero')
   constraint.get('topologyKey').required('can not be empty')
   action.oneOf('DoNotSchedule', 'ScheduleAnyway')

@@ -95,7 +95,8 @@ function validateShared(context: Field): void {
 function validateProfile(context: Field, name: string, title: string): void {
   const profile = context.get(name)
   if (!profile.isSet) return
-  const [type, file] = [profile.get('type'), profile.get('localhostProfile')]
+  const type = profile.get('type')
+  const file = profile.get('localhostProfile')
   type.required(`type is required when ${name} is set`)?.oneOf('Localhost', 'RuntimeDefault', 'Unconfined')
   if (type.text === 'Localhost' && !file.isSet) file.missing(`must be set when ${title} type is Localhost`)
   if (type.text !== 'Localhost' && file.isSet) file.invalid(`can only be set when ${title} type is Localhost`)
@@ -133,7 +134,8 @@ function validateHostUsers(spec: Field, contexts: readonly Field[]): void {
 
 function validateHostProcess(spec: Field): void {
   const path = 'securityContext.windowsOptions.hostProcess'
-  const [ofPod, settings] = [spec.get(path), containersIn(spec).map((container) => container.get(path))]
+  const ofPod = spec.get(path)
+  const settings = containersIn(spec).map((container) => container.get(path))
   for (const own of settings)
     if (ofPod.isSet && own.isSet && own.value !== ofPod.value)
       own.invalid(`pod hostProcess value must be identical if both are specified, was ${ofPod.value}`)

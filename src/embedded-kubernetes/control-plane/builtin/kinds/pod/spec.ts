@@ -35,7 +35,8 @@ export function validatePodSpec(spec: Field): void {
 const searchDomain: Syntax = (text) => (text === '.' ? [] : subdomain(text.replace(/\.$/, '').replaceAll('_', 'a')))
 
 function validateDns(spec: Field): void {
-  const [policy, config] = [spec.get('dnsPolicy'), spec.get('dnsConfig')]
+  const policy = spec.get('dnsPolicy')
+  const config = spec.get('dnsConfig')
   policy.oneOf('ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None')
   if (policy.text === 'None') {
     config
@@ -55,7 +56,8 @@ function validateDns(spec: Field): void {
 
 function validateSearches(config: Field): void {
   for (const domain of config.items('searches')) domain.is(searchDomain)
-  const [list, searches] = [config.onWrite.get('searches'), config.texts('searches')]
+  const list = config.onWrite.get('searches')
+  const searches = config.texts('searches')
   if (searches.length > 32) list.invalid('must not have more than 32 search paths')
   if (searches.join(' ').length > 2048)
     list.invalid('must not have more than 2048 characters (including spaces) in the search list')

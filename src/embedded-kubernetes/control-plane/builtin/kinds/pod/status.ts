@@ -70,10 +70,8 @@ function validateRestarts(pod: Field, old: Field): void {
   const statuses = (owner: Field) => owner.items('status.containerStatuses', 'status.initContainerStatuses')
   const byName = (items: readonly Field[], path: string) =>
     new Map(items.map((item) => [item.get('name').text, item.get(path).value]))
-  const [exitCodes, policies] = [
-    byName(statuses(old), 'state.terminated.exitCode'),
-    byName(containers, 'restartPolicy'),
-  ]
+  const exitCodes = byName(statuses(old), 'state.terminated.exitCode')
+  const policies = byName(containers, 'restartPolicy')
   for (const status of statuses(pod).filter((one) => !one.get('state.terminated').isSet)) {
     const name = status.get('name').text
     const [exitCode, policy = pod.get('spec.restartPolicy').text] = [exitCodes.get(name), policies.get(name)]

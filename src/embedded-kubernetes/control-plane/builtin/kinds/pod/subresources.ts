@@ -40,7 +40,8 @@ const resize: SpecPart = {
 
 function validateResize(container: Field, old: Field, spec: Field): void {
   for (const side of ['requests', 'limits']) {
-    const [after, before] = [container.get('resources').get(side), old.get('resources').get(side)]
+    const after = container.get('resources').get(side)
+    const before = old.get('resources').get(side)
     if (before.keys().some((name) => !after.entry(name).isSet)) after.refuse(`resource ${side} cannot be removed`)
   }
   const fixed = (one: Field) => [

@@ -13,13 +13,15 @@ const UPDATABLE = [
 ]
 
 export function validateSpecUpdate(pod: Field, old: Field): void {
-  const [spec, before] = [pod.get('spec'), old.get('spec')]
+  const spec = pod.get('spec')
+  const before = old.get('spec')
   const resized = ['containers', 'initContainers'].find((list) => spec.items(list).length !== before.items(list).length)
   if (resized !== undefined) {
     spec.get(resized).refuse('pod updates may not add or remove containers')
     return
   }
-  const [deadline, oldDeadline] = [spec.get('activeDeadlineSeconds'), before.get('activeDeadlineSeconds')]
+  const deadline = spec.get('activeDeadlineSeconds')
+  const oldDeadline = before.get('activeDeadlineSeconds')
   if (oldDeadline.isSet && !deadline.isSet)
     deadline.invalid('must not update from a positive integer to nil value', null)
   deadline.atMost(oldDeadline.number, 'must be less than or equal to previous value')
@@ -71,10 +73,12 @@ function validateGated(pod: Field, old: Field): void {
   for (const gate of gatesOf(pod))
     if (!known.has(gate.text)) gate.refuse(`only deletion is allowed, but found new scheduling gate '${gate.text}'`)
   if (known.size === 0) return
-  const [selector, before] = [pod.get('spec.nodeSelector'), old.get('spec.nodeSelector')]
+  const selector = pod.get('spec.nodeSelector')
+  const before = old.get('spec.nodeSelector')
   if (before.keys().some((key) => selector.entry(key).value !== before.entry(key).value))
     selector.invalid('only additions to spec.nodeSelector are allowed (no mutations or deletions)')
-  const [terms, oldTerms] = [pod.items(NODE_TERMS), old.items(NODE_TERMS)]
+  const terms = pod.items(NODE_TERMS)
+  const oldTerms = old.items(NODE_TERMS)
   if (oldTerms.length > 0 && terms.length !== oldTerms.length)
     pod.get(NODE_TERMS).invalid('no additions/deletions to non-empty NodeSelectorTerms list are allowed')
   else

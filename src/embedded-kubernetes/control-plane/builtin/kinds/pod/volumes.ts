@@ -95,7 +95,8 @@ export function validateMounts(container: Field, volumes: ByName): void {
   for (const use of container.items('volumeMounts', 'volumeDevices')) {
     if (!volumes.has(use.get('name').text)) use.get('name').required()?.notFound()
   }
-  const [mounts, devices] = [container.items('volumeMounts'), container.items('volumeDevices')]
+  const mounts = container.items('volumeMounts')
+  const devices = container.items('volumeDevices')
   for (const mount of mounts) {
     mount.get('mountPath').required()
     if (mount.get('subPath').isSet && mount.get('subPathExpr').isSet)
@@ -120,7 +121,8 @@ function validateDevice(device: Field, volumes: ByName): void {
 
 function validateMountOptions(mount: Field, container: Field): void {
   for (const path of mount.present('subPath', 'subPathExpr')) path.is(relativePath)
-  const [propagation, recursive] = [mount.get('mountPropagation'), mount.get('recursiveReadOnly')]
+  const propagation = mount.get('mountPropagation')
+  const recursive = mount.get('recursiveReadOnly')
   propagation.oneOf('Bidirectional', 'HostToContainer', 'None')
   if (propagation.text === 'Bidirectional' && container.get('securityContext.privileged').value !== true)
     propagation.forbidden('Bidirectional mount propagation is available only to privileged containers')
@@ -145,7 +147,8 @@ function validateDeviceConflicts(container: Field): void {
   ] as const
   for (const [list, path, otherList, otherPath] of sides) {
     const taken = (name: string) => new Set(container.items(otherList).map((other) => other.get(name).text))
-    const [names, paths] = [taken('name'), taken(otherPath)]
+    const names = taken('name')
+    const paths = taken(otherPath)
     for (const use of container.items(list)) {
       if (names.has(use.get('name').text)) use.get('name').invalid(`must not already exist in ${otherList}`)
       if (paths.has(use.get(path).text)) use.get(path).invalid(`must not already exist as a path in ${otherList}`)

@@ -118,7 +118,8 @@ function allocateNodePorts(service: StoredObject, addresses: ServiceAddresses): 
 
 /** Keeps the allocated values that an update omits. */
 function keepAllocated(service: StoredObject, old: StoredObject): void {
-  const [spec, before] = [ensureFields(service, 'spec'), fieldsAt(old, 'spec')]
+  const spec = ensureFields(service, 'spec')
+  const before = fieldsAt(old, 'spec')
   if (spec['type'] === 'ExternalName') {
     dropClusterFields(spec, before)
     dropNodePorts(spec, before)

@@ -86,7 +86,8 @@ function validateAddresses(spec: Field): void {
 
 function validateFamilies(service: Field): void {
   const spec = service.get('spec')
-  const [policy, families] = [spec.get('ipFamilyPolicy'), spec.items('ipFamilies')]
+  const policy = spec.get('ipFamilyPolicy')
+  const families = spec.items('ipFamilies')
   if (spec.get('type').text === 'ExternalName') {
     for (const field of spec.present('ipFamilies', 'ipFamilyPolicy'))
       field.forbidden('may not be set for ExternalName services')
@@ -100,7 +101,9 @@ function validateFamilies(service: Field): void {
 }
 
 function validateSingleStack(spec: Field, isNew: boolean): void {
-  const [policy, families, [address]] = [spec.get('ipFamilyPolicy'), spec.items('ipFamilies'), spec.items('clusterIPs')]
+  const policy = spec.get('ipFamilyPolicy')
+  const families = spec.items('ipFamilies')
+  const [address] = spec.items('clusterIPs')
   if (policy.text === 'RequireDualStack') policy.invalid('this cluster is not configured for dual-stack services')
   if (!isNew && families[0]?.text === 'IPv6' && address?.text !== 'None')
     address?.invalid('expected an IPv6 value as indicated by `ipFamilies[0]`')
@@ -152,15 +155,18 @@ export function validateAllocations(service: Field, others: ServiceAddresses): v
 }
 
 function validateClusterIps(spec: Field): void {
-  const [list, addresses] = [spec.get('clusterIPs'), spec.texts('clusterIPs')]
+  const list = spec.get('clusterIPs')
+  const addresses = spec.texts('clusterIPs')
   if (addresses.length > 1 && addresses[0] === 'None') list.invalid("'None' must be the first and only value")
   else if (addresses.every((address) => ipAddress(address).length === 0)) validateOnePerFamily(list, addresses)
 }
 
-const [MODE, HINTS] = ['service.kubernetes.io/topology-mode', 'service.kubernetes.io/topology-aware-hints']
+const MODE = 'service.kubernetes.io/topology-mode'
+const HINTS = 'service.kubernetes.io/topology-aware-hints'
 
 function validateAnnotations(annotations: Field, spec: Field): void {
-  const [mode, hints] = [annotations.entry(MODE), annotations.entry(HINTS)]
+  const mode = annotations.entry(MODE)
+  const hints = annotations.entry(HINTS)
   if (mode.isSet && hints.isSet && mode.text !== hints.text)
     mode.invalid(`must match annotations[${HINTS}] when both are specified`)
   if (!spec.get('loadBalancerSourceRanges').isEmpty) return
@@ -172,7 +178,8 @@ function validateAnnotations(annotations: Field, spec: Field): void {
 
 export function validateClusterIpUpdate(spec: Field, old: Field): void {
   if ([spec, old].some((one) => one.get('type').text === 'ExternalName')) return
-  const [addresses, [before]] = [spec.texts('clusterIPs'), old.texts('clusterIPs')]
+  const addresses = spec.texts('clusterIPs')
+  const [before] = old.texts('clusterIPs')
   if (before === undefined || spec.get('clusterIP').text === before) return
   const detail = addresses.length === 0 ? 'primary clusterIP can not be unset' : 'may not change once set'
   spec.get('clusterIPs[0]').with(addresses).invalid(detail)
