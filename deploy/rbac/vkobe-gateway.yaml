@@ -29,7 +29,7 @@ kind: ClusterRole
 metadata:
   name: kobe-vkobe-gateway
 rules:
-  # The syncer looks for the twin of an Ingress, although it creates none.
+  # The syncer looks for the host copy of an Ingress, although it creates none.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
     verbs: [get, list, watch]

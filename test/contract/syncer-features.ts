@@ -12,7 +12,7 @@ import { hostName } from '../../src/core/sync/names.ts'
 import { METRICS_SERVICE } from '../../src/core/sync/server-settings.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
 import type { SyncerFeatures } from '../support/harness/syncer-features.ts'
-import { HOST_NAMESPACE, PORTS, SOON, twinRef } from '../support/harness/syncer-network.ts'
+import { HOST_NAMESPACE, hostCopyRef, PORTS, SOON } from '../support/harness/syncer-network.ts'
 import { eventually, kubectl } from '../support/run.ts'
 
 type World = () => SyncerFeatures
@@ -32,7 +32,7 @@ function ingressTests(world: World): void {
     return [{ host, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }]
   }
   const change = (body: object) => world().guest.patch(INGRESSES, ref, { type: 'merge', body })
-  const twin = () => getIfPresent(world().host, INGRESSES, twinRef('shop'))
+  const hostCopy = () => getIfPresent(world().host, INGRESSES, hostCopyRef('shop'))
   const backends = async () => (await world().host.list(SERVICES, { namespace: HOST_NAMESPACE })).items
   const address = async () => (await world().guest.get(INGRESSES, ref)).status?.loadBalancer?.ingress
   const events = async () => JSON.stringify((await world().guest.list(EVENTS, { namespace: 'default' })).items)
@@ -45,9 +45,9 @@ function ingressTests(world: World): void {
     await expect.poll(backends, SOON).toMatchObject([{ spec: { selector, ports: PORTS } }])
     const paths = [{ backend: { service: { name: (await backends())[0]?.metadata.name, port: { name: 'http' } } } }]
     const spec = { ingressClassName: 'public', rules: [{ host: name, http: { paths } }], tls: [{ hosts: [name] }] }
-    await expect.poll(twin, SOON).toMatchObject({ spec })
+    await expect.poll(hostCopy, SOON).toMatchObject({ spec })
     const body = { status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } }
-    await host.patch(INGRESSES, twinRef('shop'), { type: 'merge', body }, { subresource: 'status' })
+    await host.patch(INGRESSES, hostCopyRef('shop'), { type: 'merge', body }, { subresource: 'status' })
     await expect.poll(address, SOON).toEqual([{ ip: '192.0.2.9' }])
     expect(await events()).not.toContain('NotCopied')
     expect(JSON.stringify(await guest.get(INGRESS_CLASSES, { name: 'kobe' }))).toContain(name)
@@ -62,7 +62,7 @@ function ingressTests(world: World): void {
   })
 
   test("shows the Events of the host's controller", async () => {
-    const involvedObject = { ...twinRef('shop'), kind: 'Ingress', uid: (await twin())?.metadata.uid ?? '' }
+    const involvedObject = { ...hostCopyRef('shop'), kind: 'Ingress', uid: (await hostCopy())?.metadata.uid ?? '' }
     const metadata = { namespace: HOST_NAMESPACE, name: 'scheduled' }
     await world().host.create(EVENTS, {
       metadata,
@@ -74,26 +74,26 @@ function ingressTests(world: World): void {
     await expect.poll(events, SOON).toContain('is loaded')
   })
 
-  test('loses its twin and its address while it names another host', async () => {
+  test('loses its host copy and its address while it names another host', async () => {
     await change({ spec: { rules: rules('other.example.test') } })
     await expect.poll(events, SOON).toContain('It may not serve other.example.test')
-    expect([await twin(), await backends(), await address()]).toEqual([undefined, [], undefined])
+    expect([await hostCopy(), await backends(), await address()]).toEqual([undefined, [], undefined])
     await change({ spec: { rules: rules(`api-${world().name}`) } })
-    await expect.poll(twin, SOON).toBeDefined()
+    await expect.poll(hostCopy, SOON).toBeDefined()
   })
 
   test('is no longer served when its Service stops selecting pods', async () => {
     const select = (selector: object | null) =>
       world().guest.patch(SERVICES, web, { type: 'merge', body: { spec: { selector } } })
     await select(null)
-    await expect.poll(twin, SOON).toBeUndefined()
+    await expect.poll(hostCopy, SOON).toBeUndefined()
     await select({ app: 'web' })
-    await expect.poll(twin, SOON).toBeDefined()
+    await expect.poll(hostCopy, SOON).toBeDefined()
   })
 
   test('leaves nothing on the host when it is deleted', async () => {
     await world().guest.delete(INGRESSES, ref)
-    await expect.poll(async () => [await twin(), await backends()], SOON).toEqual([undefined, []])
+    await expect.poll(async () => [await hostCopy(), await backends()], SOON).toEqual([undefined, []])
   })
 }
 

@@ -6,18 +6,18 @@ import { ENDPOINT_SLICES, SERVICE_NAME_LABEL } from '../../src/api/builtin/netwo
 import { hostLabels } from '../../src/core/sync/labels.ts'
 import { WEBHOOK_NAME } from '../../src/core/sync/services/admission.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
-import { SOON, type SyncerNetwork, twinRef } from '../support/harness/syncer-network.ts'
+import { hostCopyRef, SOON, type SyncerNetwork } from '../support/harness/syncer-network.ts'
 
 const ref = (name: string) => ({ namespace: 'default', name })
 
 export async function untilRouted(world: SyncerNetwork, name: string): Promise<string> {
   let address: string | undefined
   const isRouted = async () => {
-    const twin = await world.twin(name)
+    const hostCopy = await world.hostCopy(name)
     const service = await world.service(name)
     address = service?.spec?.clusterIP
-    const isBound = Object.values(twin?.metadata.annotations ?? {}).includes(service?.metadata.uid ?? 'none')
-    return isBound && address !== undefined && address === twin?.spec?.clusterIP
+    const isBound = Object.values(hostCopy?.metadata.annotations ?? {}).includes(service?.metadata.uid ?? 'none')
+    return isBound && address !== undefined && address === hostCopy?.spec?.clusterIP
   }
   await expect.poll(isRouted, SOON).toBe(true)
   return address ?? ''
@@ -29,20 +29,20 @@ async function reasonsOf({ guest }: SyncerNetwork, name: string): Promise<string
 }
 
 export function servicesContract(world: () => SyncerNetwork): void {
-  twins(world)
+  hostCopies(world)
   repairs(world)
   builtIns(world)
 }
 
-function twins(world: () => SyncerNetwork): void {
+function hostCopies(world: () => SyncerNetwork): void {
   const patch = (name: string, spec: object) =>
     world().guest.patch(SERVICES, ref(name), { type: 'merge', body: { spec } })
 
-  it('gives a Service a twin that follows it and goes with it', async () => {
+  it('gives a Service a host copy that follows it and goes with it', async () => {
     await world().create('web')
     await untilRouted(world(), 'web')
     await patch('web', { selector: { app: null, tier: 'front' }, ports: [{ port: 81, targetPort: 'http' }] })
-    const spec = async () => (await world().twin('web'))?.spec
+    const spec = async () => (await world().hostCopy('web'))?.spec
     await expect.poll(spec, SOON).toMatchObject({ ports: [{ port: 81, targetPort: 'http' }] })
     expect((await spec())?.selector).toEqual(hostLabels('default', { tier: 'front' }))
     await world().guest.delete(SERVICES, ref('web'))
@@ -52,7 +52,7 @@ function twins(world: () => SyncerNetwork): void {
   it('keeps a LoadBalancer and its external addresses inside the cluster, and says so', async () => {
     await world().create('balanced', { type: 'LoadBalancer', externalIPs: ['192.0.2.1'] })
     const ip = await untilRouted(world(), 'balanced')
-    const { spec } = (await world().twin('balanced')) ?? {}
+    const { spec } = (await world().hostCopy('balanced')) ?? {}
     expect([spec?.type, spec?.externalIPs, spec?.ports?.[0]?.nodePort]).toEqual(['ClusterIP', undefined, undefined])
     const status = async () => (await world().service('balanced'))?.status?.loadBalancer?.ingress
     await expect.poll(status, SOON).toMatchObject([{ ip }])
@@ -68,23 +68,23 @@ function twins(world: () => SyncerNetwork): void {
       addressType: 'IPv4',
       endpoints: [{ addresses: ['192.0.2.7'] }],
     })
-    const copy = () => getIfPresent(world().host, ENDPOINT_SLICES, twinRef('manual-1'))
+    const copy = () => getIfPresent(world().host, ENDPOINT_SLICES, hostCopyRef('manual-1'))
     await expect.poll(copy, SOON).toMatchObject({
-      metadata: { labels: { [SERVICE_NAME_LABEL]: twinRef('manual').name } },
+      metadata: { labels: { [SERVICE_NAME_LABEL]: hostCopyRef('manual').name } },
       endpoints: [{ addresses: ['192.0.2.7'] }],
     })
     await patch('manual', { selector: { app: 'manual' } })
     await expect.poll(copy, SOON).toBeUndefined()
-    await expect.poll(async () => (await world().twin('manual'))?.spec?.selector, SOON).toBeDefined()
+    await expect.poll(async () => (await world().hostCopy('manual'))?.spec?.selector, SOON).toBeDefined()
     expect(await untilRouted(world(), 'manual')).toBe(address)
   })
 }
 
 function repairs(world: () => SyncerNetwork): void {
-  it('puts a twin back at the same address when it is deleted on the host', async () => {
+  it('puts a host copy back at the same address when it is deleted on the host', async () => {
     await world().create('kept')
     const address = await untilRouted(world(), 'kept')
-    await world().host.delete(SERVICES, twinRef('kept'))
+    await world().host.delete(SERVICES, hostCopyRef('kept'))
     expect(await untilRouted(world(), 'kept')).toBe(address)
   })
 
@@ -94,7 +94,7 @@ function repairs(world: () => SyncerNetwork): void {
     const taken = await untilRouted(world(), 'moved')
     const before = await guest.get(SERVICES, ref('moved'))
     await world().stopSyncer()
-    await host.delete(SERVICES, twinRef('moved'))
+    await host.delete(SERVICES, hostCopyRef('moved'))
     await host.create(SERVICES, { metadata: ref('other'), spec: { clusterIP: taken, ports: [{ port: 1 }] } })
     await world().startSyncer()
     const clusterIP = await untilRouted(world(), 'moved')
@@ -111,7 +111,7 @@ function repairs(world: () => SyncerNetwork): void {
     await world().startSyncer()
     // The queue is in order, so this deletion is handled after all that was there.
     await world().guest.delete(SERVICES, ref('kept'))
-    await expect.poll(() => world().twin('kept'), SOON).toBeUndefined()
+    await expect.poll(() => world().hostCopy('kept'), SOON).toBeUndefined()
     expect(world().writes).toEqual(['delete services'])
   })
 }

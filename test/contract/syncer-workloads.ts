@@ -13,7 +13,7 @@ import { getIfPresent } from '../../src/kube/get-if-present.ts'
 import { PLACE } from '../support/fixtures/sync.ts'
 import { EMBEDDED_HOST } from '../support/harness/host-under-test.ts'
 import { SOON } from '../support/harness/syncer-network.ts'
-import { type SyncerWorkloads, twinRef } from '../support/harness/syncer-workloads.ts'
+import { hostCopyRef, type SyncerWorkloads } from '../support/harness/syncer-workloads.ts'
 
 const named = (name: string) => ({ namespace: 'default', name })
 const merge = (body: object) => ({ type: 'merge', body }) as const
@@ -63,7 +63,7 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
   })
 
   test('a pod runs on the host with what it refers to, and nothing is left after it', async () => {
-    const { guest, host, twin, inGuest } = world()
+    const { guest, host, hostCopy, inGuest } = world()
     await guest.create(CONFIG_MAPS, { metadata: named('settings'), data: { a: '1', b: '2' } })
     await guest.create(CONFIG_MAPS, { metadata: named('unused') })
     const volumes = [
@@ -72,19 +72,19 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
       { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token', audience: 'vault' } }] } },
     ]
     await run('web', { volumes })
-    const [own, below] = [await inGuest(PODS, 'web'), await twin(PODS, 'web')]
+    const [own, below] = [await inGuest(PODS, 'web'), await hostCopy(PODS, 'web')]
     expect([own?.spec.nodeName, own?.status?.podIP]).toEqual([below?.spec.nodeName, below?.status?.podIP])
     await soon(() => eventsOf('web')).toContain('Scheduled: Successfully assigned default/web to sim-')
     await guest.patch(CONFIG_MAPS, named('settings'), merge({ data: { a: null, b: '3' } }))
     await guest.create(SECRETS, { metadata: named('later'), data: { key: 'AA==' } })
-    await soon(async () => (await twin(CONFIG_MAPS, 'settings'))?.data).toEqual({ b: '3' })
-    await soon(async () => (await twin(SECRETS, 'later'))?.data).toEqual({ key: 'AA==' })
-    expect(await twin(CONFIG_MAPS, 'unused')).toBeUndefined()
+    await soon(async () => (await hostCopy(CONFIG_MAPS, 'settings'))?.data).toEqual({ b: '3' })
+    await soon(async () => (await hostCopy(SECRETS, 'later'))?.data).toEqual({ key: 'AA==' })
+    expect(await hostCopy(CONFIG_MAPS, 'unused')).toBeUndefined()
 
     await guest.delete(PODS, named('web'))
     const names = async (type: typeof SECRETS) =>
       (await host.list(type, { namespace: PLACE.namespace, labelSelector: 'vkobe.kobe.kunobi.ninja/synced' })).items
-    await soon(async () => [await inGuest(PODS, 'web'), await twin(PODS, 'web')]).toEqual([undefined, undefined])
+    await soon(async () => [await inGuest(PODS, 'web'), await hostCopy(PODS, 'web')]).toEqual([undefined, undefined])
     await soon(async () => [...(await names(SECRETS)), ...(await names(CONFIG_MAPS))]).toEqual([])
   })
 
@@ -115,7 +115,7 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
   })
 
   test('labels, images and ephemeral containers follow the guest', async () => {
-    const { guest, twin } = world()
+    const { guest, hostCopy } = world()
     await run('changing')
     const containers = [{ name: 'main', image: 'app:2' }]
     const body = { metadata: { labels: { app: null, tier: 'b' } }, spec: { containers, activeDeadlineSeconds: 900 } }
@@ -128,18 +128,18 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
       { type: 'strategic', body: { spec: { ephemeralContainers } } },
       { subresource },
     )
-    await soon(() => twin(PODS, 'changing')).toMatchObject({
+    await soon(() => hostCopy(PODS, 'changing')).toMatchObject({
       metadata: { labels: { [hostLabelKey('tier')]: 'b' } },
       spec: { containers, ephemeralContainers, activeDeadlineSeconds: 900 },
     })
-    expect((await twin(PODS, 'changing'))?.metadata.labels).not.toHaveProperty([hostLabelKey('app')])
+    expect((await hostCopy(PODS, 'changing'))?.metadata.labels).not.toHaveProperty([hostLabelKey('app')])
   })
 
   test('the host pod is Ready only while the readiness gates of the guest are open', async () => {
-    const { guest, twin, inGuest } = world()
+    const { guest, hostCopy, inGuest } = world()
     const type = 'example.com/warm'
     const verdicts = async () =>
-      [await inGuest(PODS, 'gated'), await twin(PODS, 'gated')]
+      [await inGuest(PODS, 'gated'), await hostCopy(PODS, 'gated')]
         .map((pod) => pod?.status?.conditions?.find((condition) => condition.type === 'Ready'))
         .map((condition) => condition?.reason ?? condition?.status)
     const set = (status: string) =>
@@ -166,11 +166,11 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
     )
     await soon(() => eventsOf('ported')).toMatch(/FieldsIgnored: .*: spec\.containers\[0\]\.ports\[0\]\.hostPort\.$/m)
     expect(await conditions('snoop')).toMatchObject([{ type: 'PodScheduled', status: 'False', reason: 'Refused' }])
-    expect(await world().twin(PODS, 'snoop')).toBeUndefined()
+    expect(await world().hostCopy(PODS, 'snoop')).toBeUndefined()
   })
 
   test('a claim is bound to a stand-in volume, grows, and takes both with it', async () => {
-    const { guest, twin, inGuest } = world()
+    const { guest, hostCopy, inGuest } = world()
     await create('db', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] })
     await soon(() => eventsOf('db')).toContain('WaitingForClaim')
     const { metadata } = await claim('data', { storageClassName: 'standard' })
@@ -181,43 +181,43 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
     })
     const spec = { resources: { requests: { storage: '2Gi' } } }
     await guest.patch(VOLUME_CLAIMS, named('data'), merge({ spec }))
-    await soon(() => twin(VOLUME_CLAIMS, 'data')).toMatchObject({ spec })
+    await soon(() => hostCopy(VOLUME_CLAIMS, 'data')).toMatchObject({ spec })
     await guest.delete(PODS, named('db'))
     await guest.delete(VOLUME_CLAIMS, named('data'))
-    await soon(async () => [await twin(VOLUME_CLAIMS, 'data'), (await guest.list(PERSISTENT_VOLUMES)).items]).toEqual([
-      undefined,
-      [],
-    ])
+    await soon(async () => [
+      await hostCopy(VOLUME_CLAIMS, 'data'),
+      (await guest.list(PERSISTENT_VOLUMES)).items,
+    ]).toEqual([undefined, []])
   })
 
   test('a claim of a class that the pool does not allow is refused', async () => {
     await claim('greedy', { storageClassName: 'costly' })
     await soon(() => eventsOf('greedy')).toContain('the StorageClass "costly" (the pool allows: standard)')
-    expect(await world().twin(VOLUME_CLAIMS, 'greedy')).toBeUndefined()
+    expect(await world().hostCopy(VOLUME_CLAIMS, 'greedy')).toBeUndefined()
   })
 
   test('a budget exists on the host for as long as in the guest', async () => {
-    const { guest, twin } = world()
+    const { guest, hostCopy } = world()
     await guest.create(DISRUPTION_BUDGETS, { metadata: named('safe'), spec: { selector: {}, minAvailable: 2 } })
-    await soon(() => twin(DISRUPTION_BUDGETS, 'safe')).toMatchObject({ spec: { minAvailable: 2 } })
+    await soon(() => hostCopy(DISRUPTION_BUDGETS, 'safe')).toMatchObject({ spec: { minAvailable: 2 } })
     await guest.delete(DISRUPTION_BUDGETS, named('safe'))
-    await soon(() => twin(DISRUPTION_BUDGETS, 'safe')).toBeUndefined()
+    await soon(() => hostCopy(DISRUPTION_BUDGETS, 'safe')).toBeUndefined()
   })
 
   test('a pod that the host evicts, or loses while the syncer is down, ends in the guest', async () => {
     const { host, inGuest, stopSyncers, startSyncer } = world()
     await Promise.all([run('evicted'), run('lost')])
-    await host.delete(PODS, twinRef('evicted'))
+    await host.delete(PODS, hostCopyRef('evicted'))
     await soon(() => inGuest(PODS, 'evicted')).toBeUndefined()
     await stopSyncers()
-    await host.delete(PODS, twinRef('lost'), { gracePeriodSeconds: 0 })
+    await host.delete(PODS, hostCopyRef('lost'), { gracePeriodSeconds: 0 })
     await startSyncer()
     await soon(() => inGuest(PODS, 'lost')).toBeUndefined()
     await soon(() => eventsOf('lost')).toContain('HostPodLost')
   })
 
   test('a second syncer takes over, finds nothing to write, and the first one stops', async () => {
-    const { guest, writes, stopSyncers, startSyncer, twin } = world()
+    const { guest, writes, stopSyncers, startSyncer, hostCopy } = world()
     await stopSyncers()
     const first = await startSyncer()
     writes.length = 0
@@ -225,7 +225,7 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
     expect(await first.ended).toMatchObject({ code: 'Replaced' })
     // This pass is queued behind those of everything that existed.
     await guest.create(DISRUPTION_BUDGETS, { metadata: named('last'), spec: { selector: {}, minAvailable: 1 } })
-    await soon(() => twin(DISRUPTION_BUDGETS, 'last')).toBeDefined()
+    await soon(() => hostCopy(DISRUPTION_BUDGETS, 'last')).toBeDefined()
     expect(writes.filter((write) => !write.endsWith(' events'))).toEqual([
       'replace configmaps',
       'create poddisruptionbudgets',
@@ -247,7 +247,7 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
   })
 
   test('a syncer with an empty store deletes nothing and says that the data is lost', async () => {
-    const { writes, stopSyncers, startSyncer, twin } = world()
+    const { writes, stopSyncers, startSyncer, hostCopy } = world()
     await run('survivor')
     await stopSyncers()
     const empty = await EMBEDDED_HOST.start()
@@ -255,6 +255,6 @@ export function workloadsContract(world: () => SyncerWorkloads): void {
     const error = await (await startSyncer(empty.client())).ended.finally(() => empty.stop())
     expect(error).toMatchObject({ code: 'DataLost', message: expect.stringContaining('has lost its data') })
     expect(writes).toEqual([])
-    expect((await twin(PODS, 'survivor'))?.status?.phase).toBe('Running')
+    expect((await hostCopy(PODS, 'survivor'))?.status?.phase).toBe('Running')
   })
 }

@@ -100,7 +100,7 @@ async function create(member: HostMember, known: VkobeInput): Promise<void> {
   for (const manifest of memberWorkload(input)) await applyIfMissing(member, manifest)
 }
 
-/** The guest's Services get the addresses of their twins on the host, so its range must hold them. The embedded server can do without. */
+/** The guest's Services get the addresses of their host copies on the host, so its range must hold them. The embedded server can do without. */
 async function serviceCidrsOf({ host }: HostMember, input: VkobeInput): Promise<readonly string[] | undefined> {
   const { serviceCidr } = settingsOf(input)
   if (serviceCidr !== undefined) return serviceCidr.split(',')

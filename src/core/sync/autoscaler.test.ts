@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { guestPod, translate, twinMeta } from '../../../test/support/fixtures/sync.ts'
+import { guestPod, hostCopyMeta, translate } from '../../../test/support/fixtures/sync.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { planChanges } from './pod-changes.ts'
 
@@ -33,7 +33,10 @@ describe("the host's autoscaler", () => {
   test('learns that a pod has lost its controller, and a webhook of the host keeps its own value', () => {
     const guest = guestPod({}, of('ReplicaSet'))
     const { labels = {}, annotations } = translate(guest).pod.metadata
-    const host = { ...guest, metadata: twinMeta(guest, { labels, annotations: { ...annotations, [SAFE]: 'false' } }) }
+    const host = {
+      ...guest,
+      metadata: hostCopyMeta(guest, { labels, annotations: { ...annotations, [SAFE]: 'false' } }),
+    }
     expect(planChanges(guest, host)).toEqual([])
     expect(planChanges(guestPod(), host)).toMatchObject([{ metadata: { annotations: { [SAFE]: null } } }])
   })

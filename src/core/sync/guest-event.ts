@@ -1,4 +1,4 @@
-/** The host's Events about a twin are shown for the guest's object, so that `kubectl describe` explains a Pending pod. */
+/** The host's Events about a host copy are shown for the guest's object, so that `kubectl describe` explains a Pending pod. */
 import type { KubeEvent } from '../../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

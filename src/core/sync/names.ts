@@ -44,7 +44,7 @@ export const hostName = (namespace: string, name: string): string => hashedName(
 export const hostNameOf = ({ metadata: { namespace = '', name = '' } }: DraftObject): string =>
   hostName(namespace, name)
 
-/** The metadata of a guest object's host twin. Labels and annotations of the guest are not part of it. */
+/** The metadata of a guest object's host host copy. Labels and annotations of the guest are not part of it. */
 export function hostMetadata(guest: DraftObject, place: HostPlace): ObjectMeta & { name: string } {
   const { namespace = '', name = '', uid = '' } = guest.metadata
   return {

@@ -2,10 +2,10 @@
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hostSelector } from './labels.ts'
 import { type HostPlace, hostMetadata } from './names.ts'
-import { isTwin, type Pair, type Plan, removeFromHost } from './plan.ts'
+import { isHostCopy, type Pair, type Plan, removeFromHost } from './plan.ts'
 
 export function planBudget({ guest, host }: Pair<DisruptionBudget>, place: HostPlace): Plan {
-  if (guest?.spec.selector === undefined || (host !== undefined && !isTwin(host, guest))) {
+  if (guest?.spec.selector === undefined || (host !== undefined && !isHostCopy(host, guest))) {
     return { actions: removeFromHost(DISRUPTION_BUDGETS, host) }
   }
   const minAvailable = minAvailableOf(guest)

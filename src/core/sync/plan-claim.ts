@@ -13,7 +13,7 @@ import { quantityOf } from '../../api/quantity.ts'
 import { isDeleting } from '../../api/resource.ts'
 import { type AllowList, allowed, type Findings, keep, keepIf, refuse, skip } from './allow-list.ts'
 import { type HostPlace, hostMetadata, hostName, SYNCED_LABEL } from './names.ts'
-import { type Action, ignored, isTwin, NOTHING, type Pair, type Plan, removeFromHost, warning } from './plan.ts'
+import { type Action, ignored, isHostCopy, NOTHING, type Pair, type Plan, removeFromHost, warning } from './plan.ts'
 
 export interface ObservedClaim extends Pair<PersistentVolumeClaim> {
   /** The stand-in volumes that name a claim of this name. */
@@ -52,7 +52,7 @@ const sizeOf = ({ spec }: PersistentVolumeClaim): string | undefined => spec.res
 export function planClaim(observed: ObservedClaim): Plan {
   const { guest, host, standIns } = observed
   const released = standIns.filter(({ spec }) => spec.claimRef?.uid !== guest?.metadata.uid).flatMap(release)
-  const isLeftOver = host !== undefined && !isTwin(host, guest)
+  const isLeftOver = host !== undefined && !isHostCopy(host, guest)
   if (guest === undefined || isLeftOver) return { actions: [...removeFromHost(VOLUME_CLAIMS, host), ...released] }
   const plan = host === undefined ? planWithoutHost(observed, guest) : planBinding(observed, guest, host)
   return { ...plan, actions: [...plan.actions, ...released] }

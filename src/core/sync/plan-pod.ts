@@ -23,7 +23,7 @@ import { guestOf } from './names.ts'
 import {
   type Action,
   ignored,
-  isTwin,
+  isHostCopy,
   NOTHING,
   type Pair,
   type Plan,
@@ -50,7 +50,7 @@ export interface ObservedPod extends Pair<Pod>, Surroundings {
 export function planPod(observed: ObservedPod, now: number): Plan {
   const { guest, host } = observed
   if (host === undefined) return planWithoutHost(observed, now)
-  return guest !== undefined && isTwin(host, guest)
+  return guest !== undefined && isHostCopy(host, guest)
     ? planPair(observed, guest, host, now)
     : planStranger(guest, host, now)
 }
@@ -65,7 +65,7 @@ function planWithoutHost(observed: ObservedPod, now: number): Plan {
     const notes = [warning('HostPodLost', 'The pod is gone from the host cluster, so it is deleted here too.')]
     return { actions: [remove('guest', guest, 1)], notes }
   }
-  if (tokenSecret !== undefined && !isTwin(tokenSecret, guest)) return { actions: removeTokens }
+  if (tokenSecret !== undefined && !isHostCopy(tokenSecret, guest)) return { actions: removeTokens }
   return guest.spec.schedulingGates?.length ? NOTHING : planCreation(observed, guest, now)
 }
 
@@ -142,7 +142,7 @@ function planCreation(observed: ObservedPod, guest: Pod, now: number): Plan {
 
 /** The host may still have the claim of an earlier one of this name, with its data. */
 function isUsable(pod: Pod, name: string, { guest, host }: Pair<PersistentVolumeClaim>): boolean {
-  if (guest === undefined || host === undefined || !isTwin(host, guest)) return false
+  if (guest === undefined || host === undefined || !isHostCopy(host, guest)) return false
   const isOwned = guest.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) ?? false
   return !isDeleting(guest) && !isDeleting(host) && (isOwned || !ephemeralClaimsOf(pod).includes(name))
 }

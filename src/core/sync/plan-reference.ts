@@ -1,4 +1,4 @@
-/** A ConfigMap or Secret has a twin on the host while a pod refers to it. */
+/** A ConfigMap or Secret has a host copy on the host while a pod refers to it. */
 import { type ConfigMap, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { ResourceType } from '../../api/resource.ts'
 import { guestOf, type HostPlace, hostMetadata, syncerKey } from './names.ts'
@@ -6,7 +6,7 @@ import { type Action, type Pair, removeFromHost } from './plan.ts'
 
 export type Reference = ConfigMap & Secret
 
-/** The version of the guest's object that the twin holds. */
+/** The version of the guest's object that the host copy holds. */
 const VERSION = syncerKey('version')
 
 /** The kubelet needs these types. Others become Opaque: the host would fill a token Secret with a token of its own. */

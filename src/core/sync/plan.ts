@@ -6,7 +6,7 @@ import type { BindPod, Note, Write } from '../../api/write.ts'
 import { guestOf, type HostPlace } from './names.ts'
 import type { SyncerSettings } from './settings.ts'
 
-/** An object of the guest and its twin on the host. */
+/** An object of the guest and its host copy on the host. */
 export interface Pair<T> {
   readonly guest: T | undefined
   readonly host: T | undefined
@@ -53,7 +53,7 @@ export function ignored(fields: readonly string[]): Note[] {
 }
 
 /** Whether the host object was created for this very guest object, and not for an earlier one of its name. */
-export const isTwin = (host: KubeObject, guest: KubeObject | undefined): boolean =>
+export const isHostCopy = (host: KubeObject, guest: KubeObject | undefined): boolean =>
   guest !== undefined && guestOf(host)?.uid === guest.metadata.uid
 
 /** Deletes a host object, unless somebody else created it or it is being deleted already. */

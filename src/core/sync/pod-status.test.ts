@@ -10,7 +10,7 @@ const requesting = (cpu: string, generation: number): Pod => ({
 
 function hostOf(guest: Pod, status: PodStatus): Pod {
   const { metadata, spec } = translate(guest).pod
-  return { metadata: { ...metadata, name: 'twin', uid: 'twin', generation: 2 }, spec, status }
+  return { metadata: { ...metadata, name: 'copy', uid: 'copy', generation: 2 }, spec, status }
 }
 
 test.each([

@@ -21,7 +21,7 @@ export interface SyncPolicy {
   readonly serviceTypes?: readonly ('NodePort' | 'LoadBalancer')[]
   /** Load balancers get node ports even without the type NodePort. */
   readonly loadBalancerNodePorts?: boolean
-  /** For the twin of each load balancer. */
+  /** For the host copy of each load balancer. */
   readonly loadBalancerAnnotations?: Readonly<Record<string, string>>
 }
 

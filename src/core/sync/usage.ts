@@ -4,7 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { KubeObject, ObjectMeta } from '../../api/resource.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
-import { isTwin } from './plan.ts'
+import { isHostCopy } from './plan.ts'
 import { METRICS_SERVICE } from './server-settings.ts'
 
 type Usage = Readonly<Record<string, string>>
@@ -25,7 +25,7 @@ function renamed({ metadata: { name, namespace, labels } }: KubeObject, measured
 
 /** The host pod may be that of an earlier pod of the same name, and may have containers that the host has added. */
 export function podUsage(guest: Pod, host: Pod | undefined, measured: Measured | undefined): object | undefined {
-  if (host === undefined || measured === undefined || !isTwin(host, guest)) return undefined
+  if (host === undefined || measured === undefined || !isHostCopy(host, guest)) return undefined
   const { containers, initContainers = [], ephemeralContainers = [] } = guest.spec
   const names = [...containers, ...initContainers, ...ephemeralContainers].map(({ name }) => name)
   return { ...renamed(guest, measured), containers: measured.containers?.filter(({ name }) => names.includes(name)) }

@@ -25,7 +25,7 @@ import { SETTINGS } from '../../support/fixtures/sync.ts'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/harness/host-under-test.ts'
 import { freePorts } from '../../support/harness/real-pair.ts'
 import { FAST } from '../../support/harness/simulation/sim.ts'
-import { HOST_NAMESPACE, PORTS, SOON, twinRef } from '../../support/harness/syncer-network.ts'
+import { HOST_NAMESPACE, hostCopyRef, PORTS, SOON } from '../../support/harness/syncer-network.ts'
 import { eventually } from '../../support/run.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'kobe-guest-server-'))
@@ -199,10 +199,10 @@ test.each(['websocket', 'SPDY/3.1'])(
   },
 )
 
-test('a Service is created with the cluster IP of its twin, and its Endpoints reach the host', async () => {
+test('a Service is created with the cluster IP of its host copy, and its Endpoints reach the host', async () => {
   const metadata = { namespace, name: 'db' }
   const { spec } = await guest.create(SERVICES, { metadata, spec: { ports: PORTS } })
-  expect(spec?.clusterIP).toBe((await host.get(SERVICES, twinRef('db'))).spec?.clusterIP)
+  expect(spec?.clusterIP).toBe((await host.get(SERVICES, hostCopyRef('db'))).spec?.clusterIP)
   await guest.create(ENDPOINTS, { metadata, subsets: [{ addresses: [{ ip: '192.0.2.7' }], ports: PORTS }] })
   const slices = async () => (await host.list(ENDPOINT_SLICES, { namespace: HOST_NAMESPACE })).items
   await expect.poll(slices, SOON).toMatchObject([{ endpoints: [{ addresses: ['192.0.2.7'] }] }])
@@ -229,7 +229,7 @@ test('an APIService whose Service is missing says so', async () => {
 
 test('a restart keeps objects, tokens and host pods; over a lost store only the API server goes on', async () => {
   const pod = await webPod()
-  const [authorization, { metadata }] = [await tokenOf(pod), await host.get(PODS, twinRef(pod))]
+  const [authorization, { metadata }] = [await tokenOf(pod), await host.get(PODS, hostCopyRef(pod))]
   const leader = async () =>
     (await host.get(CONFIG_MAPS, { namespace: HOST_NAMESPACE, name: 'owner' })).data?.['leader']
   const before = await leader()
@@ -243,5 +243,5 @@ test('a restart keeps objects, tokens and host pods; over a lost store only the 
   start()
   await expect.poll(() => errors.join(), SOON).toContain('The guest has lost its data')
   await expect.poll(async () => (await guest.list(PODS)).items, SOON).toEqual([])
-  expect((await host.get(PODS, twinRef(pod))).metadata).toEqual(expect.objectContaining({ uid: metadata.uid }))
+  expect((await host.get(PODS, hostCopyRef(pod))).metadata).toEqual(expect.objectContaining({ uid: metadata.uid }))
 })

@@ -72,7 +72,7 @@ export async function startSyncerNetwork(kind: HostKind, { policy = {}, resolver
         spec: { ports: PORTS, selector: { app: name }, ...spec },
       }),
     service: (name: string) => getIfPresent(guest, SERVICES, { namespace: 'default', name }),
-    twin: (name: string) => getIfPresent(host, SERVICES, twinRef(name)),
+    hostCopy: (name: string) => getIfPresent(host, SERVICES, hostCopyRef(name)),
     async stop() {
       await stopSyncer()
       await Promise.all(servers.map((server) => server.stop()))
@@ -81,7 +81,7 @@ export async function startSyncerNetwork(kind: HostKind, { policy = {}, resolver
   }
 }
 
-export const twinRef = (name: string) => ({ namespace: HOST_NAMESPACE, name: hostName('default', name) })
+export const hostCopyRef = (name: string) => ({ namespace: HOST_NAMESPACE, name: hostName('default', name) })
 
 /** Writes the syncer's certificate into the folder, and creates its namespace and Services on the host. */
 export async function prepareSyncer(dir: string, host: KubeClient, policy: SyncPolicy = {}) {

@@ -83,7 +83,8 @@ export async function startSyncerWorkloads(kind: Pick<HostKind, 'start'>) {
     ...{ writes, problems },
     inGuest: <T extends KubeObject>(type: ResourceType<T>, name: string) =>
       getIfPresent(guest, type, { namespace: 'default', name }),
-    twin: <T extends KubeObject>(type: ResourceType<T>, name: string) => getIfPresent(host, type, twinRef(name)),
+    hostCopy: <T extends KubeObject>(type: ResourceType<T>, name: string) =>
+      getIfPresent(host, type, hostCopyRef(name)),
     async stop() {
       await stopSyncers()
       await nodes.stop()
@@ -92,7 +93,7 @@ export async function startSyncerWorkloads(kind: Pick<HostKind, 'start'>) {
   }
 }
 
-export const twinRef = (name: string) => ({ namespace: PLACE.namespace, name: hostName('default', name) })
+export const hostCopyRef = (name: string) => ({ namespace: PLACE.namespace, name: hostName('default', name) })
 
 function logWrites(client: KubeClient, writes: string[]): KubeClient {
   const logged =

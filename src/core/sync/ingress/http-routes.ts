@@ -25,7 +25,7 @@ export interface ObservedRoutes {
   readonly routes?: readonly HttpRoute[]
 }
 
-/** No twin of a Service has this ending, so no EndpointSlice of the guest can belong to it. */
+/** No host copy of a Service has this ending, so no EndpointSlice of the guest can belong to it. */
 export const backendName = ({ metadata: { namespace, name } }: Ingress, service: string): string =>
   `${hashedName(service.slice(0, 40), `${namespace}/${name}/${service}`)}-ingress`
 

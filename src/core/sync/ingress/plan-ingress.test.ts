@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { actionLines, PLACE, twinMeta } from '../../../../test/support/fixtures/sync.ts'
+import { actionLines, hostCopyMeta, PLACE } from '../../../../test/support/fixtures/sync.ts'
 import { meta } from '../../../../test/support/fixtures/workloads.ts'
 import type { Service } from '../../../api/builtin/core.ts'
 import type { Ingress } from '../../../api/builtin/networking.ts'
@@ -20,7 +20,7 @@ const ingress = (spec: Ingress['spec'] = {}, annotations: Record<string, string>
   metadata: meta('shop', { annotations }),
   spec: { rules: [rule(OWN)], ...spec },
 })
-const twin = { metadata: twinMeta(ingress()) }
+const hostCopy = { metadata: hostCopyMeta(ingress()) }
 const plan = (guest: Ingress | undefined, more: Partial<ObservedIngress> = {}) =>
   planIngress({
     guest,
@@ -34,7 +34,7 @@ const plan = (guest: Ingress | undefined, more: Partial<ObservedIngress> = {}) =
     ...more,
   })
 
-describe('an Ingress is refused, and its twin removed', () => {
+describe('an Ingress is refused, and its host copy removed', () => {
   it.each([
     'pool-a-1-ba9876543210.example.test',
     'example.test',
@@ -45,7 +45,7 @@ describe('an Ingress is refused, and its twin removed', () => {
     `x${OWN}`,
     `${OWN}.other.test`,
   ])('for the host %s, also beside its own', (host) => {
-    const planned = plan(ingress({ rules: [rule(OWN), rule(host)] }), { host: twin })
+    const planned = plan(ingress({ rules: [rule(OWN), rule(host)] }), { host: hostCopy })
     expect(actionLines(planned)).toEqual(['Delete host Ingress'])
     expect(planned.notes).toMatchObject([
       { reason: 'Refused', message: expect.stringContaining(`${host}. Use the host ${OWN}`) },
@@ -63,13 +63,13 @@ describe('an Ingress is refused, and its twin removed', () => {
     ['web does not', ingress(), { ...web, spec: { ports: [{ port: 80 }] } }],
     ['web does not', ingress(), { ...web, spec: { ...web.spec, type: 'ExternalName', externalName: 'db.test' } }],
   ])('with a message that says "%s"', (text, guest, service = web) => {
-    const planned = plan(guest, { host: twin, services: [service] })
+    const planned = plan(guest, { host: hostCopy, services: [service] })
     expect(actionLines(planned)).toEqual(['Delete host Ingress'])
     expect(planned.notes).toMatchObject([{ reason: 'Refused', message: expect.stringContaining(text) }])
   })
 })
 
-describe('the twin of an Ingress', () => {
+describe('the host copy of an Ingress', () => {
   it.each([rule(`${'a'.repeat(41)}-${OWN}`), rule(OWN, { path: '/api(/|$)(.*)' })])('is created for %j', (one) => {
     expect(actionLines(plan(ingress({ rules: [one] })))).toEqual(['Create host Service', 'Create host Ingress'])
   })
@@ -83,15 +83,15 @@ describe('the twin of an Ingress', () => {
     const { actions, notes } = plan(ingress({ tls: [{ hosts: ['other.test'], secretName: 'mine' }] }, annotations))
     const { object } = actions[1] as { object: Ingress }
     const kept = { 'example.test/size': '8m', 'example.test/login': 'on' }
-    expect(object.metadata.annotations).toEqual({ ...twin.metadata.annotations, ...kept })
+    expect(object.metadata.annotations).toEqual({ ...hostCopy.metadata.annotations, ...kept })
     expect([object.spec?.ingressClassName, object.spec?.tls]).toEqual(['public', [{ hosts: [OWN] }]])
     expect(notes).toMatchObject([{ reason: 'FieldsIgnored' }])
   })
 
   it("loses an annotation that the guest removes, and keeps those of the host's controller", () => {
-    const annotations = { ...twin.metadata.annotations, 'example.test/size': '8m', 'example.test/state': 'up' }
-    const { actions } = plan(ingress(), { host: { metadata: { ...twin.metadata, annotations } } })
-    const wanted = { ...twin.metadata.annotations, 'example.test/state': 'up', 'example.test/login': 'on' }
+    const annotations = { ...hostCopy.metadata.annotations, 'example.test/size': '8m', 'example.test/state': 'up' }
+    const { actions } = plan(ingress(), { host: { metadata: { ...hostCopy.metadata, annotations } } })
+    const wanted = { ...hostCopy.metadata.annotations, 'example.test/state': 'up', 'example.test/login': 'on' }
     expect(actions[1]).toHaveProperty('metadata.annotations', wanted)
   })
 
@@ -111,7 +111,7 @@ describe('the twin of an Ingress', () => {
 
   it('names another Ingress with the same route, unless the host does not serve that', () => {
     const rivals = [
-      { guest: { ...ingress(), metadata: meta('public') }, host: twin },
+      { guest: { ...ingress(), metadata: meta('public') }, host: hostCopy },
       { guest: { ...ingress(), metadata: meta('refused') }, host: undefined },
     ]
     expect(plan(ingress(), { rivals }).notes).toMatchObject([
@@ -120,7 +120,7 @@ describe('the twin of an Ingress', () => {
   })
 
   it('is removed in silence when a controller of the guest takes over', () => {
-    const planned = plan(ingress({ ingressClassName: 'own' }), { host: twin, ownClasses: ['own'] })
+    const planned = plan(ingress({ ingressClassName: 'own' }), { host: hostCopy, ownClasses: ['own'] })
     expect([actionLines(planned), planned.notes]).toEqual([['Delete host Ingress'], undefined])
   })
 
@@ -129,7 +129,7 @@ describe('the twin of an Ingress', () => {
       ...ingress({ ingressClassName: 'own' }),
       status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } },
     }
-    const lines = [twin, undefined].map((host) => actionLines(plan(guest, { host, ownClasses: ['own'] })))
+    const lines = [hostCopy, undefined].map((host) => actionLines(plan(guest, { host, ownClasses: ['own'] })))
     expect(lines).toEqual([['PatchStatus guest Ingress', 'Delete host Ingress'], []])
   })
 

@@ -1,13 +1,13 @@
 /**
- * Keeps a guest's Ingress and its twin in step. The first row that applies decides:
+ * Keeps a guest's Ingress and its host copy in step. The first row that applies decides:
  *
- *   the Ingress is gone, or its class is one of the guest's own    delete the twin and its backends
+ *   the Ingress is gone, or its class is one of the guest's own    delete the host copy and its backends
  *   it asks for something that is not allowed                      the same; clear its address, and say why
  *   otherwise                                                      rules down, address up
  *
- * With a Gateway, HTTPRoutes take the place of the twin, and the address is the member's name once the Gateway has accepted them.
+ * With a Gateway, HTTPRoutes take the place of the host copy, and the address is the member's name once the Gateway has accepted them.
  *
- * The twin leads to Services of its own, which always select the guest's pods. A Service's usual twin would not do: a headless
+ * The host copy leads to Services of its own, which always select the guest's pods. A Service's usual host copy would not do: a headless
  * Service has none, and one that loses its selector would lead to any address until the Ingress is removed.
  */
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
@@ -64,7 +64,7 @@ export function planIngress(observed: ObservedIngress): Plan {
     ...backends.flatMap((one) => removeFromHost(SERVICES, one)),
   ]
   if (guest === undefined || isDeleting(guest)) return { actions: removal }
-  // The address goes first: without a twin, it cannot be told from one that the guest's own controller has written.
+  // The address goes first: without a host copy, it cannot be told from one that the guest's own controller has written.
   if (ownClasses.includes(classOf(guest)))
     return { actions: [...((host ?? routes[0]) ? planStatus(guest, undefined) : []), ...removal] }
   const refusals = refusalsOf(guest, services, settings)
@@ -81,7 +81,7 @@ export function planIngress(observed: ObservedIngress): Plan {
 function planServing(guest: Ingress, observed: ObservedIngress): Action[] {
   const { host, settings, routes = [] } = observed
   if (settings.gateway === undefined)
-    return [...planTwin(guest, observed), ...planStatus(guest, host?.status?.loadBalancer?.ingress)]
+    return [...planHostCopy(guest, observed), ...planStatus(guest, host?.status?.loadBalancer?.ingress)]
   return [
     ...planRoutes(guest, observed),
     ...planStatus(guest, areAccepted(routes) ? [{ hostname: settings.host }] : undefined),
@@ -110,7 +110,7 @@ function planBackends(guest: Ingress, { services, backends, place }: ObservedIng
   return [...unused.flatMap((one) => removeFromHost(SERVICES, one)), ...writes]
 }
 
-function planTwin(guest: Ingress, { host, place, settings }: ObservedIngress): Action[] {
+function planHostCopy(guest: Ingress, { host, place, settings }: ObservedIngress): Action[] {
   const { allowedAnnotations = [] } = settings
   const own = hostMetadata(guest, place)
   const isGuests = ([key]: [string, string]): boolean => key !== CLASS_ANNOTATION && allowedAnnotations.includes(key)
@@ -122,14 +122,14 @@ function planTwin(guest: Ingress, { host, place, settings }: ObservedIngress): A
     ...own.annotations,
   }
   const write = { side: 'host', type: INGRESSES } as const
-  const spec = twinSpec(guest, settings)
+  const spec = hostCopySpec(guest, settings)
   if (host !== undefined) return [{ ...write, kind: 'Patch', object: host, metadata: { annotations }, spec }]
   const object = { metadata: { ...own, annotations }, spec }
   return [{ ...write, kind: 'Create', object }]
 }
 
 /** A certificate of the guest never reaches the host: controllers choose among all of them by the names inside. */
-function twinSpec(guest: Ingress, { className, tls }: IngressSettings): object {
+function hostCopySpec(guest: Ingress, { className, tls }: IngressSettings): object {
   const rules = (guest.spec?.rules ?? []).map(({ host, http }) => ({
     host,
     http: http && {

@@ -2,7 +2,7 @@
 import type { Service } from '../../../api/builtin/core.ts'
 import type { Ingress } from '../../../api/builtin/networking.ts'
 import { unparked } from '../services/address.ts'
-import { hasSelector } from '../services/twin.ts'
+import { hasSelector } from '../services/host-copy.ts'
 import type { IngressSettings } from '../settings.ts'
 
 export const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'

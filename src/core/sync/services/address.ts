@@ -8,7 +8,7 @@ import { isRecord } from '../../../base/is-record.ts'
 import { parseJson } from '../../../base/parse-json.ts'
 import { syncerKey } from '../names.ts'
 import type { Action } from '../plan.ts'
-import { withAllocations } from './twin.ts'
+import { withAllocations } from './host-copy.ts'
 
 const PARKED_SPEC = syncerKey('parked-spec')
 const PARKED_NAME = 'changing-address.invalid'

@@ -6,8 +6,8 @@ import type { Draft } from '../../../api/resource.ts'
 import { guestOf } from '../names.ts'
 import type { Pair } from '../plan.ts'
 import { builtInOf } from './built-in.ts'
+import { newHostCopy, type ServiceContext } from './host-copy.ts'
 import { isInAdmission } from './plan-service.ts'
-import { newTwin, type ServiceContext } from './twin.ts'
 
 export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
 
@@ -36,13 +36,13 @@ export function webhookConfiguration(url: string, caBundle: string): Draft<Mutat
 export type Admission =
   | { readonly kind: 'Unchanged' }
   | { readonly kind: 'Allocated'; readonly allocated: ServiceSpec }
-  | { readonly kind: 'CreateTwin'; readonly twin: Draft<Service>; readonly leftover: Service | undefined }
+  | { readonly kind: 'CreateHostCopy'; readonly hostCopy: Draft<Service>; readonly leftover: Service | undefined }
 
-/** Decides for a Service that has a name and needs an address. It never changes the twin of a Service that has one. */
+/** Decides for a Service that has a name and needs an address. It never changes the host copy of a Service that has one. */
 export function planAdmission(
   operation: 'CREATE' | 'UPDATE',
   service: Draft<Service>,
-  { guest, host: twin }: Pair<Service>,
+  { guest, host: hostCopy }: Pair<Service>,
   context: ServiceContext,
 ): Admission {
   // With the address of the stored Service, a second create would fail as Invalid, but clients expect AlreadyExists.
@@ -50,13 +50,14 @@ export function planAdmission(
     return { kind: 'Unchanged' }
   const builtIn = builtInOf(service.metadata)
   if (builtIn !== undefined) return { kind: 'Allocated', allocated: { clusterIP: context.settings[builtIn.address] } }
-  const wanted = newTwin({ ...service, metadata: { ...service.metadata, uid: '' } }, context)
-  if (twin !== undefined && isUsable(twin, wanted, guest)) return { kind: 'Allocated', allocated: twin.spec ?? {} }
-  return { kind: 'CreateTwin', twin: wanted, leftover: twin && guestOf(twin) && twin }
+  const wanted = newHostCopy({ ...service, metadata: { ...service.metadata, uid: '' } }, context)
+  if (hostCopy !== undefined && isUsable(hostCopy, wanted, guest))
+    return { kind: 'Allocated', allocated: hostCopy.spec ?? {} }
+  return { kind: 'CreateHostCopy', hostCopy: wanted, leftover: hostCopy && guestOf(hostCopy) && hostCopy }
 }
 
-function isUsable(twin: Service, wanted: Draft<Service>, guest: Service | undefined): boolean {
-  const isOwn = isInAdmission(twin) || (guest !== undefined && guestOf(twin)?.uid === guest.metadata.uid)
-  const address = wanted.spec?.clusterIP ?? twin.spec?.clusterIP
-  return isOwn && twin.metadata.deletionTimestamp === undefined && address === twin.spec?.clusterIP
+function isUsable(hostCopy: Service, wanted: Draft<Service>, guest: Service | undefined): boolean {
+  const isOwn = isInAdmission(hostCopy) || (guest !== undefined && guestOf(hostCopy)?.uid === guest.metadata.uid)
+  const address = wanted.spec?.clusterIP ?? hostCopy.spec?.clusterIP
+  return isOwn && hostCopy.metadata.deletionTimestamp === undefined && address === hostCopy.spec?.clusterIP
 }

@@ -1,11 +1,11 @@
-/** `default/kubernetes` and `kube-system/kube-dns` have no twins. They show the addresses of the member's own Services. */
+/** `default/kubernetes` and `kube-system/kube-dns` have no host copies. They show the addresses of the member's own Services. */
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
 import type { ObjectMeta } from '../../../api/resource.ts'
 import type { Action, Plan } from '../plan.ts'
 import { planAddress, unparked } from './address.ts'
 import { ensure } from './ensure.ts'
-import type { ServiceContext } from './twin.ts'
+import type { ServiceContext } from './host-copy.ts'
 
 export const BUILT_IN = [
   {

@@ -7,21 +7,21 @@ import { NOTHING, type Pair, type Plan, removeFromHost } from '../plan.ts'
 import { unparked } from './address.ts'
 import { isBuiltIn } from './built-in.ts'
 import { ensure } from './ensure.ts'
-import { hasSelector, needsAddress } from './twin.ts'
+import { hasSelector, needsAddress } from './host-copy.ts'
 
 const HOST = { side: 'host', type: ENDPOINT_SLICES } as const
 
 /** @param service the guest's Service that the slice names */
 export function planSlice(
-  { guest, host: twin }: Pair<EndpointSlice>,
+  { guest, host: hostCopy }: Pair<EndpointSlice>,
   service: Service | undefined,
   place: HostPlace,
 ): Plan {
-  if (twin !== undefined && guestOf(twin) === undefined) return NOTHING
+  if (hostCopy !== undefined && guestOf(hostCopy) === undefined) return NOTHING
   const isWanted = guest !== undefined && guest.addressType !== 'FQDN' && service !== undefined && isManual(service)
   // The address type cannot be changed.
-  if (!isWanted || (twin !== undefined && twin.addressType !== guest.addressType)) {
-    return { actions: removeFromHost(ENDPOINT_SLICES, twin) }
+  if (!isWanted || (hostCopy !== undefined && hostCopy.addressType !== guest.addressType)) {
+    return { actions: removeFromHost(ENDPOINT_SLICES, hostCopy) }
   }
   const metadata = hostMetadata(guest, place)
   const labels = {
@@ -31,7 +31,7 @@ export function planSlice(
   }
   const endpoints = guest.endpoints?.map(({ addresses, conditions }) => ({ addresses, conditions })) ?? null
   const wanted = { metadata: { ...metadata, labels }, addressType: guest.addressType, endpoints, ports: guest.ports }
-  return { actions: ensure(HOST, wanted, twin) }
+  return { actions: ensure(HOST, wanted, hostCopy) }
 }
 
 function isManual(service: Service): boolean {

@@ -42,8 +42,8 @@ function subjectOf(frame: Frame, { involvedObject }: KubeEvent): KubeObject | un
   const { host, guest, place } = frame
   const type = subjectsOf(frame).find(({ kind }) => kind === involvedObject.kind)
   if (type === undefined) return undefined
-  const twin = host.cache(type).get(place.namespace, involvedObject.name ?? '')
-  const ref = twin !== undefined && twin.metadata.uid === involvedObject.uid ? guestOf(twin) : undefined
+  const hostCopy = host.cache(type).get(place.namespace, involvedObject.name ?? '')
+  const ref = hostCopy !== undefined && hostCopy.metadata.uid === involvedObject.uid ? guestOf(hostCopy) : undefined
   const subject = ref && guest.cache(type).get(ref.namespace, ref.name)
   return subject?.metadata.uid === ref?.uid ? subject : undefined
 }

@@ -37,7 +37,7 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
   const routes = settings.gateway && host.cache(HTTP_ROUTES)
   routes?.addIndex('ingress', guestKeys)
   const routesFor = (key: string) => routes?.byIndex('ingress', key) ?? []
-  const twins = createPairController(frame, {
+  const hostCopies = createPairController(frame, {
     type: INGRESSES,
     plan: (pair, { namespace, name }) =>
       planIngress({
@@ -63,5 +63,5 @@ export function createIngressPart(frame: Frame, settings: IngressSettings): Part
       enqueueOnChange(classes, controller, () => ingresses.list().map(objectKey)),
     ],
   })
-  return { controllers: [twins, keepInGuest(frame, INGRESS_CLASSES, guestClass(settings))] }
+  return { controllers: [hostCopies, keepInGuest(frame, INGRESS_CLASSES, guestClass(settings))] }
 }

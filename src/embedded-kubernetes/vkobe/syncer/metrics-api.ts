@@ -60,8 +60,8 @@ async function ofPods(frame: Frame, selection: ListOptions) {
   const { namespace } = frame.place
   const { items } = await frame.guest.client.list(PODS, selection)
   const measured = await fromHost(frame, `/namespaces/${namespace}/pods`)
-  const twins = frame.host.cache(PODS)
-  return items.map((pod) => podUsage(pod, twins.get(namespace, hostNameOf(pod)), measured.get(hostNameOf(pod))))
+  const hostCopies = frame.host.cache(PODS)
+  return items.map((pod) => podUsage(pod, hostCopies.get(namespace, hostNameOf(pod)), measured.get(hostNameOf(pod))))
 }
 
 async function ofNodes(frame: Frame, selection: ListOptions) {

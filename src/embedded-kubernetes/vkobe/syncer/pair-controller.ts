@@ -1,6 +1,6 @@
 /**
  * Keeps the objects of one kind in step. The key of a pass is the name in the guest, whether or not an object has it, so
- * that a twin without a guest object gets its pass too.
+ * that a host copy without a guest object gets its pass too.
  */
 import { PODS } from '../../../api/builtin/pod.ts'
 import { VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
@@ -64,10 +64,10 @@ const hostRefOf = ({ place }: Frame, { namespace, name }: ObjectRef): ObjectRef 
   namespace === undefined ? { name } : { namespace: place.namespace, name: hostName(namespace, name) }
 
 export function cachedPair<T extends KubeObject>(frame: Frame, type: ResourceType<T>, ref: ObjectRef): Pair<T> {
-  const twin = hostRefOf(frame, ref)
+  const hostCopy = hostRefOf(frame, ref)
   return {
     guest: frame.guest.cache(type).get(ref.namespace, ref.name),
-    host: frame.host.cache(type).get(twin.namespace, twin.name),
+    host: frame.host.cache(type).get(hostCopy.namespace, hostCopy.name),
   }
 }
 
@@ -109,10 +109,10 @@ async function planAfresh<T extends KubeObject>(
   ref: ObjectRef,
   cached: Pair<T>,
 ): Promise<Plan> {
-  // IMPORTANT: the guest comes first. A twin that is missing after that has really gone.
+  // IMPORTANT: the guest comes first. A host copy that is missing after that has really gone.
   const guest = await readFromGuest(frame, spec.type, ref)
   const host = await getIfPresent(frame.host.client, spec.type, hostRefOf(frame, ref))
-  // A twin that the cache did not show may be newer than the guest's answer. Its event brings another pass.
+  // A host copy that the cache did not show may be newer than the guest's answer. Its event brings another pass.
   if (host !== undefined && host.metadata.resourceVersion !== cached.host?.metadata.resourceVersion) return NOTHING
   return spec.plan({ guest, host }, ref)
 }

@@ -107,14 +107,14 @@ function nodeAccess(world: World, space: Space): void {
     const item = pod(name, { ...NOWHERE, ...spec }, container)
     await space().apply(item)
     await space().untilEvent(name, new RegExp(`Refused: .*${field}`))
-    expect(await space().twin(PODS, name)).toBeUndefined()
+    expect(await space().hostCopy(PODS, name)).toBeUndefined()
     await expect(tryOnHost(world, space(), item)).rejects.toThrow('violates PodSecurity "baseline')
   })
 
   it('drops a host port', async () => {
     await space().apply(pod('port', NOWHERE, { ports: [{ containerPort: 80, hostPort: 8080 }] }))
     await space().untilEvent('port', /FieldsIgnored: .*hostPort/)
-    const { spec } = await space().untilTwin(PODS, 'port')
+    const { spec } = await space().untilHostCopy(PODS, 'port')
     expect(spec.containers[0]?.ports).toEqual([{ containerPort: 80, protocol: 'TCP' }])
   })
 
@@ -123,7 +123,7 @@ function nodeAccess(world: World, space: Space): void {
     const spec = { capacity: { storage: '1Mi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/var/empty' } }
     await space().apply({ kind: 'PersistentVolume', metadata: { name }, spec }, claim('own', { volumeName: name }))
     await space().untilEvent('own', /Refused: .*volumeName/)
-    expect(await space().twin(VOLUME_CLAIMS, 'own')).toBeUndefined()
+    expect(await space().hostCopy(VOLUME_CLAIMS, 'own')).toBeUndefined()
     expect(JSON.stringify(await world().client.list(PERSISTENT_VOLUMES))).not.toContain('/var/empty')
   })
 }
@@ -134,7 +134,7 @@ function rights(world: World, space: Space): void {
     const review = ['POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }] as const
     expect(await space().lease.client.raw(...review)).toHaveProperty('status.authenticated', true)
     expect(await world().client.raw(...review)).not.toHaveProperty('status.authenticated', true)
-    expect(await space().untilTwin(PODS, 'web')).toMatchObject({
+    expect(await space().untilHostCopy(PODS, 'web')).toMatchObject({
       spec: { serviceAccountName: 'default', automountServiceAccountToken: false },
     })
   })
@@ -189,7 +189,7 @@ function network(world: World, space: Space): void {
     const { spec: ofApi } = await client.get(SERVICES, { namespace: 'default', name: 'kubernetes' })
     const { items: policies } = await client.list(NETWORK_POLICIES)
     const parties = {
-      guest: party(await space().untilTwin(PODS, 'web')),
+      guest: party(await space().untilHostCopy(PODS, 'web')),
       member: party(await client.get(PODS, { namespace: NAMESPACE, name: `${space().lease.cluster_name}-server-0` })),
       operator: party(operators.items[0]!),
       hostApi: { address: api.endpoints![0]!.addresses[0]!, service: { address: ofApi!.clusterIP!, port: '443/TCP' } },
@@ -202,7 +202,7 @@ function network(world: World, space: Space): void {
     const item = service(type.toLowerCase(), { type })
     await space().apply(item)
     await space().untilEvent(type.toLowerCase(), new RegExp(`ServiceNotExposed: The pool does not allow ${type}`))
-    expect(await space().twin(SERVICES, type.toLowerCase())).toHaveProperty('spec.type', 'ClusterIP')
+    expect(await space().hostCopy(SERVICES, type.toLowerCase())).toHaveProperty('spec.type', 'ClusterIP')
     await expect(tryOnHost(world, space(), item)).rejects.toThrow('exceeded quota')
   })
 }
@@ -227,8 +227,8 @@ function policy(world: World): void {
   it("allows only the pool's StorageClasses, and fills in an empty one", async () => {
     await space().apply(claim('costly', { storageClassName: 'costly' }), claim('empty', { storageClassName: '' }))
     await space().untilEvent('costly', /Refused: .*the pool allows: allowed/)
-    expect(await space().twin(VOLUME_CLAIMS, 'costly')).toBeUndefined()
-    expect(await space().untilTwin(VOLUME_CLAIMS, 'empty')).toHaveProperty('spec.storageClassName', 'allowed')
+    expect(await space().hostCopy(VOLUME_CLAIMS, 'costly')).toBeUndefined()
+    expect(await space().untilHostCopy(VOLUME_CLAIMS, 'empty')).toHaveProperty('spec.storageClassName', 'allowed')
   })
 
   it("gives a pod the pool's nodes, tolerations, priority, scheduler and pull policy", async () => {
@@ -238,7 +238,7 @@ function policy(world: World): void {
     await space().apply(pod('eager', placement, { imagePullPolicy: 'Never' }))
     for (const field of Object.keys(placement))
       await space().untilEvent('eager', new RegExp(`FieldsIgnored: .*${field}`))
-    const { spec } = await space().untilTwin(PODS, 'eager')
+    const { spec } = await space().untilHostCopy(PODS, 'eager')
     expect(spec).toMatchObject({
       nodeSelector: STRICT.guests.nodeSelector,
       priorityClassName: 'guests',
@@ -258,14 +258,14 @@ function policy(world: World): void {
     })
     await space().apply(pod('sandboxed', { ...NOWHERE, runtimeClassName: 'own' }))
     await space().untilEvent('sandboxed', /Refused: .*runtimeClassName/)
-    expect(await space().twin(PODS, 'sandboxed')).toBeUndefined()
+    expect(await space().hostCopy(PODS, 'sandboxed')).toBeUndefined()
   })
 
   it("applies the pool's LimitRange on the host, and never copies its defaults back", async () => {
     await space().apply(pod('plain', NOWHERE), pod('greedy', NOWHERE, { resources: { limits: { memory: '1Gi' } } }))
     await space().untilEvent('greedy', /maximum memory usage per Container is 128Mi/)
     await space().untilEvent('plain', /FailedScheduling/)
-    expect(await space().twin(PODS, 'plain')).toHaveProperty('spec.containers.0.resources.limits.memory', '64Mi')
+    expect(await space().hostCopy(PODS, 'plain')).toHaveProperty('spec.containers.0.resources.limits.memory', '64Mi')
     expect(await space().kubectl(['get', 'pod/plain', '-o=jsonpath={.spec.containers[0].resources}'])).toBe('{}')
   })
 }
@@ -280,7 +280,7 @@ function neighbour(world: World, first: Space, controlPlane: ControlPlane): void
     const fetched = (space: Space) => space().exec('web', 'timeout', '5', 'wget', '-qO-', `web.${space().name}`)
     await expect.poll(() => Promise.all([first, second].map(fetched)), POLL).toEqual(['first', 'second'])
     const backends = async (space: Space) => {
-      const labelSelector = `kubernetes.io/service-name=${(await space().untilTwin(SERVICES, 'web')).metadata.name}`
+      const labelSelector = `kubernetes.io/service-name=${(await space().untilHostCopy(SERVICES, 'web')).metadata.name}`
       const { items } = await world().client.list(ENDPOINT_SLICES, {
         namespace: space().lease.hostNamespace,
         labelSelector,
@@ -288,7 +288,7 @@ function neighbour(world: World, first: Space, controlPlane: ControlPlane): void
       return items.flatMap(({ endpoints }) => endpoints!.map(({ targetRef }) => targetRef!.uid))
     }
     for (const space of [first, second]) {
-      expect(await backends(space)).toEqual([(await space().untilTwin(PODS, 'web')).metadata.uid])
+      expect(await backends(space)).toEqual([(await space().untilHostCopy(PODS, 'web')).metadata.uid])
     }
   })
 
@@ -296,7 +296,7 @@ function neighbour(world: World, first: Space, controlPlane: ControlPlane): void
     await expect(second().apply(service('more'))).rejects.toThrow(/the host refuses this Service.*exceeded quota/)
     await second().apply(pod('more'))
     await second().untilEvent('more', /exceeded quota/)
-    expect(await second().twin(PODS, 'more')).toBeUndefined()
+    expect(await second().hostCopy(PODS, 'more')).toBeUndefined()
   })
 
   it('stops at the limit of its store, and leaves the other guest writable', async () => {

@@ -24,7 +24,7 @@ export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): v
       expect(await space.kubectl(['logs', 'job/migrate'])).toBe('migrated\n')
       expect(await space.exec('deployment/web', 'sh', '-c', 'echo $GREETING')).toBe('hello')
       expect(await space.kubectl(['get', 'pvc/data-db-0', '-o=jsonpath={.status.phase}'])).toBe('Bound')
-      expect((await space.twin(VOLUME_CLAIMS, 'data-db-0'))?.spec.volumeName).toBe(space.name)
+      expect((await space.hostCopy(VOLUME_CLAIMS, 'data-db-0'))?.spec.volumeName).toBe(space.name)
       await space.kubectl(['delete', 'pod/db-0'])
       await expect.poll(() => space.exec('db-0', 'cat', '/data/starts'), POLL).toBe('db-0\ndb-0')
       await space.untilEvent('db-0', /Started: Started container/)
@@ -84,20 +84,20 @@ export function podTests(world: () => VkobeWorld, controlPlane: ControlPlane): v
       const inNamespace = `kubectl() { '${KUBECTL}' --kubeconfig '${own.lease.kubeconfigPath}' -n ${own.name} "$@"; }`
       const env = { IMAGE: 'registry.k8s.io/pause:3.10', REGISTRY_USER: 'ci', REGISTRY_PASSWORD: 'a password' }
       await ok('sh', ['-c', [inNamespace, ...script].join('\n')], { env, timeoutMs: STEP_MS })
-      const { spec } = await own.untilTwin(
+      const { spec } = await own.untilHostCopy(
         PODS,
         await own.kubectl(['get', 'pods', '-o=jsonpath={.items[0].metadata.name}']),
       )
-      const secret = await own.untilTwin(SECRETS, 'registry')
+      const secret = await own.untilHostCopy(SECRETS, 'registry')
       expect(spec).toMatchObject({ imagePullSecrets: [{ name: secret.metadata.name }] })
       expect(secret.type).toBe('kubernetes.io/dockerconfigjson')
       expect(secretText(secret, '.dockerconfigjson')).toContain(btoa('ci:a password'))
     })
 
     it('the budget holds on the host, and the Deployment replaces a pod that the host evicts', async () => {
-      await expect.poll(async () => (await space.twin(DISRUPTION_BUDGETS, 'web'))?.spec.minAvailable, POLL).toBe(1)
+      await expect.poll(async () => (await space.hostCopy(DISRUPTION_BUDGETS, 'web'))?.spec.minAvailable, POLL).toBe(1)
       const { name } = (await webPods(space))[0]!.metadata
-      const { metadata } = await space.untilTwin(PODS, name)
+      const { metadata } = await space.untilHostCopy(PODS, name)
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: metadata.name } }
       await eventually('the host evicts the pod', STEP_MS, () =>
         world().client.raw('POST', `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/eviction`, eviction),

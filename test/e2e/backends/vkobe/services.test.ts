@@ -35,31 +35,31 @@ describe.runIf(needs('kubernetes'))('the Services of a guest with a real API ser
   it("answers a create with the host's cluster IP and node port, also for a generated name", async () => {
     const spec = { type: 'NodePort', ports: PORTS, selector: { app: 'a' } }
     const created = await world.guest.create(SERVICES, { metadata: { namespace: 'default', generateName: 'a-' }, spec })
-    const twin = await world.twin(created.metadata.name)
+    const hostCopy = await world.hostCopy(created.metadata.name)
     expect(created.metadata.name).toMatch(/^a-\w{5}$/)
-    expect(twin?.spec).toMatchObject({
+    expect(hostCopy?.spec).toMatchObject({
       type: 'NodePort',
       clusterIP: created.spec?.clusterIP,
       ports: created.spec?.ports,
     })
   })
 
-  it('refuses a second create as AlreadyExists, and leaves the twin alone', async () => {
+  it('refuses a second create as AlreadyExists, and leaves the host copy alone', async () => {
     await world.create('twice')
     await untilRouted(world, 'twice')
-    const before = await world.twin('twice')
+    const before = await world.hostCopy('twice')
     await expect(world.create('twice', { ports: [{ port: 9 }] })).rejects.toMatchObject({ code: 'AlreadyExists' })
-    expect(await world.twin('twice')).toEqual(before)
+    expect(await world.hostCopy('twice')).toEqual(before)
   })
 
-  it('makes no twin for a dry run, a headless Service or an ExternalName, until that needs an address', async () => {
+  it('makes no host copy for a dry run, a headless Service or an ExternalName, until that needs an address', async () => {
     await world.guest.create(SERVICES, { metadata: ref('dry'), spec: { ports: PORTS } }, { dryRun: true })
     await world.create('bare', { clusterIP: 'None' })
     await world.create('alias', { type: 'ExternalName', externalName: 'example.test' })
-    expect(await Promise.all(['dry', 'bare', 'alias'].map(world.twin))).toEqual([undefined, undefined, undefined])
+    expect(await Promise.all(['dry', 'bare', 'alias'].map(world.hostCopy))).toEqual([undefined, undefined, undefined])
     const body = { spec: { type: 'ClusterIP', externalName: null } }
     const { spec } = await world.guest.patch(SERVICES, ref('alias'), { type: 'merge', body })
-    expect((await world.twin('alias'))?.spec?.clusterIP).toBe(spec?.clusterIP ?? 'an address')
+    expect((await world.hostCopy('alias'))?.spec?.clusterIP).toBe(spec?.clusterIP ?? 'an address')
   })
 
   it("refuses an address that the host has given away, and names the guest's Service", async () => {

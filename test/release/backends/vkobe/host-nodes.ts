@@ -27,7 +27,7 @@ export function hostNodeTests(world: () => VkobeWorld, ownsNodes: boolean): void
 
     it('kobe node rollout drains a node with guest pods, and the Deployment runs elsewhere', async () => {
       const { cluster, client, kobe } = world()
-      await expect.poll(async () => (await space.twin(DISRUPTION_BUDGETS, 'web'))?.spec.minAvailable, POLL).toBe(1)
+      await expect.poll(async () => (await space.hostCopy(DISRUPTION_BUDGETS, 'web'))?.spec.minAvailable, POLL).toBe(1)
       const node = (await servingNodes(space))[0] as string
       const other = WORKERS.find((name) => name !== node)
       await requireRestartGuard(client)
@@ -68,9 +68,9 @@ export function hostNodeTests(world: () => VkobeWorld, ownsNodes: boolean): void
       // Only the node's kubelet can confirm that the old pods have ended.
       await expect.poll(() => webPods(space), POLL).toHaveLength(2)
       await space.kubectl(['delete', 'namespace', space.name])
-      const twins = { namespace: space.lease.hostNamespace, labelSelector: `${NAMESPACE_LABEL}=${space.name}` }
+      const hostCopies = { namespace: space.lease.hostNamespace, labelSelector: `${NAMESPACE_LABEL}=${space.name}` }
       for (const type of [PODS, VOLUME_CLAIMS, DISRUPTION_BUDGETS]) {
-        await expect.poll(async () => (await client.list<KubeObject>(type, twins)).items, POLL).toEqual([])
+        await expect.poll(async () => (await client.list<KubeObject>(type, hostCopies)).items, POLL).toEqual([])
       }
     })
   })

@@ -51,7 +51,7 @@ export async function createGuestNamespace(
   const kubectl: VkobeLease['kubectl'] = (args, options) => lease.kubectl([`-n=${name}`, ...args], options)
   await kubectl(['create', 'namespace', name])
   await eventually('the namespace has its ServiceAccount', STEP_MS, () => kubectl(['get', 'serviceaccount/default']))
-  const twin = <T extends KubeObject>(type: ResourceType<T>, guestName: string) =>
+  const hostCopy = <T extends KubeObject>(type: ResourceType<T>, guestName: string) =>
     getIfPresent(world.client, type, { namespace: lease.hostNamespace, name: hostName(name, guestName) })
   const events = async (about: string): Promise<string> => {
     const { items } = await lease.client.list(EVENTS, {
@@ -61,15 +61,15 @@ export async function createGuestNamespace(
     return items.map(({ reason, message }) => `${reason}: ${message}`).join('\n')
   }
   return {
-    ...{ name, lease, kubectl, twin },
+    ...{ name, lease, kubectl, hostCopy },
     apply(...items: Item[]): Promise<string> {
       const list = { apiVersion: 'v1', kind: 'List', items: items.map((item) => ({ apiVersion: 'v1', ...item })) }
       return kubectl(['apply', '-f', '-'], { input: JSON.stringify(list) })
     },
     ready: (...pods: string[]) => kubectl(['wait', '--for=condition=Ready', '--timeout=5m', 'pod', ...pods]),
     exec: async (podName: string, ...command: string[]) => (await kubectl(['exec', podName, '--', ...command])).trim(),
-    untilTwin: <T extends KubeObject>(type: ResourceType<T>, guestName: string): Promise<T> =>
-      eventually(`the host has ${type.kind} ${guestName}`, STEP_MS, () => twin(type, guestName)),
+    untilHostCopy: <T extends KubeObject>(type: ResourceType<T>, guestName: string): Promise<T> =>
+      eventually(`the host has ${type.kind} ${guestName}`, STEP_MS, () => hostCopy(type, guestName)),
     untilEvent: (about: string, text: RegExp) => expect.poll(() => events(about), POLL).toMatch(text),
     remove: () => kubectl(['delete', 'namespace', name, '--wait=false', '--ignore-not-found']),
   }

@@ -8,7 +8,7 @@ import { backoffMs } from '../../../../base/backoff.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { hostNameOf } from '../../../../core/sync/names.ts'
 import { planAdmission } from '../../../../core/sync/services/admission.ts'
-import { needsAddress, withAllocations } from '../../../../core/sync/services/twin.ts'
+import { needsAddress, withAllocations } from '../../../../core/sync/services/host-copy.ts'
 import { deleteExact } from '../../../../kube/delete-exact.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { getIfPresent } from '../../../../kube/get-if-present.ts'
@@ -45,7 +45,7 @@ export async function serveReview(frame: Frame, incoming: IncomingMessage, outgo
 }
 
 async function review(frame: Frame, { operation, namespace, object, dryRun }: AdmissionRequest): Promise<object> {
-  // The API server generates a name only after admission, but the twin's name follows from it.
+  // The API server generates a name only after admission, but the host copy's name follows from it.
   const name = object.metadata.name || generatedName(object.metadata.generateName)
   if (dryRun || name === undefined || !needsAddress(object.spec)) return { allowed: true }
   const service = { ...object, metadata: { ...object.metadata, namespace, name } }
@@ -69,25 +69,25 @@ async function allocate(
 ): Promise<ServiceSpec | undefined> {
   const { namespace = '', name = '' } = service.metadata
   const { client } = frame.host
-  const twinRef = { namespace: frame.place.namespace, name: hostNameOf(service) }
+  const hostCopyRef = { namespace: frame.place.namespace, name: hostNameOf(service) }
   const [guest, host] = await Promise.all([
     readFromGuest(frame, SERVICES, { namespace, name }),
-    getIfPresent(client, SERVICES, twinRef),
+    getIfPresent(client, SERVICES, hostCopyRef),
   ])
   const admission = planAdmission(operation, service, { guest, host }, frame)
   if (admission.kind === 'Unchanged') return undefined
   if (admission.kind === 'Allocated') return admission.allocated
-  if (admission.leftover) await deleteExact(client, SERVICES, twinRef, admission.leftover.metadata.uid)
-  const twin = await createTwin(frame, admission.twin)
-  frame.host.cache(SERVICES).record(twin)
-  return twin.spec
+  if (admission.leftover) await deleteExact(client, SERVICES, hostCopyRef, admission.leftover.metadata.uid)
+  const hostCopy = await createHostCopy(frame, admission.hostCopy)
+  frame.host.cache(SERVICES).record(hostCopy)
+  return hostCopy.spec
 }
 
 /** The host counts each create in the status of the namespace's quota, and returns a conflict if others keep writing that. kubectl and Helm do not retry. */
-async function createTwin({ host, clock }: Frame, twin: Draft<Service>): Promise<Service> {
+async function createHostCopy({ host, clock }: Frame, hostCopy: Draft<Service>): Promise<Service> {
   for (let attempt = 1; ; attempt++) {
     try {
-      return await host.client.create(SERVICES, twin, FIELD_MANAGER)
+      return await host.client.create(SERVICES, hostCopy, FIELD_MANAGER)
     } catch (error) {
       if (attempt === MAX_ATTEMPTS || !isKubeError(error, 'Conflict')) throw error
       await clock.after(backoffMs(attempt, CONFLICT_BACKOFF))

@@ -1,6 +1,6 @@
 /** The planners of everything but pods. */
 import { describe, expect, test } from 'vitest'
-import { actionLines, guestPod, PLACE, SETTINGS, twinMeta } from '../../../test/support/fixtures/sync.ts'
+import { actionLines, guestPod, hostCopyMeta, PLACE, SETTINGS } from '../../../test/support/fixtures/sync.ts'
 import { meta, node } from '../../../test/support/fixtures/workloads.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -24,9 +24,9 @@ describe('a Secret', () => {
     ['kubernetes.io/dockerconfigjson', 'kubernetes.io/dockerconfigjson'],
   ])('of type %s has type %s on the host, and none of its annotations', (type, expected) => {
     const guest = { metadata: meta('s', { annotations: { 'kubernetes.io/service-account.name': 'default' } }), type }
-    const twin = created({ actions: planReference(SECRETS, { guest, host: undefined }, PLACE) })
-    expect(twin.type).toBe(expected)
-    expect(JSON.stringify(twin.metadata)).not.toContain('service-account')
+    const hostCopy = created({ actions: planReference(SECRETS, { guest, host: undefined }, PLACE) })
+    expect(hostCopy.type).toBe(expected)
+    expect(JSON.stringify(hostCopy.metadata)).not.toContain('service-account')
   })
 })
 
@@ -44,11 +44,11 @@ describe('a node', () => {
       spec: { taints, providerID: 'id' },
     })
     const conditions = [{ type: 'Ready', status: 'True', lastHeartbeatTime: 'now' }]
-    const twin = created(plan(undefined, { ...host, status: { conditions, nodeInfo: { bootID: 'boot' } } }))
-    expect(twin.spec).toEqual({ taints: [taints[1]] })
-    expect(twin.metadata.labels).toMatchObject({ pool: 'guests' })
-    expect(JSON.stringify(twin)).not.toMatch(/cost|annotations|Heartbeat|boot/)
-    expect(twin.status.addresses).toEqual([{ type: 'InternalDNS', address: 'localhost' }])
+    const hostCopy = created(plan(undefined, { ...host, status: { conditions, nodeInfo: { bootID: 'boot' } } }))
+    expect(hostCopy.spec).toEqual({ taints: [taints[1]] })
+    expect(hostCopy.metadata.labels).toMatchObject({ pool: 'guests' })
+    expect(JSON.stringify(hostCopy)).not.toMatch(/cost|annotations|Heartbeat|boot/)
+    expect(hostCopy.status.addresses).toEqual([{ type: 'InternalDNS', address: 'localhost' }])
   })
 
   test('says that a cordon of the guest is undone, but not that the host has ended its own', () => {
@@ -112,7 +112,7 @@ describe('a claim', () => {
 
   test('warns of a stand-in that is set to Retain, and sets it back', () => {
     const guest = claim()
-    const host = { metadata: twinMeta(guest), spec: {}, status: { phase: 'Bound' } }
+    const host = { metadata: hostCopyMeta(guest), spec: {}, status: { phase: 'Bound' } }
     const bound = { guest, host, classes: [], place: PLACE }
     const standIn = created(planClaim({ ...bound, standIns: [] }))
     expect(planClaim({ ...bound, standIns: [standIn] }).notes).toEqual([])
@@ -136,11 +136,13 @@ describe('a claim', () => {
 test("a StorageClass is shown without its parameters, and the pool's first is the default", () => {
   const host = { metadata: meta('fast'), provisioner: 'csi', parameters: { key: 'secret' } }
   expect(allowedClasses({}, [host])).toEqual([])
-  const twin = created(
+  const hostCopy = created(
     planStorageClass({ guest: undefined, host }, allowedClasses({ storageClasses: ['fast'] }, [host])),
   )
-  expect(twin).toMatchObject({ metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } } })
-  expect(twin).not.toHaveProperty('parameters')
+  expect(hostCopy).toMatchObject({
+    metadata: { annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
+  })
+  expect(hostCopy).not.toHaveProperty('parameters')
 })
 
 describe('a budget', () => {

@@ -1,4 +1,4 @@
-/** The controllers that keep the twins of Services, and those of EndpointSlices that users write. */
+/** The controllers that keep the host copies of Services, and those of EndpointSlices that users write. */
 
 import { SERVICES, type Service } from '../../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, serviceNameOf } from '../../../../api/builtin/networking.ts'
@@ -20,8 +20,8 @@ const ADDRESS_RELEASE_MS = 1000
 export function createServiceController(frame: Frame): Controller {
   const refusedAt = new Map<string, number>()
 
-  /** If the host keeps refusing the guest's cluster IP, the twin takes any, and the next pass gives that to the guest. */
-  async function createTwin(create: Extract<Action, { kind: 'Create' }>): Promise<void> {
+  /** If the host keeps refusing the guest's cluster IP, the host copy takes any, and the next pass gives that to the guest. */
+  async function createHostCopy(create: Extract<Action, { kind: 'Create' }>): Promise<void> {
     const { name = '' } = create.object.metadata
     const since = refusedAt.get(name) ?? frame.clock.monotonic()
     refusedAt.delete(name)
@@ -40,15 +40,15 @@ export function createServiceController(frame: Frame): Controller {
   return createPairController(frame, {
     type: SERVICES,
     plan: (pair) => planService(pair, frame, frame.clock.now()),
-    execute: (actions) => (actions[0]?.kind === 'Create' ? createTwin(actions[0]) : execute(frame, actions)),
+    execute: (actions) => (actions[0]?.kind === 'Create' ? createHostCopy(actions[0]) : execute(frame, actions)),
   })
 }
 
 const isAddressRefused = (error: unknown): error is KubeError =>
   isKubeError(error, 'Invalid') && (error.details.causes ?? []).some(({ field }) => field?.startsWith('spec.clusterIP'))
 
-function withAnyAddress({ spec: { clusterIP: _, ...spec } = {}, ...twin }: Draft<Service>): Draft<Service> {
-  return { ...twin, spec }
+function withAnyAddress({ spec: { clusterIP: _, ...spec } = {}, ...hostCopy }: Draft<Service>): Draft<Service> {
+  return { ...hostCopy, spec }
 }
 
 export function createSliceController(frame: Frame): Controller {

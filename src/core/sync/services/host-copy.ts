@@ -20,8 +20,8 @@ export const needsAddress = ({ type, clusterIP, clusterIPs }: ServiceSpec = {}):
 
 export const hasSelector = ({ selector = {} }: ServiceSpec = {}): boolean => Object.keys(selector).length > 0
 
-/** The fields of the twin's spec that the guest decides. Those that must be absent are undefined. */
-export function twinSpec({ metadata, spec = {} }: Draft<Service>, { settings }: ServiceContext): ServiceSpec {
+/** The fields of the host copy's spec that the guest decides. Those that must be absent are undefined. */
+export function hostCopySpec({ metadata, spec = {} }: Draft<Service>, { settings }: ServiceContext): ServiceSpec {
   const type = hostType(spec, settings)
   const isBalanced = type === 'LoadBalancer'
   const { serviceTypes = [], loadBalancerNodePorts = false } = settings.policy
@@ -50,8 +50,8 @@ export function twinSpec({ metadata, spec = {} }: Draft<Service>, { settings }: 
   } as ServiceSpec
 }
 
-/** `stale` names the annotations that the twin must not have: some controllers would give it a load balancer for them alone. */
-export function twinMetadata(guest: Draft<Service>, { place, settings }: ServiceContext) {
+/** `stale` names the annotations that the host copy must not have: some controllers would give it a load balancer for them alone. */
+export function hostCopyMetadata(guest: Draft<Service>, { place, settings }: ServiceContext) {
   const own = hostMetadata(guest, place)
   const { loadBalancerAnnotations: pools = {} } = settings.policy
   if (hostType(guest.spec ?? {}, settings) !== 'LoadBalancer') return { metadata: own, stale: Object.keys(pools) }
@@ -59,10 +59,10 @@ export function twinMetadata(guest: Draft<Service>, { place, settings }: Service
 }
 
 /** Asks for the guest's cluster IP, if it has one. */
-export function newTwin(guest: Draft<Service>, context: ServiceContext): Draft<Service> {
+export function newHostCopy(guest: Draft<Service>, context: ServiceContext): Draft<Service> {
   const clusterIP = guest.spec?.clusterIP || guest.spec?.clusterIPs?.[0]
-  const spec = { ...twinSpec(guest, context), ...(clusterIP && { clusterIP }) }
-  return { metadata: twinMetadata(guest, context).metadata, spec }
+  const spec = { ...hostCopySpec(guest, context), ...(clusterIP && { clusterIP }) }
+  return { metadata: hostCopyMetadata(guest, context).metadata, spec }
 }
 
 /** Gives a guest's spec the cluster IP and the node ports that the host has allocated. */
@@ -83,8 +83,8 @@ function hostType(spec: ServiceSpec, { policy }: ServiceContext['settings']): st
   return (hasSelector(spec) && policy.serviceTypes?.find((type) => type === spec.type)) || 'ClusterIP'
 }
 
-/** Names what the twin lacks. */
-export function twinNotes(spec: ServiceSpec, { settings }: ServiceContext): Note[] {
+/** Names what the host copy lacks. */
+export function hostCopyNotes(spec: ServiceSpec, { settings }: ServiceContext): Note[] {
   const notes: Note[] = []
   const { type = 'ClusterIP' } = spec
   if (type !== hostType(spec, settings)) {
