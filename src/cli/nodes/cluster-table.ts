@@ -123,7 +123,8 @@ const nodeRow = ({
   name,
   group,
   machine,
-  ready === undefined ? '-' : ready ? 'yes' : 'no',
+  // Kubernetes reports the Node of a stopped machine as Ready for up to a minute.
+  ready === undefined ? '-' : ready && machine !== 'Stopped' ? 'yes' : 'no',
   cordon === 'none' ? '-' : cordon,
   step ?? '-',
   outOfDate.concat(restartRequired === undefined ? [] : `restart required: ${restartRequired}`).join('; ') || '-',

@@ -31,14 +31,16 @@ export async function previewOrRun(
 /** The plan tells whether a drain is forced, because `drain.onTimeout` of the cluster forces it without any option. */
 export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: Forcing): Promise<void> {
   const harm = describeForcing(plan)
-  if (harm !== undefined) await askBeforeHarm(context, input, harm)
+  if (harm === undefined) return
+  const wasAsked = await askBeforeHarm(context, input, harm)
+  if (!wasAsked && context.format !== 'json') context.output.note(`warning: ${harm}`)
 }
 
 type Forcing = { readonly cluster: string; readonly forcesDrainAfter?: string | undefined }
 
 const describeForcing = ({ cluster, forcesDrainAfter }: Forcing): string | undefined =>
   forcesDrainAfter &&
-  `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets.`
+  `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets, and even if no controller recreates them.`
 
 /** Returns the printed warnings. A refusal is reported by the operation itself, since the plan may already be out of date. */
 export function announcePlan(

@@ -34,6 +34,12 @@ test('a dry run says that its drain would delete pods despite their budgets', as
   expect(stderr).toContain('after 5m of its drain will be deleted')
 })
 
+test('without a terminal, a forced drain is announced before it starts', async () => {
+  bench.answers['POST /v1/clusters/demo/plan'] = FORCED
+  const { stderr } = await bench.kobe('node', 'rollout', 'demo', '--restart', '--no-wait')
+  expect(stderr).toMatch(/warning: Pods .* after 5m of its drain will be deleted/s)
+})
+
 describe.each([
   'cluster stop demo',
   'node rotate demo --force-drain-after 5m',

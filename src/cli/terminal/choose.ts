@@ -42,9 +42,10 @@ export const YES_OPTION: OptionDefinition = { flags: '-y, --yes', description: '
 export const isAttended = ({ ask, env, format }: CommandContext): boolean =>
   ask !== undefined && !env.isCi && format !== 'json' && format !== 'yaml'
 
-/** Asks before something that takes workloads down, unless `--yes` was given. A script goes ahead without a question. */
-export async function askBeforeHarm(context: CommandContext, input: CommandInput, harm: string): Promise<void> {
-  if (input.options['yes'] === true || !isAttended(context)) return
+/** Asks before something that takes workloads down, unless `--yes` was given. A script goes ahead. Returns true if it has asked. */
+export async function askBeforeHarm(context: CommandContext, input: CommandInput, harm: string): Promise<boolean> {
+  if (input.options['yes'] === true || !isAttended(context)) return false
   context.output.note(folded(harm, textColumns(context.format), 0))
   await requireYes(context, 'Continue?')
+  return true
 }

@@ -112,6 +112,15 @@ describe('a table that is too wide for its terminal', () => {
     )
   })
 
+  test('loses a column of dashes, and wraps its last column, before it becomes lists', () => {
+    const row = ['control-plane-1', 'control', 'Running', 'yes', 'by Kobe', '-', 'offering small, wanted large']
+    expect(renderTable(['NODE', 'GROUP', 'MACHINE', 'READY', 'CORDON', 'STEP', 'OUTDATED'], [row], undefined, 70)).toBe(
+      'NODE             GROUP    MACHINE  READY  CORDON   OUTDATED\n' +
+        'control-plane-1  control  Running  yes    by Kobe  offering small,\n' +
+        `${' '.repeat(51)}wanted large\n`,
+    )
+  })
+
   test('lists its cells if none can go', () => {
     expect(render('a-long-name', 'Healthy', ...'1234567')).toMatch(/^POOL +a-long-name\nPHASE +Healthy\n.*QUEUE +7\n$/s)
   })

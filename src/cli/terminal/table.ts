@@ -5,6 +5,8 @@ import { printable } from './printable.ts'
 
 /** Text gets at least this much room beside a label or the other columns of a table. */
 export const MIN_COLUMNS = 30
+/** The last column may be this narrow if the table would otherwise become lists, which take several times as many lines. */
+const NARROW_COLUMNS = 16
 
 type Cells = readonly string[]
 type Paint = (cell: string, row: number) => string
@@ -16,14 +18,14 @@ const startOfLast = (widths: readonly number[], gap: number): number =>
   widths.slice(0, -1).reduce((sum, width) => sum + width + gap, 0)
 
 /** The last column may wrap, so it needs only some room. */
-function fits(lines: readonly Cells[], gap: number, columns: number): boolean {
+function fits(lines: readonly Cells[], gap: number, columns: number, room = MIN_COLUMNS): boolean {
   const widths = widthsOf(lines)
-  return startOfLast(widths, gap) + Math.min(widths.at(-1) ?? 0, MIN_COLUMNS) <= columns
+  return startOfLast(widths, gap) + Math.min(widths.at(-1) ?? 0, room) <= columns
 }
 
 /**
- * Pads each column but the last to its widest cell. A table that is too wide first loses its columns of zeros, from the right, and then
- * gets narrower gaps. If that is not enough, each row becomes a list of its cells.
+ * Pads each column but the last to its widest cell. A table that is too wide first loses its columns of zeros or dashes, from the right,
+ * and then gets narrower gaps. If that is not enough, each row becomes a list of its cells.
  */
 export function renderTable(
   header: Cells,
@@ -34,9 +36,11 @@ export function renderTable(
   const all = [header, ...rows].map((line) => line.map(printable))
   let lines = all
   for (let column = header.length - 1; column > 0 && !fits(lines, 3, columns); column--)
-    if (rows.every((row) => row[column] === '0')) lines = lines.map((line) => line.toSpliced(column, 1))
-  const gap = [3, 2].find((one) => fits(lines, one, columns))
-  return `${(gap === undefined ? asLists(all, columns) : aligned(lines, gap, paint, columns)).join('\n')}\n`
+    if (rows.every((row) => row[column] === '0' || row[column] === '-'))
+      lines = lines.map((line) => line.toSpliced(column, 1))
+  const gap = fits(lines, 3, columns) ? 3 : 2
+  const isTable = fits(lines, gap, columns, NARROW_COLUMNS)
+  return `${(isTable ? aligned(lines, gap, paint, columns) : asLists(all, columns)).join('\n')}\n`
 }
 
 function aligned(lines: readonly Cells[], gap: number, paint: Paint, columns: number): string[] {

@@ -89,6 +89,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
 
 /** One such pod ends a drain before any eviction, so the other pods are not at fault. */
 const REFUSALS: ReadonlySet<BlockCause> = new Set(['Unmanaged', 'EmptyDir'])
+const FORCED_ADVICE = 'move it now, because the forced drain deletes it when its time is over'
 /** For other causes, the server's answer would only repeat the sentence. */
 const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
   'WebhookDenied',
@@ -100,14 +101,15 @@ const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
 ])
 
 /** Returns the causes that are worth naming, the most serious first. */
-export function explainBlockers(blockers: readonly Blocker[], { driver }: DrainPolicy): ExplainedCause[] {
+export function explainBlockers(blockers: readonly Blocker[], { driver, onTimeout }: DrainPolicy): ExplainedCause[] {
   const named = [
     blockers.filter(({ cause }) => REFUSALS.has(cause)),
     blockers.filter(({ cause }) => cause !== 'NotTried'),
   ].find(({ length }) => length > 0)
   return (named ?? blockers)
     .toSorted((a, b) => rankOfCause(a.cause) - rankOfCause(b.cause))
-    .map(({ cause: reason, pods: objects, budgets, advice, lastAnswer }) => {
+    .map(({ cause: reason, pods: objects, budgets, advice: usual, lastAnswer }) => {
+      const advice = onTimeout === 'Force' && REFUSALS.has(reason) ? FORCED_ADVICE : usual
       const isUnexplained = WITH_ANSWER.has(reason) || (reason === 'BudgetExhausted' && budgets.length === 0)
       const answer = isUnexplained && lastAnswer ? ` (last answer: ${lastAnswer})` : ''
       return { reason, objects, message: describeDrainCause({ reason, objects, budgets, advice }, driver) + answer }

@@ -25,7 +25,7 @@ test("a member's budget is explained by its lease, and other budgets as before",
   const lease = aLease({ phase: 'Bound', binding: aBinding(member), expiresAt: '2026-03-01T12:00:00Z' })
   expect(messages([aLease({ name: 'other' }), lease])).toEqual([
     `budget default/server allows no eviction of default/server: it protects the pool member ${name} for lease lease-1 of alice, which expires at 2026-03-01T12:00:00Z: wait for that, or have the lease released`,
-    'budget default/web never allows an eviction of default/web: raise the replicas or relax it, or let the Deployment start its new pod first',
+    'budget default/web never allows an eviction of default/web: raise the replicas or relax it, or annotate the Deployment with kobe.kunobi.ninja/start-first=true',
   ])
 })
 

@@ -133,6 +133,12 @@ describe('what ends a drain early, and what does not', () => {
     })
   })
 
+  test('a forced drain says that it will delete a pod without a controller', () => {
+    const observed = observe({ pods: [pod('b', 'unmanaged')] })
+    const plan = planDrain({ ...observed, policy: { ...observed.policy, onTimeout: 'Force' } }, 0)
+    expect(plan.message).toMatch(/default\/b: move it now, because the forced drain deletes it when its time is over$/)
+  })
+
   test('DaemonSets that cannot be read block their pods rather than let them be evicted', () => {
     const plan = planDrain(observe({ pods: [pod('a', 'daemon')], daemonSets: undefined }), 0)
     expect(plan).toMatchObject({ outcome: 'Failed', blockers: [{ cause: 'DaemonSetUnknown' }] })

@@ -8,6 +8,7 @@ import { causesOf, isFailure } from '../../api/pod-causes.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { someOf } from '../../base/some-of.ts'
 import { atOnce, mapInSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
@@ -213,7 +214,9 @@ function budgetAdvice(budget: DisruptionBudget, pod: TrimmedPod, input: PreviewC
   if (budgetState(budget) === 'never')
     return (
       zeroBudgetAdvice(budget) +
-      (controllerOf(pod)?.kind === 'ReplicaSet' ? ', or let the Deployment start its new pod first' : '')
+      (controllerOf(pod)?.kind === 'ReplicaSet'
+        ? `, or annotate the Deployment with ${Annotation.startFirst}=true`
+        : '')
     )
   const unready = input.unready.get(budget) ?? []
   return `its pods are not all healthy${unready.length === 0 ? '' : `, so repair ${someOf(unready)}`}`

@@ -1,6 +1,7 @@
 /** A selection that matches nothing is probably a typo, and must not end as a successful rollout. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { closest } from '../../../base/closest.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Problem } from '../state/problem.ts'
 import { missingData, named } from '../state/problem.ts'
@@ -36,7 +37,13 @@ function mismatch(observed: NodesObserved): string | undefined {
   const name = selector.names?.find((one) => !known.has(one))
   if (name !== undefined) {
     if (ungrouped.includes(name)) return `node ${name} belongs to no node group`
-    return `there is no node ${name}; the cluster has ${named(members) || 'none'}`
+    // The message has room for only a few names, so the one that was probably meant comes first.
+    const meant = closest(
+      name,
+      members.map((member) => member.name),
+    )
+    const listed = members.toSorted((a, b) => Number(b.name === meant) - Number(a.name === meant))
+    return `there is no node ${name}; the cluster has ${named(listed) || 'none'}`
   }
   const zones = new Set(members.flatMap(({ zone }) => zone ?? []))
   const zone = selector.zones?.find((one) => !zones.has(one))
