@@ -56,10 +56,12 @@ var UserError = class extends Error {
 	why;
 	fix;
 	exitCode;
+	code;
 	constructor(message, options = {}) {
 		super(message, options.cause === void 0 ? void 0 : { cause: options.cause });
 		this.why = options.why;
 		this.fix = options.fix;
+		this.code = options.code;
 		this.exitCode = options.exitCode ?? EXIT.failure;
 	}
 };

@@ -103,7 +103,7 @@ interface Command {
 }
 
 /** Each command is followed by its subcommands. */
-async function loadCommands(entries: readonly CommandEntry[], parent: string): Promise<Command[]> {
+export async function loadCommands(entries: readonly CommandEntry[], parent: string): Promise<Command[]> {
   const trees = entries.map(async ({ name, summary, load }) => {
     const definition = await load()
     const path = `${parent} ${name}`

@@ -13,6 +13,7 @@ import { builtinTypes } from './builtin-types.ts'
 import { catalogFiles } from './catalog-files.ts'
 import { chartTemplates } from './chart-templates.ts'
 import { chartValuesSchema } from './chart-values-schema.ts'
+import { cliOptionTypes } from './cli-option-types.ts'
 import { cliReference } from './cli-reference.ts'
 import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
@@ -41,6 +42,7 @@ const GENERATORS: readonly Generator[] = [
   clientApi,
   apiReference,
   catalogFiles,
+  cliOptionTypes,
   cliReference,
   metricsReference,
   reasonsReference,

@@ -1,7 +1,9 @@
 /** A command is data: help, parsing, completion and the reference come from it; its `run` is thin. */
+
 import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
+import type { OptionValues } from './generated/option-values.ts'
 import type { EndingSignal } from './interrupt.ts'
 import type { Output, OutputFormat, Sink } from './terminal/output.ts'
 import { usageError } from './user-error.ts'
@@ -65,13 +67,17 @@ export interface OptionDefinition {
   readonly complete?: ValueKind
 }
 
-type OptionValue = string | boolean | readonly string[] | undefined
+/** The name of an option in camel case, such as `waitTimeout`. After you add an option, `npm run fix` adds its name. */
+export type OptionName = keyof OptionValues
+type NameOf<Value> = { [Name in OptionName]: Value extends OptionValues[Name] ? Name : never }[OptionName]
+export type StringOptionName = NameOf<string>
+export type ListOptionName = NameOf<readonly string[]>
 
 export interface CommandInput {
   readonly args: readonly (string | undefined)[]
   /** Values of an argument with `rest`. */
   readonly rest: readonly string[]
-  readonly options: Readonly<Record<string, OptionValue>>
+  readonly options: OptionValues
 }
 
 export interface CommandContext {
@@ -101,20 +107,24 @@ export function defineCommand(definition: CommandDefinition): CommandDefinition 
   return definition
 }
 
+/** Returns the first of the named options that was given. */
+export const firstGiven = ({ options }: CommandInput, names: readonly OptionName[]): OptionName | undefined =>
+  names.find((name) => options[name] !== undefined)
+
 /** A string option, or undefined when it was not given. */
-export function stringOption(input: CommandInput, name: string): string | undefined {
+export function stringOption(input: CommandInput, name: StringOptionName): string | undefined {
   const value = input.options[name]
   return typeof value === 'string' ? value : undefined
 }
 
 /** The values of a repeatable option. */
-export function listOption(input: CommandInput, name: string): readonly string[] {
+export function listOption(input: CommandInput, name: ListOptionName): readonly string[] {
   const value = input.options[name]
   return Array.isArray(value) ? value : []
 }
 
 /** Like `listOption`, but undefined if the option was not given. */
-export function givenList(input: CommandInput, name: string): string[] | undefined {
+export function givenList(input: CommandInput, name: ListOptionName): string[] | undefined {
   const values = listOption(input, name)
   return values.length === 0 ? undefined : [...values]
 }
@@ -122,7 +132,7 @@ export function givenList(input: CommandInput, name: string): string[] | undefin
 /** Parses a repeatable `name=value` option. `invalid` returns the error for a value without a name. */
 export function pairsOption(
   input: CommandInput,
-  name: string,
+  name: ListOptionName,
   invalid: (text: string) => Error,
 ): Record<string, string> | undefined {
   const pairs = givenList(input, name)?.map((text) => {
@@ -143,7 +153,7 @@ export const parseTypedDuration = (text = ''): number | undefined =>
   parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
 
 /** Parses a duration such as `1h30m`, `1.5h` or `30min` into milliseconds; undefined if the option was not given. */
-export function durationOption(input: CommandInput, name: string): number | undefined {
+export function durationOption(input: CommandInput, name: StringOptionName): number | undefined {
   const text = stringOption(input, name)
   if (text === undefined) return undefined
   const ms = parseTypedDuration(text)
@@ -155,7 +165,7 @@ export function durationOption(input: CommandInput, name: string): number | unde
 }
 
 /** Returns a duration option in whole hours, minutes and seconds, which servers of every release read. */
-export function durationText(input: CommandInput, name: string): string | undefined {
+export function durationText(input: CommandInput, name: StringOptionName): string | undefined {
   const ms = durationOption(input, name)
   const text = stringOption(input, name) ?? ''
   if (ms === undefined) return undefined

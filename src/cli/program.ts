@@ -27,7 +27,7 @@ export async function runCli(io: CliIo): Promise<number> {
     const program = createProgram(io, async (command, definition, input) => {
       const running = definition.run?.(createContext(command, io), input)
       // Only a command that does nothing but print ends with its reader. Others may hold a lease or a node.
-      const follows = definition.options?.some(({ flags }) => flags.endsWith('--follow')) && input.options['follow']
+      const follows = definition.options?.some(({ flags }) => flags.endsWith('--follow')) && input.options.follow
       const unread = follows && io.stdoutClosed !== undefined ? [io.stdoutClosed] : []
       exitCode = (await Promise.race([running, ...unread])) ?? EXIT.ok
     })

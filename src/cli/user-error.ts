@@ -50,12 +50,16 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   143: 'terminated (SIGTERM)',
 }
 
+/** `UnfinishedRun`: the fix tells how to continue, repeat or give up a run of `kobe node maintain` or `kobe node retire`. */
+type UserErrorCode = 'UnfinishedRun'
+
 interface UserErrorOptions {
   /** The cause, if the message does not make it obvious. */
   readonly why?: string | undefined
   /** What to do about it. */
   readonly fix?: string | undefined
   readonly exitCode?: ExitCode
+  readonly code?: UserErrorCode | undefined
   readonly cause?: unknown
 }
 
@@ -64,11 +68,13 @@ export class UserError extends Error {
   readonly why: string | undefined
   readonly fix: string | undefined
   readonly exitCode: ExitCode
+  readonly code: UserErrorCode | undefined
 
   constructor(message: string, options: UserErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.why = options.why
     this.fix = options.fix
+    this.code = options.code
     this.exitCode = options.exitCode ?? EXIT.failure
   }
 }

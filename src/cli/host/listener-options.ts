@@ -29,7 +29,7 @@ export const LISTENER_OPTIONS: readonly OptionDefinition[] = [
 ]
 
 export function listenerOptions({ cwd, output }: CommandContext, input: CommandInput): ListenerOptions {
-  const [tlsCert, tlsKey, tlsCa] = ['tlsCert', 'tlsKey', 'tlsCa'].map((name) => {
+  const [tlsCert, tlsKey, tlsCa] = (['tlsCert', 'tlsKey', 'tlsCa'] as const).map((name) => {
     const path = stringOption(input, name)
     return path === undefined ? undefined : resolve(cwd, path)
   })
@@ -40,7 +40,7 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   if (publicUrl?.startsWith('http:'))
     output.note('kobe: kubectl sends no token to an http:// server; use https:// in --public-url')
   const listen = stringOption(input, 'listen') ?? '127.0.0.1'
-  const metricsAuth = input.options['metricsAuth'] === true || undefined
+  const metricsAuth = input.options.metricsAuth === true || undefined
   return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
 }
 

@@ -55,11 +55,11 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
     ttl: durationText(input, 'ttl'),
     name: aliasOption(input),
     from: stringOption(input, 'from'),
-    fresh: input.options['fresh'] === true,
-    waitForQuota: input.options['waitForQuota'] === true,
-    verified: input.options['verified'] === true,
+    fresh: input.options.fresh === true,
+    waitForQuota: input.options.waitForQuota === true,
+    verified: input.options.verified === true,
     // Undefined leaves the decision to the pool.
-    diagnostics: input.options['diagnostics'] === true ? true : undefined,
+    diagnostics: input.options.diagnostics === true ? true : undefined,
     ...(metadata === undefined ? {} : { metadata }),
   }
 }
@@ -80,7 +80,7 @@ export async function fileOption(
   if (other !== undefined) throw usageError(`--from-file cannot be combined with --${other}`, 'remove one of them')
   const { openClusterFile, readClusterFile } = await import('../../client/cluster-file.ts')
   const file = await readClusterFile(resolve(cwd, path))
-  const isFresh = input.options['fresh'] === true
+  const isFresh = input.options.fresh === true
   return async (lease, api) => {
     const { pool_spec_hash: current, profile } = await api.call('getLease', { params: { id: lease.id } }, { signal })
     const doubt = whyNotCurrent(file.specHash, current, `the current template of pool ${profile}`)

@@ -4,7 +4,15 @@ import { resolve } from 'node:path'
 import { DEFAULT_KUBERNETES, exactKubernetes, KUBERNETES_FORMS, MAX_REAL_NODES } from '../../api/kubernetes-versions.ts'
 import { DECLARATION_PATTERNS } from '../../api/simulation-report.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type CommandContext, type CommandInput, flagOf, listOption, stringOption } from '../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  firstGiven,
+  flagOf,
+  listOption,
+  type OptionName,
+  stringOption,
+} from '../define-command.ts'
 import { usageError } from '../user-error.ts'
 import type { CheckChoice, PoolChoice } from './seed.ts'
 import type {} from './up-options.ts'
@@ -82,14 +90,14 @@ function upstreamChoice(input: CommandInput): Pick<PoolChoice, 'kubernetes' | 'n
 export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolChoice {
   const file = stringOption(input, 'poolFile')
   const upstream = upstreamChoice(input)
-  const real = ['kubernetes', 'containers'].find((name) => input.options[name] !== undefined)
+  const real = firstGiven(input, ['kubernetes', 'containers'])
   const checks: CheckChoice = omitUndefined({
     assumePresent: declarations(input, 'assumePresent'),
     assumeReady: declarations(input, 'assumeReady'),
-    declaredOnly: input.options['declaredOnly'] === true || undefined,
-    failOnReferences: input.options['failOnReferences'] === true || undefined,
+    declaredOnly: input.options.declaredOnly === true || undefined,
+    failOnReferences: input.options.failOnReferences === true || undefined,
   })
-  const simulated = ['strict', 'fromFile', ...Object.keys(checks)].find((name) => input.options[name] !== undefined)
+  const simulated = firstGiven(input, ['strict', 'fromFile', ...(Object.keys(checks) as OptionName[])])
   if (real && simulated !== undefined)
     throw usageError(
       `${flagOf(real)} and ${flagOf(simulated)} cannot be used together`,
@@ -99,7 +107,7 @@ export function poolChoice({ cwd }: CommandContext, input: CommandInput): PoolCh
     ...upstream,
     ...(real && { containers: true }),
     ...(file !== undefined && { poolFile: resolve(cwd, file) }),
-    ...((input.options['strict'] === true || checks.failOnReferences) && { strict: true }),
+    ...((input.options.strict === true || checks.failOnReferences) && { strict: true }),
     ...(Object.keys(checks).length > 0 && { checks }),
   }
 }

@@ -7,6 +7,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { API_VERSION, BOOTSTRAP_CONFIGS, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
+import { memberMessageKind } from '../../backends/embedded/member-messages.ts'
 import type { KobeError } from '../../client/errors.ts'
 import { type FieldPath, mappingAt, type ParsedFile, readUserFile } from '../../client/user-file.ts'
 import { whyTemplateUnknown } from '../../core/lease/current-template.ts'
@@ -63,7 +64,8 @@ export async function readPoolFile(path: string, placement: Placement): Promise<
       const why = failureOf(stored)
       if (why === undefined) return undefined
       // The mirror or the engine may be at fault, and the cause has its own advice.
-      if (/Kubernetes \S+ is not available|its container ended/.test(why))
+      const kind = memberMessageKind(why)
+      if (kind === 'VersionUnavailable' || kind === 'ContainerEnded')
         return new UserError('the cluster did not start', { why })
       const { message } = source.mistake(fieldNamedIn(why, stored), 'does not work')
       return new UserError(message, { why, fix: 'correct the file, and run the command again' })

@@ -38,10 +38,10 @@ export interface Following {
 }
 
 export function followingOf(input: CommandInput): Following {
-  const wait = input.options['wait'] !== false
+  const wait = input.options.wait !== false
   const timeoutMs = durationOption(input, 'timeout')
-  const exitOnFreeze = input.options['exitOnFreeze'] === true
-  const failOnLeftOut = input.options['failOnLeftOut'] === true
+  const exitOnFreeze = input.options.exitOnFreeze === true
+  const failOnLeftOut = input.options.failOnLeftOut === true
   const option =
     (exitOnFreeze && EXIT_ON_FREEZE.flags) ||
     (failOnLeftOut && FAIL_ON_LEFT_OUT.flags) ||

@@ -33,12 +33,12 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
 /** Undefined if none was given. */
 export function overridesOf(input: CommandInput): Overrides | undefined {
   const overrides = omitUndefined<Overrides>({
-    acceptDamage: input.options['acceptDamage'] === true || undefined,
-    allowNoRoom: input.options['allowNoRoom'] === true || undefined,
-    allowPendingPods: input.options['allowPendingPods'] === true || undefined,
+    acceptDamage: input.options.acceptDamage === true || undefined,
+    allowNoRoom: input.options.allowNoRoom === true || undefined,
+    allowPendingPods: input.options.allowPendingPods === true || undefined,
     allowTaints: givenList(input, 'allowTaint'),
     discardVolumes: givenList(input, 'discardVolume'),
-    ignoreLocks: input.options['ignoreLocks'] === true || undefined,
+    ignoreLocks: input.options.ignoreLocks === true || undefined,
     skipHealthChecks: givenList(input, 'skipCheck'),
   })
   return Object.keys(overrides).length === 0 ? undefined : overrides

@@ -22,7 +22,7 @@ export async function previewOrRun(
   const cluster = input.args[0] ?? ''
   const { type = 'Rollout' } = body
   const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
-  if (input.options['dryRun'] === true) return await printDryRun(context, plan)
+  if (input.options.dryRun === true) return await printDryRun(context, plan)
   const forecast = announcePlan(context, plan, type)
   await askBeforeForcing(context, input, plan)
   return await beginAndFollow(context, { ...body, cluster, type }, { ...following, forecast })

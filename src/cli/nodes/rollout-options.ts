@@ -9,11 +9,10 @@ import { hasSettings, SETTINGS_OPTIONS, settingsOptions } from './settings-optio
 
 export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
 
-export const BUDGET_OPTIONS: readonly OptionDefinition[] = [
+export const budgetOptions = (byDefault = 'the maxUnavailable of the group'): readonly OptionDefinition[] => [
   {
     flags: '--max-unavailable <amount>',
-    description:
-      'maximum unavailable workers per group, a number or a percentage (default: the maxUnavailable of the group)',
+    description: `maximum unavailable workers per group, a number or a percentage (default: ${byDefault})`,
   },
   {
     flags: '--allow-last-worker',
@@ -28,7 +27,7 @@ export const SELECTOR_OPTIONS: readonly OptionDefinition[] = [
 ]
 
 /** Which nodes, and how many at once. */
-export const SCOPE_OPTIONS: readonly OptionDefinition[] = [...BUDGET_OPTIONS, ...SELECTOR_OPTIONS]
+export const SCOPE_OPTIONS: readonly OptionDefinition[] = [...budgetOptions(), ...SELECTOR_OPTIONS]
 
 export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   ...SETTINGS_OPTIONS,
@@ -79,7 +78,7 @@ export function scopeOf(
   const selector = selectorOf(input)
   return omitUndefined({
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
-    allowLastWorker: input.options['allowLastWorker'] === true || undefined,
+    allowLastWorker: input.options.allowLastWorker === true || undefined,
     selector: Object.keys(selector).length === 0 ? undefined : selector,
     groups: givenList(input, 'group'),
     overrides: overridesOf(input),
@@ -90,8 +89,8 @@ export function restartOf(input: CommandInput): RolloutRequest['restart'] {
   const conditions = givenList(input, 'ifCondition')
   const annotations = givenList(input, 'ifAnnotation')
   const id = stringOption(input, 'restartId')
-  const isConditional = input.options['ifRequired'] === true || (conditions ?? annotations) !== undefined
-  if (input.options['restart'] === true)
+  const isConditional = input.options.ifRequired === true || (conditions ?? annotations) !== undefined
+  if (input.options.restart === true)
     return omitUndefined<NonNullable<RolloutRequest['restart']>>({
       when: isConditional ? 'Required' : 'Always',
       conditions,

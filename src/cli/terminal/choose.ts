@@ -44,7 +44,7 @@ export const isAttended = ({ ask, env, format }: CommandContext): boolean =>
 
 /** Asks before something that takes workloads down, unless `--yes` was given. A script goes ahead. Returns true if it has asked. */
 export async function askBeforeHarm(context: CommandContext, input: CommandInput, harm: string): Promise<boolean> {
-  if (input.options['yes'] === true || !isAttended(context)) return false
+  if (input.options.yes === true || !isAttended(context)) return false
   context.output.note(folded(harm, textColumns(context.format), 0))
   await requireYes(context, 'Continue?')
   return true

@@ -43,7 +43,7 @@ const pool: Planner = async (session, deps, name) => {
   if (observed === undefined) return undefined
   const { now } = session.world
   const plan = planPool(observed, now)
-  // The rules of the contract assume complete records, so skip them when a field is pruned.
+  // The checks of the pool's rules assume complete records, so skip them when a field is pruned.
   const violations = session.world.config.pruned === undefined ? planViolations(observed, plan, now) : []
   for (const message of violations) session.world = blame(session.world, false, message)
   session.judge = (before, after, member) => judgePoolWrite({ before, after, member }, observed.pool, plan.actions)

@@ -1,4 +1,4 @@
-/** The rules of `planPool`, each as a check of one plan. They cover only the contract, not how the planner counts internally. */
+/** The rules of `planPool`, each as a check of one plan. They cover only what a rule promises, not how the planner counts internally. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'

@@ -5,6 +5,7 @@ import { errorMessage } from '../../../base/error-message.ts'
 import type { MemberState, MemberTarget } from '../../backend.ts'
 import { EngineError } from '../container-engine/engine.ts'
 import { provideVersion } from '../container-engine/node-image.ts'
+import { versionUnavailableMessage } from '../member-messages.ts'
 import type { NodeRuntime } from '../records/member-record.ts'
 
 type Member = Pick<MemberTarget, 'name' | 'uid'>
@@ -59,7 +60,7 @@ export class VersionImages {
       () => report(undefined),
       (error: unknown) => {
         const fix = error instanceof EngineError ? `; ${error.fix}` : ''
-        report({ state: 'Failed', message: `Kubernetes ${version} is not available: ${errorMessage(error)}${fix}` })
+        report({ state: 'Failed', message: versionUnavailableMessage(version, errorMessage(error) + fix) })
       },
     )
     return attempt

@@ -15,6 +15,7 @@
 import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { plural } from '../../../base/plural.ts'
+import { slowStartMessage } from '../member-messages.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 
@@ -48,7 +49,6 @@ export interface MemberStep {
 export const startTimeoutMs = 30_000
 /** The steps of a faster start are not worth a write to the status, or a line in a job's log. */
 const slowStartMs = 15_000
-export const SLOW_START = 'the cluster is starting, and waits for'
 /** A launch that runs this long resets the crash count. */
 export const lastedAfterMs = 60_000
 /** A restart would fail the same way, and must not touch the file. */
@@ -92,7 +92,7 @@ function starting(record: MemberRecord, startedAt: number, awaited: string | und
   const timeoutMs = record.isolation === 'container' ? NODE_CONTAINER.startTimeoutMs : startTimeoutMs
   const deadline = startedAt + timeoutMs
   if (now < deadline) {
-    const message = awaited && now >= startedAt + slowStartMs ? `${SLOW_START} ${awaited}` : startingMessage(record)
+    const message = awaited && now >= startedAt + slowStartMs ? slowStartMessage(awaited) : startingMessage(record)
     return { state: 'Provisioning', message, action: 'None', record, lookAgainAt: deadline }
   }
   const seconds = timeoutMs / 1000

@@ -26,7 +26,7 @@ export const backupCommand = defineCommand({
     const [file = '-'] = input.args
     if (file === '-') throw usageError('a backup is not written to stdout, because it holds credentials', 'name a file')
     const path = resolve(cwd, file)
-    requireFree(path, input.options['force'] === true)
+    requireFree(path, input.options.force === true)
     const given = stringOption(input, 'stateDir')
     const settings = given === undefined ? findUpwards(cwd, join(env.stateDir, 'settings.json')) : undefined
     const stateDir = settings === undefined ? resolve(cwd, given ?? env.stateDir) : dirname(settings)

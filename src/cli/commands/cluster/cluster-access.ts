@@ -27,7 +27,7 @@ function needsOf(input: CommandInput, { provider, healthChecks, hooks = [] }: Cl
       .filter(isRecord)
       .map((hook) => String(hook['namespace'] ?? 'kube-system')),
     jobChecks: [healthChecks].flat().some((check) => isRecord(check) && check['type'] === 'job'),
-    startFirst: input.options['startFirst'] === true,
+    startFirst: input.options.startFirst === true,
   }
 }
 

@@ -5,6 +5,7 @@ import {
   type CommandContext,
   type CommandInput,
   defineCommand,
+  firstGiven,
   flagOf,
   listOption,
   stringOption,
@@ -81,14 +82,12 @@ export const createClusterCommand = defineCommand({
   ],
   async run(context, input) {
     const { output } = context
-    const isAdmin = input.options['adminKubeconfig'] !== undefined
-    const stray = isAdmin
-      ? undefined
-      : ['startFirst', 'dryRun', 'accountServer', 'accountCaFile'].find((name) => input.options[name] !== undefined)
+    const isAdmin = input.options.adminKubeconfig !== undefined
+    const stray = isAdmin ? undefined : firstGiven(input, ['startFirst', 'dryRun', 'accountServer', 'accountCaFile'])
     if (stray !== undefined)
       throw usageError(`${flagOf(stray)} needs --admin-kubeconfig`, 'add that option, or remove this one')
     const body = await bodyOf(context, input)
-    if (input.options['dryRun'] === true) return await printAccess(context, input, body)
+    if (input.options.dryRun === true) return await printAccess(context, input, body)
     const files = UPLOADED_FILES.flatMap((name) => stringOption(input, name) ?? [])
     const request = isAdmin ? registerAccount(context, input, body) : register(context, body)
     const cluster = await aboutCluster(body.name, aboutFiles(files, request))
@@ -98,7 +97,7 @@ export const createClusterCommand = defineCommand({
 })
 
 /** The options that name a file whose content goes into the request. */
-const UPLOADED_FILES = ['file', 'kubeconfig', 'webhookSecretFile', 'webhookCaFile', 'accountCaFile']
+const UPLOADED_FILES = ['file', 'kubeconfig', 'webhookSecretFile', 'webhookCaFile', 'accountCaFile'] as const
 
 const register = (context: CommandContext, body: ClusterDescription) =>
   context.call('createCluster', { body, query: { fieldValidation: 'Strict' } })
@@ -161,8 +160,8 @@ function describedConnection(described: Nullable<Connection>): Connection {
 async function givenConnection(input: CommandInput, cwd: string): Promise<Connection | undefined> {
   const path = stringOption(input, 'kubeconfig')
   const secret = stringOption(input, 'kubeconfigSecret')
-  const isInside = input.options['inCluster'] === true
-  const isAdmin = input.options['adminKubeconfig'] !== undefined
+  const isInside = input.options.inCluster === true
+  const isAdmin = input.options.adminKubeconfig !== undefined
   const given = [isAdmin, path !== undefined, secret !== undefined, isInside].filter(Boolean)
   if (given.length > 1) throw usageError('the connection is given twice', 'keep one of the options')
   if (isAdmin) return {}

@@ -31,7 +31,7 @@ function powerCommand({ type, details, options = [] }: Power): CommandDefinition
       const cluster = input.args[0] ?? ''
       if (type === 'Stop')
         await askBeforeHarm(context, input, `This stops every machine of ${cluster}, without draining its nodes.`)
-      if (type === 'Destroy' && input.options['yes'] !== true) await askForName(context, cluster)
+      if (type === 'Destroy' && input.options.yes !== true) await askForName(context, cluster)
       return await beginAndFollow(context, { cluster, type }, following)
     },
   })

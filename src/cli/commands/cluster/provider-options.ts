@@ -1,7 +1,7 @@
 /** The options of `kobe cluster create` that fill `spec.provider`. They take precedence over --file. */
 
 import { isRecord } from '../../../base/is-record.ts'
-import { type CommandInput, listOption, stringOption } from '../../define-command.ts'
+import { type CommandInput, listOption, type StringOptionName, stringOption } from '../../define-command.ts'
 import { PROVIDERS } from '../../generated/providers.ts'
 import { usageError } from '../../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
@@ -81,7 +81,7 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
   return provider
 }
 
-function secretRef(input: CommandInput, option: string): { name: string } | undefined {
+function secretRef(input: CommandInput, option: StringOptionName): { name: string } | undefined {
   const name = stringOption(input, option)
   return name === undefined ? undefined : { name }
 }

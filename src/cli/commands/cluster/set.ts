@@ -43,7 +43,7 @@ export const setSettingsCommand = defineCommand({
       )
       for (const { name, type, settings } of changed)
         output.line(`${cluster.name}: ${name} (${type}): ${settingsText(settings) || 'no settings'}`)
-      output.note(`stored; ${nextStep(cluster, input.options['image'] !== undefined)}`)
+      output.note(`stored; ${nextStep(cluster, input.options.image !== undefined)}`)
     })
   },
 })

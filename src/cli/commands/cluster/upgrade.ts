@@ -1,9 +1,9 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { defineCommand, stringOption } from '../../define-command.ts'
+import { defineCommand, type OptionName, stringOption } from '../../define-command.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { ALLOW_TAINT_OPTION, IN_PLACE_OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
-import { BUDGET_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
+import { budgetOptions, rolloutRequest } from '../../nodes/rollout-options.ts'
 import { usageError } from '../../user-error.ts'
 
 export const upgradeCommand = defineCommand({
@@ -20,7 +20,7 @@ export const upgradeCommand = defineCommand({
   args: [CLUSTER_ARGUMENT],
   options: [
     { flags: '--to <version>', description: 'the full Kubernetes version, such as 1.34.2 (required)' },
-    ...BUDGET_OPTIONS,
+    ...budgetOptions(),
     { flags: '--allow-api-downtime', description: 'accept that a control plane of one or two nodes is interrupted' },
     { flags: '--allow-removed-apis', description: 'skip the check for API versions that the target no longer serves' },
     { flags: '--allow-new-target', description: 'abandon the target of an unfinished upgrade' },
@@ -31,7 +31,7 @@ export const upgradeCommand = defineCommand({
   async run(context, input) {
     const version = stringOption(input, 'to')
     if (!version) throw usageError('no target version is given', 'add --to <version>')
-    const flag = (name: string) => input.options[name] === true || undefined
+    const flag = (name: OptionName) => input.options[name] === true || undefined
     return await previewOrRun(
       context,
       input,

@@ -54,7 +54,7 @@ async function changeTargets(
   input: CommandInput,
   change: (targets: StoredConfig['targets']) => StoredConfig['targets'],
 ): Promise<string> {
-  if (input.options['global'] === true) {
+  if (input.options.global === true) {
     const config = readUserConfig(context)
     return writeUserConfig(context, { ...config, targets: change(config.targets) })
   }

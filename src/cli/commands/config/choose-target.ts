@@ -66,7 +66,7 @@ export const useCommand = defineCommand({
     const name = input.args[0] ?? ''
     findTarget(await configFiles(context.env, context.cwd), name)
     const path =
-      input.options['project'] === true
+      input.options.project === true
         ? await writeProjectConfig(context, { ...(await readProjectConfig(context)), currentTarget: name })
         : writeUserConfig(context, { ...readUserConfig(context), currentTarget: name })
     context.output.line(`${name} is in use (${path})`)

@@ -18,6 +18,6 @@ export const demoCommand = defineCommand({
   options: [{ flags: '--keep', description: 'leave Kobe running after the demo, and print a link to its web page' }],
   async run(context, input) {
     requireServerRuntime('demo')
-    await (await import('./run-demo.ts')).runDemo(context, input.options['keep'] === true)
+    await (await import('./run-demo.ts')).runDemo(context, input.options.keep === true)
   },
 })

@@ -34,7 +34,7 @@ export const diagnosticsCommand = defineCommand({
     const download = async () => bundleFiles({ ...(await context.call('downloadLeaseDiagnostics', { params })) })
     const target = stringOption(input, 'outputDir')
     const folder = target === undefined ? undefined : join(resolve(cwd, target), plainName(params.id))
-    const files = folder === undefined ? [] : writeBundle(folder, await download(), input.options['force'] === true)
+    const files = folder === undefined ? [] : writeBundle(folder, await download(), input.options.force === true)
     await output.result({ ...stored, ...(folder === undefined ? {} : { folder, files }) }, () => {
       show(context, stored)
       if (folder === undefined) output.hint(`kobe diagnostics ${params.id} --output-dir . downloads them`)

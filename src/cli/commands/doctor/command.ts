@@ -48,7 +48,7 @@ export const doctorCommand = defineCommand({
 })
 
 async function examine(context: CommandContext, input: CommandInput): Promise<Report> {
-  if (input.options['containers'] === true)
+  if (input.options.containers === true)
     return {
       findings: await (await import('../../../backends/embedded/container-engine/examine-engine.ts')).examineEngine(),
     }

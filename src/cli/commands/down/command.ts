@@ -33,12 +33,12 @@ export const downCommand = defineCommand({
     requireServerRuntime('down')
     const { runDown } = await import('./down.ts')
     const given = stringOption(input, 'stateDir')
-    const purge = input.options['purge'] === true
+    const purge = input.options.purge === true
     const stateDir = given === undefined ? findStateDir(context, purge) : resolve(context.cwd, given)
     const caFile = join(stateDir, 'tls', 'ca.crt')
     const ca = readIfPossible(caFile)
     const isOfParent = given === undefined && stateDir !== resolve(context.cwd, context.env.stateDir)
-    await runDown({ stateDir, purge, isOfParent, yes: input.options['yes'] === true }, context)
+    await runDown({ stateDir, purge, isOfParent, yes: input.options.yes === true }, context)
     // A Kobe that runs in memory deletes its own state when it stops.
     if (ca !== undefined && !existsSync(caFile)) await cleanUpAfterKobe(context, ca)
   },

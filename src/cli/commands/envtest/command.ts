@@ -55,11 +55,11 @@ export const envtestCommand = defineCommand({
         'run `kobe envtest -- make test`, or `kobe envtest --install <folder>`',
       )
     const setup: Setup = {
-      garbageCollection: input.options['gc'] === true,
-      workloads: input.options['workloads'] === true,
+      garbageCollection: input.options.gc === true,
+      workloads: input.options.workloads === true,
       ignoredFlags: listOption(input, 'ignoreFlag').map((flag) => flag.replace(/^-+|=.*/g, '')),
     }
-    const needsServer = input.options['requireServer'] === true
+    const needsServer = input.options.requireServer === true
     if (folder && needsServer) throw usageError('--require-server needs a command', 'leave it out with --install')
     return await (folder
       ? install(context, resolve(context.cwd, folder), setup)

@@ -11,6 +11,7 @@ import {
   defineCommand,
   durationOption,
   durationText,
+  type OptionName,
   stringOption,
 } from '../../define-command.ts'
 import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../../leases/dotenv.ts'
@@ -123,13 +124,13 @@ interface LeaseFlags {
 }
 
 function parseFlags(input: CommandInput): LeaseFlags {
-  const on = (name: string) => input.options[name] === true
+  const on = (name: OptionName) => input.options[name] === true
   const flags: LeaseFlags = {
     request: requestOptions(input),
     ensure: on('ensure'),
     keepalive: on('keepalive'),
     print: on('print'),
-    wait: input.options['wait'] !== false,
+    wait: input.options.wait !== false,
     idleTimeout: durationText(input, 'idleTimeout') ?? (on('keepalive') ? DEFAULT_IDLE_TIMEOUT : undefined),
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
     kubeconfig: stringOption(input, 'kubeconfig'),

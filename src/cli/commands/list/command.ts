@@ -16,8 +16,8 @@ export const listCommand = defineCommand({
     { flags: '-A, --all-users', description: "include other users' leases; needs the verb `view` under `leases`" },
   ],
   async run({ output, format, call }, input) {
-    const allUsers = input.options['allUsers'] === true
-    const withEnded = input.options['all'] === true
+    const allUsers = input.options.allUsers === true
+    const withEnded = input.options.all === true
     const all = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
     await output.result(withEnded ? all : all.filter(isActive), (leases) => {
       if (leases.length > 0) printLeases(output, format, leases, allUsers)

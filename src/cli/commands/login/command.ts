@@ -34,8 +34,8 @@ export const loginCommand = defineCommand({
   ],
   async run(context, input) {
     const keyFile = stringOption(input, 'sshKey')
-    const isDevice = input.options['device'] === true
-    const isSsh = input.options['ssh'] === true || keyFile !== undefined
+    const isDevice = input.options.device === true
+    const isSsh = input.options.ssh === true || keyFile !== undefined
     if (isSsh && isDevice) throw usageError('--device and --ssh cannot be used together', 'choose one of them')
     const { token: _token, credentials: _credentials, ...target } = (await context.api()).target
     const { login, identity } = isSsh

@@ -23,7 +23,7 @@ export const cancelCommand = defineCommand({
     const timeoutMs = durationOption(input, 'timeout')
     const { name } = await findOperation(context, input.args[0] ?? '', { orLast: false })
     const operation = await cancel(context, name)
-    if (input.options['wait'] === true || timeoutMs !== undefined)
+    if (input.options.wait === true || timeoutMs !== undefined)
       return await watchOperation(context, { operation, timeoutMs, isCancelWanted: true })
     return await output.result(operation, () => output.line(cancelText(operation)))
   },

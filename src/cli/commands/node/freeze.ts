@@ -34,7 +34,7 @@ export const unfreezeCommand = defineCommand({
   options: [{ flags: '--all', description: 'also lift the freezes of other people and programs' }],
   async run(context, input) {
     const [name = ''] = input.args
-    const all = input.options['all'] === true
+    const all = input.options.all === true
     const query = all ? ({ all: 'true' } as const) : {}
     const cluster = await aboutCluster(name, context.call('unfreezeCluster', { params: { name }, query }))
     const lifted = (cluster.lifted ?? []).map((freeze) => `lifted: ${describe(freeze)}`)

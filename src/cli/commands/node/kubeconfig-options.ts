@@ -20,7 +20,7 @@ export interface ClusterChoice {
 }
 
 export function clusterChoice({ env, cwd }: CommandContext, input: CommandInput): ClusterChoice {
-  const [file, context] = ['kubeconfig', 'context'].map((name) => {
+  const [file, context] = (['kubeconfig', 'context'] as const).map((name) => {
     const value = stringOption(input, name)
     // An unset shell variable must not select the default cluster.
     if (value === '') throw usageError(`--${name} is empty`, 'give it a value, or remove it')

@@ -56,9 +56,9 @@ export const rotateCommand = defineCommand({
     const following = followingOf(input)
     const params = { name: input.args[0] ?? '' }
     const body = rotateBody(input)
-    if (input.options['drainTimeout'] !== undefined) context.output.note(RENAMED)
+    if (input.options.drainTimeout !== undefined) context.output.note(RENAMED)
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
-    if (input.options['dryRun'] === true) return await printDryRun(context, plan)
+    if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
     // Servers up to 0.6 do not say in the plan that the drain is forced.
     await askBeforeForcing(context, input, {
@@ -92,6 +92,6 @@ function rotateBody(input: CommandInput): RotateBody {
     maxSurge: stringOption(input, 'maxSurge'),
     drainTimeout: forceDrainAfter(input),
     createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),
-    cordonAllOld: input.options['cordonAllOld'] === true || undefined,
+    cordonAllOld: input.options.cordonAllOld === true || undefined,
   })
 }

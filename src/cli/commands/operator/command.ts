@@ -54,7 +54,7 @@ export const operatorCommand = defineCommand({
         ...listenerOptions(context, input),
         httpsPort: parsePort(stringOption(input, 'httpsPort') ?? '7443', '--https-port'),
         httpPort: parsePort(stringOption(input, 'httpPort') ?? '7080', '--http-port'),
-        installCrds: input.options['installCrds'] !== false,
+        installCrds: input.options.installCrds !== false,
         logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
         syncImage: context.env.syncImage,
         nodeName: context.env.nodeName,

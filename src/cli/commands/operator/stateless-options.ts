@@ -3,7 +3,14 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ConfigError } from '../../../config.ts'
 import type { StatelessFlags } from '../../../operator/tls/stateless/exposure.ts'
-import { type CommandInput, flagOf, type OptionDefinition, stringOption } from '../../define-command.ts'
+import {
+  type CommandInput,
+  firstGiven,
+  flagOf,
+  type OptionDefinition,
+  type OptionName,
+  stringOption,
+} from '../../define-command.ts'
 
 export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--stateless', description: 'as in the Helm chart: CA and diagnostics in Secrets, no embedded members' },
@@ -16,11 +23,11 @@ export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
 ]
 
 export function statelessOptions(input: CommandInput): StatelessFlags | undefined {
-  const refuse = (names: readonly string[], problem: string): void => {
-    const given = names.find((name) => input.options[name] !== undefined)
+  const refuse = (names: readonly OptionName[], problem: string): void => {
+    const given = firstGiven(input, names)
     if (given !== undefined) throw new ConfigError(`${flagOf(given)} ${problem}`)
   }
-  if (input.options['stateless'] !== true) {
+  if (input.options.stateless !== true) {
     refuse(['tlsSecret', 'tlsOffload', 'clientNamespaces'], 'needs --stateless')
     return undefined
   }
@@ -29,7 +36,7 @@ export function statelessOptions(input: CommandInput): StatelessFlags | undefine
   if (stringOption(input, 'publicUrl') === undefined) refuse(['tlsSecret', 'tlsOffload'], 'needs --public-url')
   return omitUndefined({
     tlsSecret: stringOption(input, 'tlsSecret'),
-    tlsOffload: input.options['tlsOffload'] === true,
+    tlsOffload: input.options.tlsOffload === true,
     clientNamespaces: stringOption(input, 'clientNamespaces')?.split(',').filter(Boolean) ?? [],
   })
 }

@@ -30,7 +30,7 @@ function changeCommand(verb: Verb, help: CommandDefinition): CommandDefinition {
 
 function undoBody(input: CommandInput): { to?: number; clear?: boolean } {
   const to = stringOption(input, 'to')
-  const clear = input.options['clear'] === true
+  const clear = input.options.clear === true
   if (to === undefined) return { clear }
   if (clear) throw usageError('--to and --clear cannot be used together', 'leave out one of them')
   if (!/^[1-9]\d{0,8}$/.test(to))

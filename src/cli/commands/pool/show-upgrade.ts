@@ -16,7 +16,7 @@ export const UPGRADE_WAIT_OPTIONS: readonly OptionDefinition[] = [
 /** Returns undefined without `--wait` or `--timeout`. */
 export function followOptions(input: CommandInput): FollowUpgradeOptions | undefined {
   const timeoutMs = durationOption(input, 'timeout')
-  return input.options['wait'] === true || timeoutMs !== undefined ? { timeoutMs } : undefined
+  return input.options.wait === true || timeoutMs !== undefined ? { timeoutMs } : undefined
 }
 
 export function printUpgrade(output: Output, status: PoolUpgrade): void {

@@ -29,8 +29,8 @@ export const purgeCommand = defineCommand({
     const recorded = recordedFiles(context, api)
     const leases = await context.call('listLeases', {})
     const active = leases.filter(isActive)
-    const orphansOnly = input.options['orphansOnly'] === true
-    if (!orphansOnly && active.length > 0 && input.options['yes'] !== true) await ask(context, active)
+    const orphansOnly = input.options.orphansOnly === true
+    if (!orphansOnly && active.length > 0 && input.options.yes !== true) await ask(context, active)
     // A lease cannot be released before its pending forks.
     const isPendingFork = ({ from, phase }: LeaseSummary) => Number(from !== undefined && phase === 'Pending')
     const ordered = active.toSorted((left, right) => isPendingFork(right) - isPendingFork(left))

@@ -29,7 +29,7 @@ export const receiptCommand = defineCommand({
     const { output, signal } = context
     const timeoutMs = durationOption(input, 'timeout')
     const api = await context.api()
-    const waits = input.options['wait'] === true || timeoutMs !== undefined
+    const waits = input.options.wait === true || timeoutMs !== undefined
     const { id, leftMs } = waits
       ? await findLeaseToWaitFor(context, input.args[0], 'ended first', timeoutMs)
       : { id: await findLease(context, input.args[0], 'ended first'), leftMs: undefined }
@@ -38,7 +38,7 @@ export const receiptCommand = defineCommand({
       ? await waitForReceipt(api, id, { signal, timeoutMs: leftMs, onWaiting }).finally(output.progressDone)
       : await context.call('getReceipt', { params: { id } })
     await output.result(result, () => printReceipt(context, result))
-    if (input.options['ack'] === true) {
+    if (input.options.ack === true) {
       await context.call('acknowledgeReceipt', { params: { id } })
       output.hint(`receipt of ${id} acknowledged`)
     } else if (!result.acknowledged) output.hint(nextStep(result))

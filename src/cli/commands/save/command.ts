@@ -24,7 +24,7 @@ export const saveCommand = defineCommand({
     const { output, signal } = context
     if (file === '-') throw usageError('a cluster is not written to stdout, because it holds Secrets', 'name a file')
     const path = resolve(context.cwd, file)
-    const force = options['force'] === true
+    const force = options.force === true
     requireFree(path, force)
     const lease = await boundLease(context, await findLease(context, target), 'save')
     const bytes = await saveCluster(lease, signal)

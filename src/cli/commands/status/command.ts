@@ -25,7 +25,7 @@ export const statusCommand = defineCommand({
   options: [{ flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' }],
   async run(context, input) {
     const api = await context.api()
-    const report = await loadStatus(context, api, input.options['all'] === true)
+    const report = await loadStatus(context, api, input.options.all === true)
     const { output } = context
     await output.result(asData(api, report), () => print(context, api, report))
     if (report.refused === undefined) return EXIT.ok

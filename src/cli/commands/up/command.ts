@@ -7,6 +7,7 @@ import {
   defineCommand,
   durationOption,
   flagOf,
+  type StringOptionName,
   stringOption,
 } from '../../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../../host/listener-options.ts'
@@ -74,7 +75,7 @@ export const upCommand = defineCommand({
         ? given
         : await (await import('./questions.ts')).askBeforeStart(context, given, upOptions(context, given))
     const options = upOptions(context, input)
-    if (input.options['detach'] === true) {
+    if (input.options.detach === true) {
       const { runDetached } = await import('../../local-kobe/detach.ts')
       return await runDetached(options, foregroundFlags(input), context)
     }
@@ -93,7 +94,7 @@ function foregroundFlags({ options: { detach, output, quiet, ...options } }: Com
 }
 
 export function upOptions(context: CommandContext, input: CommandInput) {
-  const port = (name: string, flag: string) => {
+  const port = (name: StringOptionName, flag: string) => {
     const text = stringOption(input, name)
     return text === undefined ? {} : { [name]: parsePort(text, flag) }
   }
@@ -104,10 +105,10 @@ export function upOptions(context: CommandContext, input: CommandInput) {
   const keepExpiredMs = durationOption(input, 'keepExpired')
   return {
     stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
-    memory: input.options['memory'] === true,
+    memory: input.options.memory === true,
     ...listenerOptions(context, input),
-    cancelOperations: input.options['cancelOperations'] === true,
-    firstPool: input.options['pool'] !== false,
+    cancelOperations: input.options.cancelOperations === true,
+    firstPool: input.options.pool !== false,
     ...poolChoice(context, input),
     namespace: context.env.namespace,
     logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),

@@ -14,8 +14,10 @@ import {
   defineCommand,
   durationOption,
   durationText,
+  firstGiven,
   flagOf,
   listOption,
+  type OptionName,
   stringOption,
 } from '../../define-command.ts'
 import { asUserError, errorLines } from '../../handle-error.ts'
@@ -89,7 +91,7 @@ export const withLeaseCommand = defineCommand({
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
-    const isLocal = input.options['local'] === true
+    const isLocal = input.options.local === true
     const choice = poolChoice(context, input)
     const flags = parseFlags(input, choice)
     if (isLocal) checkLocalFlags(input)
@@ -143,9 +145,9 @@ type Flags = ReturnType<typeof parseFlags> & {
   readonly archives: readonly AsyncIterable<Buffer>[]
 }
 
-function checkLocalFlags({ options }: CommandInput): void {
-  const refuse = (names: readonly string[], why: string) => {
-    const name = names.find((each) => options[each] !== undefined)
+function checkLocalFlags(input: CommandInput): void {
+  const refuse = (names: readonly OptionName[], why: string) => {
+    const name = firstGiven(input, names)
     if (name !== undefined) throw usageError(`--local and ${flagOf(name)} cannot be used together`, why)
   }
   refuse(['endpoint', 'target', 'tokenFile', 'ca', 'from'], 'leave out --local to use a Kobe that is already running')

@@ -43,7 +43,7 @@ function parseHeader(text: string): [string, string] {
 
 export function drillOptions(input: CommandInput): DrillOptions {
   // The rollout reads these only after the calls have begun.
-  for (const name of ['drainTimeout', 'nodeTimeout']) durationOption(input, name)
+  for (const name of ['drainTimeout', 'nodeTimeout'] as const) durationOption(input, name)
   const urls = listOption(input, 'url').map(parseUrl)
   if (urls.length === 0 || urls.length > MAX_URLS)
     throw usageError(`a drill needs 1 to ${MAX_URLS} URLs`, 'name each with --url, as in `--url http://shop/`')

@@ -162,7 +162,7 @@ async function restartWorkers(
   { options }: CommandInput,
   cluster: Pick<UserCluster, 'context'> & { readonly workers: number },
 ): Promise<unknown> {
-  const kubeconfig = options['kubeconfig'] ? [`--kubeconfig=${options['kubeconfig']}`] : []
+  const kubeconfig = options.kubeconfig ? [`--kubeconfig=${options.kubeconfig}`] : []
   const rest = [
     process.execPath,
     LAUNCHER,
@@ -180,13 +180,13 @@ async function restartWorkers(
     const request = parseRequest(input)
     await runRequest(context, input, {
       ...request,
-      options: { ...request.options, drill: options['careful'] ? 'Careful' : 'Plain' },
+      options: { ...request.options, drill: options.careful ? 'Careful' : 'Plain' },
       commandTitle: 'kobe node power restart',
       requireRunnable: (plan) => requireUnblocked(plan, cluster.workers),
     })
     return undefined
   } catch (error) {
-    if (!(error instanceof UserError && /--abort|--node\b/.test(error.fix ?? ''))) return error
+    if (!(error instanceof UserError && error.code === 'UnfinishedRun')) return error
     // A drill is neither resumed nor limited to some nodes, because its calls would have a gap.
     const fix = `${context.signal.aborted ? '' : 'remove the cause, '}clean up with \`kobe node maintain --abort --yes\`, and run the drill again`
     return new UserError(error.message, { ...error, fix, cause: error })

@@ -34,6 +34,7 @@ export const leftOutError = (nodes: readonly string[], why: string | undefined):
   new UserError(`${plural(nodes.length, 'node was', 'nodes were')} left out: ${someOf(nodes, MAX_NAMED)}`, {
     why,
     fix: 'remove the cause, and start a new run that names them with --node',
+    code: 'UnfinishedRun',
     exitCode: EXIT.operationFailed,
   })
 
@@ -105,6 +106,7 @@ function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
     {
       why: [lock.lost ?? cause, ...outcomes].join('; '),
       fix: 'unless somebody else has taken over, repeat your command line with --resume, or give up with --abort',
+      code: 'UnfinishedRun',
       exitCode: EXIT.unavailable,
     },
   )
@@ -126,6 +128,7 @@ export async function endRun(run: Run, ended: OperationView | undefined, request
   if (!isPostponed(run, ended)) return judge(run, result, ended)
   throw new UserError(`the time of --until has passed, with ${plural(result.notDone.length, 'node')} to go`, {
     fix: howToGoOn(run.store.record, result),
+    code: 'UnfinishedRun',
     exitCode: EXIT.timeout,
   })
 }
@@ -145,10 +148,13 @@ function judge(run: Run, result: RunResult, ended: OperationView | undefined): E
     return EXIT.ok
   }
   const fix = remedyOfRun(run, result, reason)
-  if (phase !== 'Cancelled') throw new UserError('the run has failed', { why, fix, exitCode: EXIT.operationFailed })
+  const code = result.resumable ? 'UnfinishedRun' : undefined
+  if (phase !== 'Cancelled')
+    throw new UserError('the run has failed', { why, fix, code, exitCode: EXIT.operationFailed })
   throw new UserError('the run was interrupted', {
     why,
     fix,
+    code,
     exitCode: interruptCode(ending.signal.aborted ? ending.signal : context.signal),
   })
 }

@@ -3,7 +3,7 @@
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
 import type { OptionDefinition } from '../../../define-command.ts'
 import { ALLOW_TAINT_OPTION, OVERRIDE_OPTIONS } from '../../../nodes/override-options.ts'
-import { SCOPE_OPTIONS } from '../../../nodes/rollout-options.ts'
+import { budgetOptions, SELECTOR_OPTIONS } from '../../../nodes/rollout-options.ts'
 
 export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTime: '90s', reboots: false } as const
 
@@ -23,7 +23,7 @@ function adapted(option: OptionDefinition): OptionDefinition {
   return {
     ...option,
     hidden: why !== undefined,
-    description: why ? `refused: ${why}` : option.description.replace('the maxUnavailable of the group', '1'),
+    description: why ? `refused: ${why}` : option.description,
   }
 }
 
@@ -104,7 +104,8 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
   { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
-  ...SCOPE_OPTIONS.map(adapted),
+  ...budgetOptions('1'),
+  ...SELECTOR_OPTIONS,
   repeated('--if-condition <type>', 'only nodes where this condition is True, or that request a restart'),
   repeated('--if-annotation <key>', 'only nodes with this annotation, or that request a restart'),
   { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },

@@ -19,11 +19,14 @@ import { named } from '../../../../core/nodes/state/problem.ts'
 import { sameStatus } from '../../../../core/status-equality.ts'
 import type { StoredRun } from '../../../../operator/maintain/run-store.ts'
 import { randomHex } from '../../../../operator/random-hex.ts'
-import { usageError } from '../../../user-error.ts'
+import { EXIT, UserError, usageError } from '../../../user-error.ts'
 import { RUN_DEFAULTS } from './maintain-options.ts'
 import type { MaintainRequest } from './request.ts'
 import { chooseNodes, refuseSuspects, withStoredRetirement } from './retirement.ts'
 import { howToRepair, refusal } from './session.ts'
+
+const unfinishedRun = (message: string, why: string, fix: string): UserError =>
+  new UserError(message, { why, fix, code: 'UnfinishedRun', exitCode: EXIT.refused })
 
 const verbOf = ({ options }: RunRecord): MaintainRequest['verb'] => (options.retirement ? 'retire' : 'maintain')
 
@@ -31,7 +34,7 @@ const verbOf = ({ options }: RunRecord): MaintainRequest['verb'] => (options.ret
 export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun | undefined): void {
   if (stored?.record === undefined || verbOf(stored.record) === verb) return
   const other = `kobe node ${verbOf(stored.record)}`
-  throw refusal(
+  throw unfinishedRun(
     `this cluster has an unfinished run of \`${other}\``,
     `it began at ${stored.record.startedAt}; ${stored.writer} worked on it last`,
     `if it is no longer running, continue it with \`${other} --resume\` or give it up with \`${other} --abort\``,
@@ -41,7 +44,7 @@ export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun 
 export function refuseUnfinished(stored: StoredRun | undefined): void {
   if (stored === undefined) return
   const record = readable(stored)
-  throw refusal(
+  throw unfinishedRun(
     'this cluster has an unfinished run',
     `it began at ${record.startedAt}, and ${finishedCount(record)} of ${record.nodes?.length} nodes have had their turn; ${stored.writer} worked on it last`,
     'if it is no longer running, continue it with --resume or give it up with --abort',
@@ -51,7 +54,7 @@ export function refuseUnfinished(stored: StoredRun | undefined): void {
 function readable({ record }: StoredRun): RunRecord {
   if (record !== undefined) return record
   const why = `the ConfigMap ${RUN_OBJECT.namespace}/${RUN_OBJECT.name} was edited, or is from another version of Kobe`
-  throw refusal('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
+  throw unfinishedRun('the record of the unfinished run cannot be read', why, 'give the run up with --abort')
 }
 
 export function newRecord(request: MaintainRequest, stored: StoredRun | undefined, nodes: readonly Node[]): RunRecord {

@@ -7,7 +7,16 @@ import type { RunOptions, RunRecord } from '../../../../core/maintain/record.ts'
 import type { Resumption } from '../../../../core/maintain/resume.ts'
 import { hasPlaceholder } from '../../../../core/maintain/targets.ts'
 import type { RolloutPlan } from '../../../../core/nodes/state/cluster-insight.ts'
-import { type CommandInput, durationText, flagOf, listOption, stringOption } from '../../../define-command.ts'
+import {
+  type CommandInput,
+  durationText,
+  firstGiven,
+  flagOf,
+  listOption,
+  type OptionName,
+  type StringOptionName,
+  stringOption,
+} from '../../../define-command.ts'
 import { restartOf, scopeOf } from '../../../nodes/rollout-options.ts'
 import { usageError } from '../../../user-error.ts'
 import { ASK_TIMEOUT, REFUSED_OPTIONS } from './maintain-options.ts'
@@ -38,42 +47,45 @@ export interface MaintainRequest extends Resumption {
   readonly isConfirmed: boolean
 }
 
-const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation']
+const SELECTORS = ['group', 'node', 'zone', 'label', 'ifCondition', 'ifAnnotation'] as const
 
-function refuseStrayOptions({ options, rest }: CommandInput, retires: boolean): void {
-  const given = (names: readonly string[]): string | undefined =>
-    names.filter((name) => options[name] !== undefined).map(flagOf)[0]
+function refuseStrayOptions(input: CommandInput, retires: boolean): void {
+  const { options, rest } = input
+  const given = (names: readonly OptionName[]): string | undefined => {
+    const name = firstGiven(input, names)
+    return name && flagOf(name)
+  }
   const isRefused = (name: string): boolean => flagOf(name) in REFUSED_OPTIONS && !(retires && name === 'discardVolume')
-  const refused = given(Object.keys(options).filter(isRefused))
+  const refused = given((Object.keys(options) as OptionName[]).filter(isRefused))
   if (refused) throw usageError(`${refused} cannot be used here: ${REFUSED_OPTIONS[refused]}`, 'remove it')
   const decision = given(['retry', 'assumeDone', 'withoutChecks'])
-  if (decision && !options['resume']) throw usageError(`${decision} needs --resume`, 'add that option')
+  if (decision && !options.resume) throw usageError(`${decision} needs --resume`, 'add that option')
   const besideAbort =
     given(['resume', 'report', 'onlyIf', 'healthyIf', 'nextIf', 'until', 'replace', ...(retires ? [] : SELECTORS)]) ??
     (rest.length > 0 && 'a command')
-  if (options['abort'] && besideAbort)
+  if (options.abort && besideAbort)
     throw usageError(`--abort cannot be combined with ${besideAbort}`, 'remove one of them')
 }
 
 function requireCommand({ options, rest }: CommandInput, example: string): void {
-  if (!rest[0] && !options['abort'] && !options['dryRun'])
+  if (!rest[0] && !options.abort && !options.dryRun)
     throw usageError('the command is missing', `add it after \`--\`, as in \`kobe node ${example}\``)
 }
 
 function refuseContradictions(input: CommandInput): void {
   const { options } = input
-  if (options['reboots'] && options['settleEveryNode'])
+  if (options.reboots && options.settleEveryNode)
     throw usageError(
       '--settle-every-node has no effect with --reboots, which waits for every reboot',
       'remove one of them',
     )
-  if (options['recoveryTimeout'] && !options['nextIf'])
+  if (options.recoveryTimeout && !options.nextIf)
     throw usageError('--recovery-timeout has no effect without --next-if', 'remove it, or add a check')
   const both = listOption(input, 'retry').find((node) => listOption(input, 'assumeDone').includes(node))
   if (both !== undefined) throw usageError(`--retry and --assume-done both name ${both}`, 'remove one of them')
 }
 
-export const durationOrZero = (input: CommandInput, name: string): string | undefined =>
+export const durationOrZero = (input: CommandInput, name: StringOptionName): string | undefined =>
   /^0[smh]?$/.test(stringOption(input, name) ?? '') ? '0s' : durationText(input, name)
 
 const EXAMPLES = {
@@ -93,7 +105,7 @@ function wordsOf(option: keyof typeof EXAMPLES, line: string): string[] {
 
 function onlyIfOf(input: CommandInput): string[] | undefined {
   const line = stringOption(input, 'onlyIf')
-  return line === undefined || input.options['resume'] ? undefined : wordsOf('--only-if', line)
+  return line === undefined || input.options.resume ? undefined : wordsOf('--only-if', line)
 }
 
 /** A ManagedCluster has the same limit. */
@@ -123,12 +135,12 @@ function countChecks(input: CommandInput): RunOptions['checks'] {
     '--healthy-if': listOption(input, 'healthyIf').length,
     '--next-if': listOption(input, 'nextIf').length,
   }
-  return Object.values(counts).some(Boolean) || input.options['withoutChecks'] ? counts : undefined
+  return Object.values(counts).some(Boolean) || input.options.withoutChecks ? counts : undefined
 }
 
 export function parseRetirement(input: CommandInput): MaintainRequest {
   const request = parseRequest(input, 'retire')
-  const replaces = input.options['replace'] === true
+  const replaces = input.options.replace === true
   if (replaces) requireCommand(input, 'retire --label image=v1 --replace -- ./terminate.sh {machine}')
   if (request.mode === 'start' && !request.hasSelectors)
     throw usageError('no nodes are chosen', 'add --label, --zone or --node, as in `kobe node retire --label pool=old`')
@@ -144,7 +156,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
   refuseStrayOptions(input, verb === 'retire')
   if (verb === 'maintain') requireCommand(input, 'maintain -- ./patch.sh {node}')
   refuseContradictions(input)
-  const flag = (name: string): boolean | undefined =>
+  const flag = (name: OptionName): boolean | undefined =>
     input.options[name] === undefined ? undefined : input.options[name] === true
   const { selector, groups = ['workers'], ...limits } = scopeOf(input)
   const restart = restartOf({ ...input, options: { ...input.options, restart: true } })
@@ -158,7 +170,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
     askTimeout: durationText(input, 'askTimeout') ?? ASK_TIMEOUT,
     checksHosts: !flag('skipHostCheck'),
     until: parseUntil(stringOption(input, 'until'), Date.now()),
-    hasSelectors: SELECTORS.some((name) => input.options[name] !== undefined),
+    hasSelectors: firstGiven(input, SELECTORS) !== undefined,
     selection: omitUndefined({ selector, groups, restart }),
     reportFile: stringOption(input, 'report'),
     isDryRun: flag('dryRun') === true,
@@ -169,7 +181,7 @@ export function parseRequest(input: CommandInput, verb: MaintainRequest['verb'] 
       ...limits,
       commandTimeout: durationText(input, 'commandTimeout'),
       nodeTimeout: durationText(input, 'nodeTimeout'),
-      hasNodeTimeout: input.options['nodeTimeout'] !== undefined || undefined,
+      hasNodeTimeout: input.options.nodeTimeout !== undefined || undefined,
       soak: durationOrZero(input, 'soak'),
       checks: countChecks(input),
       recoveryTimeout: durationText(input, 'recoveryTimeout'),

@@ -71,6 +71,7 @@ export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): 
 export const unreleasedError = ({ request }: Session, nodes: readonly UnreleasedNode[]): UserError =>
   new UserError(`the cluster does not let Kobe remove its marks from ${someOf(nodes.map(({ node }) => node))}`, {
     why: nodes[0]?.why,
+    code: 'UnfinishedRun',
     fix: `${remedyFor(NodeReason.NodeWriteRefused)}; then run \`kobe node ${request.verb} ${request.verb === 'retire' && request.mode !== 'abort' ? '--resume' : '--abort'}\``,
     exitCode: EXIT.operationFailed,
   })

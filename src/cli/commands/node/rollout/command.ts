@@ -40,7 +40,7 @@ export const rolloutCommand = defineCommand({
     FAIL_ON_LEFT_OUT,
   ],
   async run(context, input) {
-    const request = input.options['resume'] ? await resumedRequest(context, input) : rolloutRequest(input)
+    const request = input.options.resume ? await resumedRequest(context, input) : rolloutRequest(input)
     return await previewOrRun(context, input, request)
   },
 })

@@ -33,7 +33,7 @@ export const nodeStatusCommand = defineCommand({
   async run(context, input) {
     const [name] = input.args
     const timeoutMs = durationOption(input, 'timeout')
-    const isFollowed = input.options['follow'] === true || timeoutMs !== undefined
+    const isFollowed = input.options.follow === true || timeoutMs !== undefined
     const fleet = stringOption(input, 'fleet')
     if (fleet !== undefined) {
       if (name === undefined && !isFollowed) return await showFleet(context, fleet)
@@ -44,7 +44,7 @@ export const nodeStatusCommand = defineCommand({
       return await showAll(context)
     }
     const operation = await findOperation(context, name, { orLast: true })
-    const exitOnFreeze = input.options['exitOnFreeze'] === true
+    const exitOnFreeze = input.options.exitOnFreeze === true
     if (isFollowed) return await watchOperation(context, { operation, timeoutMs, exitOnFreeze })
     return await showOne(context, operation)
   },

@@ -10,7 +10,7 @@ import type { ClusterPool } from '../../../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../../../api/v1alpha1/runs-containers.ts'
 import { removeContainersOf } from '../../../../backends/embedded/containers/state-containers.ts'
 import { createEmbeddedBackend } from '../../../../backends/embedded/embedded-backend.ts'
-import { SLOW_START } from '../../../../backends/embedded/lifecycle/member-plan.ts'
+import { memberMessageKind } from '../../../../backends/embedded/member-messages.ts'
 import { NODE_CONTAINER } from '../../../../backends/embedded/records/member-record.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { isRecord } from '../../../../base/is-record.ts'
@@ -186,7 +186,7 @@ async function serveOnDemand(
     const step = operator?.caches.instances
       .list()
       .map(({ status }) => status?.message)
-      .find((message) => message?.startsWith(SLOW_START))
+      .find((message) => memberMessageKind(message) === 'SlowStart')
     // The pool's advice about its size and queue does not apply to a run that has no pool file.
     if (chosen && step === undefined) return answer
     return {

@@ -1,0 +1,21 @@
+/**
+ * Writes and recognizes the status messages of a member that the CLI treats specially. A member's status stores only their
+ * text, so both directions are kept in this file, where one cannot change without the other.
+ */
+
+export const slowStartMessage = (awaited: string): string => `the cluster is starting, and waits for ${awaited}`
+
+export const containerEndedMessage = (cause: string): string => `its container ended: ${cause}`
+
+export const versionUnavailableMessage = (version: string, cause: string): string =>
+  `Kubernetes ${version} is not available: ${cause}`
+
+const PATTERNS = [
+  ['SlowStart', `^${slowStartMessage('')}`],
+  ['ContainerEnded', containerEndedMessage('')],
+  ['VersionUnavailable', versionUnavailableMessage('\\S+', '')],
+] as const
+
+/** Returns which of these messages a text contains. A pool's status quotes the message of its member. */
+export const memberMessageKind = (text = ''): (typeof PATTERNS)[number][0] | undefined =>
+  PATTERNS.find(([, pattern]) => new RegExp(pattern).test(text))?.[0]
