@@ -66,7 +66,7 @@ export function withVelero(backend: Backend, { client, log, velero }: VeleroOpti
     async destroy(target) {
       const pod = await cleanUp(target.name, stopPod(host, target))
       const cluster = await backend.destroy(target)
-      return { gone: cluster.gone && pod.gone, remaining: [...cluster.remaining, ...pod.remaining] }
+      return { ...cluster, gone: cluster.gone && pod.gone, remaining: [...cluster.remaining, ...pod.remaining] }
     },
   }
 }
