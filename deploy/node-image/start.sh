@@ -4,7 +4,7 @@
 # Kobe shows the last line of the standard error as the cause.
 #
 # The container's standard input has a line with a size, a tar archive of that size with Kobe's code, and then the link to Kobe
-# (src/container-node/link.ts).
+# (src/backends/embedded/container-node/link.ts).
 set -euo pipefail
 index=$1
 programs=(kubelet kube-proxy "${@:2}")
