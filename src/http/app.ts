@@ -1,4 +1,7 @@
-/** Builds the HTTP application. It does not listen: `startHttp` (listen.ts) does, and tests call `app.inject`. */
+/**
+ * Builds the HTTP application. The application does not listen on a port by itself: `startHttp` in listen.ts serves it,
+ * and tests call `app.inject`.
+ */
 import { setMaxListeners } from 'node:events'
 import Fastify, { type FastifyInstance } from 'fastify'
 import { authenticatorFor } from './auth/methods.ts'
@@ -49,14 +52,14 @@ import { installUnknownFields } from './server/unknown-fields.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {
-    /** `/connect`; served by the HTTPS listener only, beside the routes of the app. */
+    /** The proxy from `/connect` to leased clusters. Only the HTTPS listener serves it, beside the routes of the app. */
     readonly connectProxy: ConnectProxy
   }
 }
 
 export function createApp(deps: HttpDeps): FastifyInstance {
   const closing = new AbortController()
-  // Every open wait and stream listens to it.
+  // Every waiting request and event stream listens to this signal, so Node's warning about many listeners is turned off.
   setMaxListeners(0, closing.signal)
   const limits = { ...DEFAULT_LIMITS, ...deps.limits }
   const metrics = createHttpMetrics(deps.registry)
@@ -73,7 +76,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     rewriteUrl: (raw) => collapseSlashes(raw.url ?? '/'),
     routerOptions: { maxParamLength: 500, ignoreTrailingSlash: true },
     frameworkErrors: (error, request, reply) => answer(error, request, reply, deps.log),
-    // TypeBox builds the schemas. Checking them against the meta-schema would delay the first request.
+    // Ajv does not check the schemas against the meta-schema: TypeBox builds them, and the check would delay the first request.
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, useDefaults: false, validateSchema: false } },
     schemaController: { compilersFactory: lazyCompilers },
     forceCloseConnections: true,
@@ -90,7 +93,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     await leases.close()
     clusters.close()
   })
-  // Registered as a plugin, so that the OpenAPI plugin, which comes first, sees every route.
+  // The routes are registered as a plugin, so that they load after the OpenAPI plugin and it sees every one of them.
   app.register((scope, _options, done) => {
     leasesRoutes(scope, leases)
     leaseRoutes(scope, leases)
@@ -124,7 +127,10 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   return app
 }
 
-/** `--endpoint http://host/` makes some clients ask for `//v1/status`. The query is left alone. */
+/**
+ * Collapses repeated slashes in the path of a URL, but not in its query. With `--endpoint http://host/`, some clients
+ * ask for `//v1/status`.
+ */
 function collapseSlashes(url: string): string {
   const query = url.indexOf('?')
   const path = query === -1 ? url : url.slice(0, query)
@@ -153,7 +159,7 @@ function installHooks(app: FastifyInstance, services: RouteDeps): void {
       status: reply.statusCode,
       durationMs: Math.round(reply.elapsedTime),
     }
-    // Anybody can cause a 4xx response, so those must not grow the log.
+    // Reads and 4xx responses are logged only at debug level. Anybody can cause a 4xx response and could otherwise fill the log.
     const isQuiet = method === 'GET' || method === 'HEAD' || (reply.statusCode >= 400 && reply.statusCode < 500)
     deps.log[isQuiet ? 'debug' : 'info'](fields, 'request')
   })

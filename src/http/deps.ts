@@ -1,4 +1,4 @@
-/** Dependencies of the HTTP layer. It writes through `client`, reads `caches`, and never calls a controller. */
+/** Declares the dependencies and limits of the HTTP layer, which writes through `client`, reads `caches`, and never calls a controller. */
 
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
@@ -37,68 +37,71 @@ export interface Caches {
   readonly operations: Informer<NodeOperation>
 }
 
-/** Source of random names, tokens and IDs; tests inject their own. */
+/** The source of random names, tokens and IDs. Tests inject their own. */
 export interface RandomIds {
-  /** That many random bytes in hex. */
+  /** Returns `bytes` random bytes as a hex string. */
   hex(bytes: number): string
   uuid(): string
 }
 
 /** A stored diagnostics bundle. */
 export interface StoredDiagnostics {
-  /** Epoch milliseconds. */
+  /** The time of the capture, in epoch milliseconds. */
   readonly capturedAt: number
-  /** When it is removed at the latest, epoch milliseconds. */
+  /** The latest time at which the bundle is deleted, in epoch milliseconds. */
   readonly keptUntil: number
   readonly bytes: number
-  /** False if a size or time limit truncated it. */
+  /** False if a size or time limit truncated the bundle. */
   readonly complete: boolean
   /** Opens the bundle's JSON. */
   open(): Promise<Readable>
 }
 
 export interface DiagnosticsReader {
-  /** Finds a bundle only for its owner (`ownerKey`). */
+  /** Returns a lease's diagnostics bundle, but only if the lease belonged to `owner`, which is a caller's `ownerKey`. */
   find(leaseName: string, owner: string): Promise<StoredDiagnostics | undefined>
 }
 
 export interface LoginLinks {
   /** Returns the path of a link that hands this token to a browser. */
   issue(token: string): string
-  /** Returns the token, once. */
+  /** Returns the token for the code in a login link. Each code works only once. */
   redeem(code: string): string | undefined
 }
 
-/** Limits on what is open at a time are for one principal; `server/shares.ts` says how several share them. */
+/**
+ * The limits of the HTTP server. A limit on concurrent requests is the most that one caller can use. `server/shares.ts`
+ * lowers it when several callers compete.
+ */
 export interface HttpLimits {
-  /** Maximum body size under /v1. Default 1 MiB. */
+  /** The maximum size of a request body. Default 1 MiB. */
   readonly bodyBytes: number
-  /** Concurrent lease requests; more get a 429. Default 200. */
+  /** The maximum number of concurrent requests to create a lease. Further ones get a 429. Default 200. */
   readonly leaseRequestsInFlight: number
-  /** Other concurrent requests with a body; more get a 429. Default 200. */
+  /** The maximum number of other concurrent requests that have a body. Further ones get a 429. Default 200. */
   readonly bodiesInFlight: number
-  /** Long polls and event streams open at a time; more get a 429. Default 5,000. */
+  /** The maximum number of open long polls and event streams. Further ones get a 429. Default 5,000. */
   readonly waits: number
-  /** Streams of the overview open at a time, each of which remembers every item that it sent; more get a 429. Default 200. */
+  /** The maximum number of open overview streams, each of which remembers every item that it sent. Further ones get a 429. Default 200. */
   readonly overviewStreams: number
-  /** Requests to leased clusters open at a time, watches included; more get a 429. Default 10,000. */
+  /** The maximum number of open requests to leased clusters, including watches. Further ones get a 429. Default 10,000. */
   readonly proxiedRequests: number
   /**
-   * Sustained rate per principal; above it, 429 `rate_limited`. Getting, waiting for, extending and releasing a lease, and
-   * heartbeats, are exempt. Default 100.
+   * The sustained request rate for each caller, above which requests get 429 `rate_limited`. Heartbeats and requests
+   * that get, wait for, extend or release a lease are exempt. Default 100.
    */
   readonly requestsPerSecond: number
-  /** Requests that one principal may send at once. Default 1000. */
+  /** The number of requests that one caller may send in a burst before `requestsPerSecond` applies. Default 1000. */
   readonly requestBurst: number
-  /** Time in which a body under /v1 must have arrived. Default 10 s. */
+  /** The time within which a request's body must arrive. Default 10 s. */
   readonly bodyTimeoutMs: number
-  /** How long a create request waits for the operation to acquire its cluster. Default 10 s. */
+  /** How long a request that creates a NodeOperation waits for the operation to lock its cluster. Default 10 s. */
   readonly operationStartMs: number
-  /** Cap on `?wait=`. Default 60 s. */
+  /** The longest wait that a long poll gets, whatever its `?wait=` asks for. Default 60 s. */
   readonly longestWaitMs: number
-  /** Tunnels (exec, attach, port-forward) open at a time. Default 64. */
+  /** The maximum number of open tunnels (exec, attach and port-forward). Default 64. */
   readonly tunnels: number
-  /** Time to reach a leased cluster, and for the handshake of a tunnel. Default 10 s. */
+  /** The timeout for connecting to a leased cluster, and for the handshake of a tunnel. Default 10 s. */
   readonly dialTimeoutMs: number
 }
 
@@ -123,57 +126,60 @@ export interface HttpDeps {
   readonly caches: Caches
   readonly clock: Clock
   readonly log: Log
-  /** Namespace of pools, leases, policies and their Secrets. */
+  /** The namespace of the pools, leases, AccessPolicies and their Secrets. */
   readonly namespace: string
   readonly version: string
-  /** The base URL (no trailing slash) and CA for a client that sent this Host header; without one, the public ones. */
+  /**
+   * Returns the base URL (without a trailing slash) and CA with which a client that sent this Host header reaches Kobe.
+   * Without `host`, it returns the public URL and its CA.
+   */
   endpoint(host?: string): ClientEndpoint
   readonly random: RandomIds
-  /** The admin kubeconfig text of an instance (from the Secret `<instance>-kubeconfig`). */
+  /** Reads the admin kubeconfig of a ClusterInstance from the Secret `<instance>-kubeconfig`. */
   readonly guestKubeconfig: GuestKubeconfig
   readonly registry: Registry
-  /** What a reconcile of the pool would observe now; undefined if it is not cached. */
+  /** Returns the state that a reconcile of the pool would observe now, or undefined if the pool is not in the cache. */
   observePool(name: string): PoolObserved | undefined
-  /** What it would observe if this pool and these BootstrapConfigs were stored. */
+  /** Returns the state that a reconcile would observe if this edited pool and these BootstrapConfigs were stored. */
   observeEdit(pool: ClusterPool, configs: readonly BootstrapConfig[]): PoolObserved
   /** Returns a function that lists the addons and files of a template that a member would fail to parse. */
   createSyntaxCheck(
     configs: readonly BootstrapConfig[],
   ): (template: Pick<ClusterPool['spec'], 'addons' | 'bootstraps'>) => Promise<string[]>
-  /** What a reconcile of the lease would observe now; undefined if it is not cached. */
+  /** Returns the state that a reconcile of the lease would observe now, or undefined if the lease is not in the cache. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
-  /** The leases and members that the pool had in the last day. @throws KubeError */
+  /** Returns the leases and members that the pool had in the last day. @throws KubeError if the record cannot be read. */
   readUsage(pool: ClusterPool): Promise<UsageRecord>
-  /** Undefined if nothing was recorded. @throws KubeError */
+  /** Returns the recorded timeline of an operation, or undefined if there is none. @throws KubeError if it cannot be read. */
   readTimeline(operation: NodeOperation): Promise<Timeline | undefined>
   /** Read-only queries about managed clusters. */
   readonly insight: ClusterInsight
-  /** Returns why a cluster cannot be read with this kubeconfig, if it cannot. */
+  /** Tries to read a cluster with this kubeconfig. Returns the error if that fails, and otherwise undefined. */
   tryKubeconfig(kubeconfig: string): Promise<KubeError | undefined>
   /** Runs the checks of `kobe doctor`. */
   examine(): Promise<readonly Finding[]>
   /** The machine providers that this operator can run. */
   readonly providerTypes: readonly string[]
-  /** Reads the bundles that were captured when leases ended. Absent if none are kept. */
+  /** Reads the diagnostics bundles that were captured when leases ended. It is absent if this operator keeps none. */
   readonly diagnostics?: DiagnosticsReader
-  /** Whether the pool's backend can prove a cleanup. If absent, no backend can. */
+  /** Reports whether the pool's backend can prove that a destroyed cluster is gone. If this function is absent, no backend can. */
   readonly supportsVerifiedDestroy?: (pool: ClusterPool) => boolean
-  /** Whether the pool's backend can copy a running cluster. If absent, no backend can. */
+  /** Reports whether the pool's backend can copy a running cluster. If this function is absent, no backend can. */
   readonly supportsFork?: (pool: ClusterPool) => boolean
-  /** Why this replica is not ready, such as an unsynced cache. The Kubernetes API is checked separately. */
+  /** Returns why this replica is not ready, such as an unsynced cache, or undefined if it is. The Kubernetes API is checked separately. */
   readonly notReady?: () => string | undefined
-  /** What this process needs a person for, such as a full disk. */
+  /** Returns the problems of this process that need a person's attention, such as a full disk. */
   readonly ownAttention?: () => readonly Attention[]
   /** Names the status fields that an outdated CRD drops, if any. */
   readonly crdProblem?: () => Promise<string | undefined>
   readonly onStatusPruned?: (error: StatusPrunedError) => void
-  /** `/metrics` needs the token in the Secret `kobe-metrics`. Default: it is open. */
+  /** If true, `/metrics` requires the token in the Secret `kobe-metrics`. By default anybody may read it. */
   readonly metricsAuth?: boolean
   readonly limits?: Partial<HttpLimits>
   /** Calls the listener with a cluster's key whenever its nodes may have changed. Returns the unsubscribe function. */
   readonly onNodesChange?: (listener: (cluster: string) => void) => () => void
-  /** Returns the document of the web page, or undefined if it is not built. */
+  /** Returns the HTML of the web page, or undefined if the page has not been built. */
   readonly readPage?: () => Promise<string | undefined>
-  /** Absent if there may be several replicas. */
+  /** The one-time links that log a browser in. They are kept in memory, so this is absent if there may be several replicas. */
   readonly loginLinks?: LoginLinks
 }

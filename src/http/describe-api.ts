@@ -1,4 +1,4 @@
-/** The OpenAPI document without a running server: for the generated file, its test, and clients that are generated from it. */
+/** Builds the OpenAPI document without a running server. It is used for the generated file, that file's test, and generated clients. */
 
 import { Registry } from 'prom-client'
 import { SECRETS } from '../api/builtin/core.ts'
@@ -55,7 +55,7 @@ export async function describeApi(version: string): Promise<object> {
   return document
 }
 
-/** Generating the document needs no API server. */
+/** Stands in for the dependencies that are never called while the document is generated. */
 const unused = (): never => {
   throw new Error('the OpenAPI document is made without an API server')
 }

@@ -1,7 +1,7 @@
 /**
- * All API errors, collected from each folder's `errors.ts`. The body is `{error, detail?, reason, field?}`: what happened,
- * why and what to do, the stable key in this table, and the offending part of the request. The table in
- * `docs/reference/errors.md` is generated from this one.
+ * Collects all API errors from the `errors.ts` of each folder. An error's body is `{error, detail?, reason, field?}`:
+ * `error` says what happened, `detail` says why and what to do, `reason` is the stable key in `API_ERRORS`, and `field`
+ * is the offending part of the request. The table in `docs/reference/errors.md` is generated from `API_ERRORS`.
  */
 
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -24,16 +24,16 @@ export const API_ERRORS = {
 export type ApiErrorReason = keyof typeof API_ERRORS
 
 interface ApiErrorDetails {
-  /** Replaces the table's `error`. */
+  /** The text of the response's `error` field, if it is to differ from the default in `API_ERRORS`. */
   readonly error?: string
   readonly detail?: string
-  /** The field of the body, the path or the header at fault. */
+  /** The body field, path parameter or header that caused the error. */
   readonly field?: string
   readonly retryAfterSeconds?: number
   readonly cause?: unknown
-  /** A "not found" that stands for a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
+  /** True if this "not found" is sent in place of a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
   readonly hidden?: boolean
-  /** Why a credential is refused, for the audit log and the metrics; see `auth/refusal.ts`. */
+  /** The code for why a credential was refused, such as `token_expired`. It goes to the audit log and the metrics. */
   readonly refusal?: string
   /** The AccessPolicy that accepted the credential but has no rule for it. Only the audit log names it. */
   readonly policy?: string | undefined
@@ -57,7 +57,7 @@ export class ApiError extends Error {
 export const invalidRequest = (field: string, detail: string): ApiError =>
   new ApiError('invalid_request', { detail, field })
 
-/** Converts a refusal from src/core. */
+/** Converts a refusal that a function in src/core has returned into an `ApiError`. */
 export const toApiError = ({ reason, ...details }: ApiErrorDetails & { readonly reason: ApiErrorReason }): ApiError =>
   new ApiError(reason, details)
 

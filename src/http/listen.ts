@@ -1,6 +1,7 @@
 /**
- * The listeners: HTTPS with `/connect`, and, for clients that speak the plain API only, HTTP on loopback without it. Both
- * serve the routes of one app. kubectl sends no bearer token to an `http://` server, so `/connect` is always HTTPS.
+ * Starts the listeners that serve the app's routes. The HTTPS listener also serves `/connect`. An optional HTTP
+ * listener on loopback is for clients that use only Kobe's own API. It has no `/connect`, because kubectl sends no
+ * bearer token to an `http://` server.
  */
 
 import type { RequestListener, Server } from 'node:http'
@@ -34,42 +35,52 @@ interface HttpListener {
 }
 
 export interface RunningHttp {
-  /** `https://<host>:<port>` as listened on. */
+  /** The address that the HTTPS listener is bound to, as `https://<host>:<port>`. */
   readonly httpsUrl: string
-  /** Absent without a plain listener. */
+  /** The address of the plain HTTP listener. It is absent if there is none. */
   readonly httpUrl?: string
-  /** Open connections keep their certificate. */
+  /** Replaces the serving certificates for new connections. Open connections keep the certificate that they started with. */
   setTls(tls: ServingTls): void
-  /** Stops listening, and ends watches and waits. Other requests to leased clusters may finish within `timeoutMs`. Default 0. */
+  /** Stops listening, and ends watches and long polls. Other requests to leased clusters get `timeoutMs` to finish, by default 0. */
   close(timeoutMs?: number): Promise<void>
 }
 
-/** Headers must be complete in this time. */
+/** The time within which a client must send all headers of a request. */
 const HEADERS_TIMEOUT_MS = 10_000
-/** How often connections are checked, which limits the precision of the headers timeout. */
+/** Makes Node check connections for timeouts every second. This interval limits the precision of the headers timeout. */
 const LIMITS = { connectionsCheckingInterval: 1_000 }
 /**
- * TCP keep-alive delay. Without it, a watch from a powered-off machine keeps its lease in use forever. It is no shorter
- * because an API server also tolerates a two-minute outage.
+ * How long a connection may be silent before TCP keep-alive probes begin. Without probes, a watch from a powered-off
+ * machine would keep its lease from ever becoming idle. The delay is not shorter because an API server also tolerates a
+ * two-minute outage.
  */
 const PROBE_SILENT_MS = 120_000
 const PROBED = { keepAlive: true, keepAliveInitialDelay: PROBE_SILENT_MS }
-/** `/connect` must accept what an API server does, such as a megabyte of selectors. */
+/**
+ * The maximum size of a request's URL and headers on the HTTPS listener. `/connect` must accept whatever an API server
+ * does, such as a megabyte of selectors.
+ */
 const MAX_CONNECT_HEAD_BYTES = 2 << 20
-/** For all other routes. `/client/api` takes as much in its query as in its body. */
+/**
+ * The maximum URL length for all routes except `/connect`. It equals the body limit of `/client/api`, whose parameters
+ * may be sent in either place.
+ */
 const MAX_URL_LENGTH = 64 * 1024
-/** Longer than clients keep an idle connection (90 s is common): the client closes first, so no request meets a closing socket. */
+/**
+ * How long an idle connection stays open. Clients commonly close theirs after 90 s, so they close first and never send
+ * a request on a socket that the server is closing.
+ */
 const KEEP_ALIVE_MS = 120_000
-/** How long requests in progress may take after `close`. */
+/** How long requests in progress get to finish at the end of `close`, before their sockets are destroyed. */
 const GRACE_MS = 5_000
 
-/** Rejects when a port cannot be taken; the error's `code` says why (`EADDRINUSE`, `EACCES`). */
+/** Starts listening. Rejects if a port cannot be bound, with an error whose `code` says why (`EADDRINUSE`, `EACCES`). */
 export async function startHttp(
   app: ServedApp,
   listeners: {
     readonly https: HttpsListener
     readonly http?: HttpListener
-    /** Default 10 s. */
+    /** The time within which a client must send all headers of a request. Default 10 s. */
     readonly headersTimeoutMs?: number
   },
 ): Promise<RunningHttp> {
@@ -147,7 +158,10 @@ function acceptUpgrades(app: ServedApp, server: Server): void {
   })
 }
 
-/** A client that kept its connection would send its next requests to a replica that is stopping. */
+/**
+ * Closes each connection after its current response once the server has stopped listening. A client that kept its
+ * connection would send further requests to a replica that is stopping.
+ */
 function releaseConnectionsOnStop(server: Server): void {
   server.prependListener('request', ({ socket }, outgoing) => {
     if (!server.listening) outgoing.shouldKeepAlive = false
@@ -160,7 +174,7 @@ function releaseConnectionsOnStop(server: Server): void {
 function listen(server: Server, { host, port }: HttpListener): Promise<void> {
   answerClientErrors(server)
   server.keepAliveTimeout = KEEP_ALIVE_MS
-  // Uploads through `/connect` may take as long as they take; bodies under /v1 have a deadline of their own.
+  // Node's request timeout is off, because uploads through `/connect` may take any time. Kobe's own routes have `bodyTimeoutMs` instead.
   server.requestTimeout = 0
   return new Promise((resolve, reject) => {
     server.once('error', reject)
@@ -171,7 +185,10 @@ function listen(server: Server, { host, port }: HttpListener): Promise<void> {
   })
 }
 
-/** Stops accepting connections, lets sessions finish, ends the remaining streams, then gives other requests the grace period. */
+/**
+ * Stops accepting connections, gives proxied requests `timeoutMs` to finish, and closes the app, which ends the
+ * remaining streams. Any other request then gets `GRACE_MS` to finish.
+ */
 async function closeAll(app: ServedApp, servers: ReadonlyMap<Server, () => void>, timeoutMs = 0): Promise<void> {
   const closed = [...servers.keys()]
     .filter((server) => server.listening)
@@ -188,7 +205,7 @@ async function closeAll(app: ServedApp, servers: ReadonlyMap<Server, () => void>
 
 function urlOf(scheme: 'http' | 'https', server: Server): string {
   const { address: bound, family, port } = server.address() as AddressInfo
-  // No certificate covers a wildcard address.
+  // A wildcard address is reported as loopback, because no certificate is valid for a wildcard address.
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[bound] ?? bound
   return `${scheme}://${family === 'IPv6' ? `[${address}]` : address}:${port}`
 }

@@ -1,7 +1,7 @@
 /**
- * Authenticates requests against the cached AccessPolicies. Denies by default: a missing policy, verifier or matching rule
- * is a 401. Tries verifiers in the given order, policies by name and rules as written; the first policy that accepts the
- * credential and has a matching rule wins.
+ * Authenticates requests against the cached AccessPolicies. A request gets a 401 unless a policy accepts its credential
+ * and has a rule that matches it. Verifiers are tried in the given order, policies by name, and rules as written. The
+ * first match wins.
  */
 
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
@@ -24,17 +24,20 @@ interface AuthMethodView {
 }
 
 export interface Authenticator {
-  /** Throws `ApiError` `unauthorized`, or another one if the credential cannot be checked now. */
+  /**
+   * Returns the caller whom the credential identifies, and the authentication method that accepted it.
+   * @throws ApiError `unauthorized` if the credential is refused, or another ApiError if it cannot be checked now.
+   */
   authenticate(credential: Credential): Promise<{ principal: Principal; method: AuthMethod }>
-  /** The methods of all policies, by type and name. */
+  /** Returns the authentication methods of all policies, sorted by type and then by policy name. */
   methods(): AuthMethodView[]
-  /** Policies that are unusable, too open or have parts without effect, with the reason. */
+  /** Returns warnings about the policies that are unusable, are too open, or have fields without effect. */
   notes(): PolicyNote[]
 }
 
 interface AuthenticatorDeps {
   readonly verifiers: readonly CredentialVerifier[]
-  /** Sorted by name. */
+  /** Returns all AccessPolicies, sorted by name. */
   policies(): readonly AccessPolicy[]
   readonly givesRoot?: GivesRoot
   onSuccess(provider: string, method: AuthMethod): void
@@ -89,7 +92,8 @@ async function firstWithRule(
       withoutRule ??= verified
     }
   } catch (error) {
-    // That a later policy has another audience explains less than that an earlier one has no rule.
+    // If an earlier policy accepted the credential but had no matching rule, the caller is told that. A later policy's
+    // 401, such as for another audience, is dropped because it would explain less.
     if (withoutRule === undefined || !(error instanceof ApiError) || error.status !== 401) throw error
   }
   throw denial(credential, withoutRule)

@@ -1,4 +1,4 @@
-/** `auth.cloudstack`: requests to `/client/api`, signed with a key pair from a Secret. */
+/** Implements `auth.cloudstack` of an AccessPolicy: requests to `/client/api` are signed with a key pair from a Secret. */
 
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { API_KEY, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
@@ -7,11 +7,11 @@ import { cloudStackSignature } from '../../net/cloudstack-signature.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 import { credentialText, matchesSecret, type SecretReader } from './static-token.ts'
 
-/** Names are case-insensitive. */
+/** Returns the value of a request parameter, whatever the case of the name that was sent. `name` must be in lower case. */
 export const parameter = (params: URLSearchParams, name: string): string | undefined =>
   [...params].find(([sent]) => sent.toLowerCase() === name)?.[1]
 
-/** The `{sub}` claim is the policy name. */
+/** Creates the verifier for signed CloudStack requests. It uses the name of the matching policy as the caller's `{sub}` claim. */
 export function createCloudStackVerifier(readSecret: SecretReader, clock: Clock): CredentialVerifier {
   const keysOf = ({ spec }: AccessPolicy) =>
     [API_KEY, SECRET_KEY].map((key) => credentialText(readSecret, spec.auth.cloudstack?.secretRef, key))
@@ -21,7 +21,7 @@ export function createCloudStackVerifier(readSecret: SecretReader, clock: Clock)
       keysOf(policy).every(Boolean)
         ? undefined
         : 'the Secret of `auth.cloudstack.secretRef` lacks `api-key` or `secret-key`',
-    // A signature covers one command, so it is never accepted in a header.
+    // This method accepts no `Authorization` header, because a signature covers only the parameters of one command.
     verify: () => Promise.resolve(undefined),
     verifySigned(params, policies) {
       if (hasExpired(params, clock.now())) return undefined
@@ -40,7 +40,10 @@ export function createCloudStackVerifier(readSecret: SecretReader, clock: Clock)
   }
 }
 
-/** CloudStack ignores `expires` without version 3; a client that sends it surely means it. */
+/**
+ * Reports whether a request's `expires` has passed, is malformed, or is missing although `signatureversion=3` requires
+ * it. CloudStack itself ignores `expires` without version 3, but Kobe enforces it whenever a client sends it.
+ */
 function hasExpired(params: URLSearchParams, now: number): boolean {
   const expires = parameter(params, 'expires')
   if (expires === undefined) return parameter(params, 'signatureversion') === '3'

@@ -1,6 +1,6 @@
 /**
- * Authorization for managed clusters; denies by default. A cluster the principal cannot view appears not to exist, and every
- * verb except `create` also requires `view`.
+ * Checks what a caller may do with managed clusters. Whatever the caller's rule does not grant is denied. A cluster
+ * that the caller may not view appears not to exist, and every verb except `create` also requires `view`.
  */
 import type { ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { OperationType } from '../../api/v1alpha1/node-phases.ts'
@@ -9,7 +9,11 @@ import { type Authority, type DecidedField, hasAuthority } from '../../core/acce
 import { mayOnCluster } from '../../core/access/rule.ts'
 import { ApiError } from '../errors.ts'
 
-/** For a cluster that the principal may view. @throws ApiError `cluster_forbidden`, naming the verb */
+/**
+ * Checks that the caller has all of `verbs` on a cluster. Call it only for a cluster that the caller may view, because
+ * the error reveals that the cluster exists.
+ * @throws ApiError `cluster_forbidden`, which names the missing verbs.
+ */
 export function requireVerbs({ rule }: Principal, cluster: string, ...verbs: readonly ClusterVerb[]): void {
   const missing = verbs.filter((verb) => !mayOnCluster(rule, verb, cluster))
   if (missing.length === 0) return
@@ -25,7 +29,10 @@ const GRANTS: Readonly<Record<Authority, string>> = {
 }
 const MAX_NAMED = 5
 
-/** @throws ApiError `cluster_forbidden`, naming the fields of a registration that the principal may not set */
+/**
+ * Checks that the caller may set the given fields when registering a cluster.
+ * @throws ApiError `cluster_forbidden`, which names the refused fields and the permissions that they need.
+ */
 export function requireAuthority({ rule }: Principal, cluster: string, fields: readonly DecidedField[]): void {
   const refused = fields.filter(({ needs }) => !hasAuthority(rule, needs, cluster))
   const [first] = refused
@@ -46,6 +53,9 @@ const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {
   Destroy: 'destroy',
 }
 
-/** The verbs required to start or cancel an operation. `rollout` alone may not change what the nodes are. */
+/**
+ * Returns the verbs that a caller needs to start or cancel an operation. An operation that changes the settings, number
+ * or version of the nodes also needs `set`.
+ */
 export const verbsFor = (type: OperationType, withSettings = false): ClusterVerb[] =>
   withSettings || type === 'Scale' || type === 'Upgrade' ? [VERBS[type], 'set'] : [VERBS[type]]

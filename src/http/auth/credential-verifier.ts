@@ -1,4 +1,7 @@
-/** An authentication method. To add one, implement this in a new file. */
+/**
+ * Defines the interface of an authentication method. To add a method, implement `CredentialVerifier` in a new file and
+ * list it in methods.ts.
+ */
 import type { FastifyRequest } from 'fastify'
 import { decodeJwt, type JWTPayload } from 'jose'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
@@ -15,29 +18,31 @@ export interface PolicyNote {
 export interface CredentialVerifier {
   readonly method: AuthMethod
   /**
-   * The claims that the `Authorization` header proves, and the first of `policies` that accepts it; or `undefined`. `policies` is
-   * sorted by name and holds only policies that use this method. It may be called several times for one request.
-   * @throws ApiError from `refusal.ts`, if the credential is certainly of this method and the caller may know what is wrong with it
+   * Verifies the `Authorization` header. Returns its claims and the first of `policies` that accepts it, or undefined
+   * if no policy does. `policies` is sorted by name and contains only the policies that use this method. The function
+   * may be called several times for one request.
+   * @throws ApiError from `refusal.ts` if the credential certainly belongs to this method and the caller may know what
+   * is wrong with it.
    */
   verify(
     authorization: string,
     policies: readonly AccessPolicy[],
     request: FastifyRequest,
   ): Promise<VerifiedCredential | undefined>
-  /** Like `verify`, for methods that sign the parameters of a request. */
+  /** Verifies a request that has its signature in its parameters instead of a header. The result is the same as for `verify`. */
   verifySigned?(params: URLSearchParams, policies: readonly AccessPolicy[]): VerifiedCredential | undefined
-  /** Describes what the policy lacks for this method, if anything. */
+  /** Describes what the policy lacks to use this method, such as a Secret. Returns undefined if it lacks nothing. */
   missing?(policy: AccessPolicy): string | undefined
-  /** What else an administrator should know about a policy that uses this method. */
+  /** Returns warnings for the administrator about a policy that uses this method, other than a missing credential. */
   notes?(policy: AccessPolicy): PolicyNote[]
 }
 
-/** The token of `Authorization: Bearer <token>`; `undefined` for any other header. The scheme is case-insensitive. */
+/** Returns the token of `Authorization: Bearer <token>`, or undefined for any other header. The scheme is case-insensitive. */
 export function bearerOf(authorization: string | undefined): string | undefined {
   return /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
 }
 
-/** Undefined if the token is not a JWT. */
+/** Decodes the claims of a JWT without checking its signature. Returns undefined if the token is not a JWT. */
 export function unverifiedClaims(token: string): JWTPayload | undefined {
   if (token.split('.').length !== 3) return undefined
   try {

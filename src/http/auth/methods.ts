@@ -11,7 +11,7 @@ import { createServiceAccountVerifier } from './service-account.ts'
 import { createSshVerifier } from './ssh/verifier.ts'
 import { createStaticTokenVerifier } from './static-token.ts'
 
-/** Sorted by name. */
+/** Returns the cached AccessPolicies of the operator's namespace, sorted by name. */
 export const policiesOf = ({ caches, namespace }: HttpDeps): AccessPolicy[] =>
   caches.policies
     .list()
@@ -27,7 +27,7 @@ export function authenticatorFor(deps: HttpDeps, metrics: HttpMetrics): Authenti
       createStaticTokenVerifier(readSecret),
       createCloudStackVerifier(readSecret, clock),
       createServiceAccountVerifier({ client, clock }),
-      // It comes after the other bearer tokens, because its refusal is final.
+      // OIDC comes after the other verifiers of bearer tokens. It throws when it refuses a token, so no later verifier would be tried.
       createOidcVerifier(createIssuers(deps), clock),
       createSshVerifier(deps, policies),
     ],

@@ -1,6 +1,6 @@
 /**
- * Logs once which AccessPolicies are too open or have a field without effect. Missing Secrets are reported only by `/v1/status`, because a
- * policy and its Secret may be created in either order.
+ * Logs a warning, once, for each AccessPolicy that is too open or has a field without effect. Missing Secrets are not
+ * logged, because a policy and its Secret may be created in either order. `/v1/status` reports them.
  */
 import type { HttpDeps } from '../deps.ts'
 import type { Authenticator } from './authenticator.ts'

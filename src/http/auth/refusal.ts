@@ -1,4 +1,7 @@
-/** Why a credential is refused. The key is the metric's label and the audit line's `refusal`; the text is the response's `error`. */
+/**
+ * The reasons for which a credential is refused. Each key is used as a metric label and as `refusal` in the audit log.
+ * Its text is sent as `error` in the response.
+ */
 import { ApiError } from '../errors.ts'
 
 const REFUSALS = {
@@ -27,6 +30,9 @@ export const REFUSAL_NAMES = [...Object.keys(REFUSALS), 'issuer_unavailable']
 export const refuse = (refusal: Refusal, detail: string, policy?: string): ApiError =>
   new ApiError('unauthorized', { error: REFUSALS[refusal], detail, field: 'authorization', refusal, policy })
 
-/** This is not a 401, because the token may well be valid, and clients give up on a 401. */
+/**
+ * Returns the error for an OIDC issuer that cannot be reached. It is not a 401, because the token may well be valid,
+ * and clients give up on a 401.
+ */
 export const issuerUnavailable = (detail: string): ApiError =>
   new ApiError('issuer_unavailable', { detail, retryAfterSeconds: 5, refusal: 'issuer_unavailable' })

@@ -1,6 +1,7 @@
 /**
- * `auth.serviceAccount`: a ServiceAccount token, verified by a TokenReview on the host. It must carry one of Kobe's
- * audiences, so that tokens for the API server do not work here and tokens for Kobe do not work there.
+ * Implements `auth.serviceAccount` of an AccessPolicy: the caller sends a ServiceAccount token, which a TokenReview on
+ * the host cluster verifies. The token must carry one of the policy's audiences, so that tokens for the API server do
+ * not work for Kobe, and tokens for Kobe do not work for the API server.
  */
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
@@ -10,17 +11,17 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { bearerOf, type CredentialVerifier, unverifiedClaims } from './credential-verifier.ts'
 
-/** How long a review is cached, and so how long a deleted ServiceAccount or pod keeps access. */
+/** How long a TokenReview is cached. The token of a deleted ServiceAccount or pod keeps its access for up to this long. */
 const CACHE_MS = 10_000
 const CACHE_ENTRIES = 1024
 const REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews'
 
-/** The TokenReview result; undefined if the token is not valid. */
+/** The result of a TokenReview, which is undefined if the token is not valid. */
 type Review = { readonly username: string; readonly uid: string; readonly audiences: readonly string[] } | undefined
 
 interface CachedReview {
   readonly review: Promise<Review>
-  /** On the monotonic clock. */
+  /** The time on the monotonic clock at which this cache entry expires. */
   readonly until: number
 }
 
@@ -37,7 +38,7 @@ export function createServiceAccountVerifier({ client, clock }: ServiceAccountDe
     if (known !== undefined && clock.monotonic() < known.until) return known.review
     const asked = askForReview(client, token, audiences)
     remembered.set(key, { review: asked, until: clock.monotonic() + CACHE_MS })
-    // Do not cache failures.
+    // A TokenReview request that fails is not cached, so the next caller tries again.
     asked.catch(() => remembered.delete(key))
     return asked
   }
@@ -62,7 +63,10 @@ function accountOf(policy: AccessPolicy): { policy: AccessPolicy; account: Servi
   return account === undefined ? [] : [{ policy, account }]
 }
 
-/** Rechecks the audiences, because an API server that ignores them returns none. */
+/**
+ * Reports whether a TokenReview confirms both the ServiceAccount and one of its audiences. The audiences are checked
+ * here too, because an API server that ignores them authenticates the token and returns no audience.
+ */
 const isProof = (review: Review, account: ServiceAccountAuth): review is NonNullable<Review> =>
   review?.username === usernameOf(account) && review.audiences.some((one) => account.audience.includes(one))
 

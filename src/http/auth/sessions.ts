@@ -1,4 +1,4 @@
-/** The authenticated caller of each request. */
+/** Remembers the authenticated caller of each request. */
 
 import type { FastifyRequest } from 'fastify'
 import { ownerKey } from '../../core/access/owner.ts'
@@ -14,19 +14,25 @@ export interface Session {
   readonly method: AuthMethod
 }
 
-/** Maps requests to principals. Routes put `require` in their `onRequest` hooks, so that it runs before the body is read. */
+/**
+ * Authenticates requests and remembers their callers. Routes put `require` in their `onRequest` hooks, so that it runs
+ * before the body is parsed.
+ */
 export interface Sessions {
-  /** Throws `ApiError` `unauthorized`. */
+  /** Authenticates the request and remembers its caller. @throws ApiError `unauthorized` if the credential is missing or refused. */
   require(request: FastifyRequest): Promise<void>
-  /** `require` plus the principal's rate limit, for expensive requests. Throws `rate_limited`. */
+  /**
+   * Authenticates an expensive request and counts it against the caller's rate limit.
+   * @throws ApiError `rate_limited` if the caller is over the limit.
+   */
   requireCounted(request: FastifyRequest): Promise<void>
-  /** `requireCounted` for a request whose parameters are signed. */
+  /** Authenticates a request by its signed parameters, and counts it against the caller's rate limit. */
   requireSigned(request: FastifyRequest, params: URLSearchParams): Promise<Principal>
-  /** For routes that also allow anonymous callers. */
+  /** Returns the session of a request, or undefined if it has no valid credential. Routes that allow anonymous callers use this. */
   find(request: FastifyRequest): Promise<Session | undefined>
-  /** The caller of a request that went through `require`. */
+  /** Returns the caller of a request that has passed `require`, and throws for any other request. */
   principalOf(request: FastifyRequest): Principal
-  /** The caller of any request, if it has been authenticated. */
+  /** Returns the caller of a request, or undefined if the request has not been authenticated. */
   knownPrincipal(request: FastifyRequest): Principal | undefined
 }
 
@@ -37,7 +43,8 @@ export function createSessions(
 ): Sessions {
   const sessions = new WeakMap<FastifyRequest, Session>()
   const enter = async (request: FastifyRequest, credential: Credential = request): Promise<Session> => {
-    // Without the policies every credential would look wrong, and a 401 makes clients give up.
+    // While the operator is starting, the answer is `starting`. Until the AccessPolicies are loaded, every credential
+    // would get a 401, on which clients give up.
     const missing = notReady?.()
     if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
     const session = await authenticator.authenticate(credential)

@@ -1,4 +1,7 @@
-/** `auth.token`: a static token in a Secret. It is read from the cache on each request, so a rotation applies immediately. */
+/**
+ * Implements `auth.token` of an AccessPolicy: the caller sends a static token that is stored in a Secret. The Secret is
+ * read from the cache on each request, so a new token applies immediately.
+ */
 
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../api/builtin/core.ts'
@@ -10,7 +13,7 @@ import { bearerOf, type CredentialVerifier } from './credential-verifier.ts'
 
 export type SecretReader = (name: string) => Secret | undefined
 
-/** The `{sub}` claim is the policy name. */
+/** Creates the verifier for static tokens. It uses the name of the matching policy as the caller's `{sub}` claim. */
 export function createStaticTokenVerifier(readSecret: SecretReader): CredentialVerifier {
   return {
     method: 'token',
@@ -20,7 +23,7 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
       const presented = bearerOf(authorization)
       if (presented === undefined) return undefined
       const digest = digestOf(presented)
-      // Compare against every policy, so that timing reveals nothing.
+      // The token is compared with that of every policy, even after a match, so that the response time reveals nothing.
       const [policy] = policies.filter(({ spec }) => {
         const secret = spec.auth.token && readSecret(spec.auth.token.secretRef)
         return timingSafeEqual(digest, secret === undefined ? NO_TOKEN : tokenDigest(secret))
@@ -33,10 +36,10 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
 
 const digestOf = (text: string): Buffer => hash('sha256', text, 'buffer')
 
-/** No text is known to have this digest. */
+/** The digest that is used for a missing token. It matches nothing, because no text is known to hash to all zeros. */
 const NO_TOKEN = Buffer.alloc(32)
 
-/** A changed Secret is a new object in the cache, so its digest is computed again. */
+/** Returns the digest of a Secret's token. It is memoized per object, and the cache replaces the object when the Secret changes. */
 const tokenDigest = memoize((secret: Secret): Buffer => {
   const token = textOf(secret, POLICY_TOKEN_KEY)
   return token ? digestOf(token) : NO_TOKEN
@@ -53,11 +56,11 @@ export function credentialText(
   return secretRef === undefined ? undefined : textOf(readSecret(secretRef), key)
 }
 
-/** `echo secret | base64` adds a trailing newline. */
+/** Returns a value of a Secret without its trailing newline, which `echo secret | base64` adds. */
 const textOf = (secret: Secret | undefined, key: string): string | undefined =>
   secretText(secret, key)?.replace(/\r?\n$/, '')
 
-/** In constant time. An empty secret matches nothing. */
+/** Compares a presented value with a secret in constant time. An empty or missing secret matches nothing. */
 export function matchesSecret(presented: string, expected: string | undefined): boolean {
   const same = timingSafeEqual(digestOf(presented), digestOf(expected ?? ''))
   return same && expected !== undefined && expected !== ''

@@ -1,4 +1,7 @@
-/** The commands that change a cluster. They only translate: permissions, checks and writes are those of `/v1`. */
+/**
+ * Implements the CloudStack commands that change a cluster. They only translate parameters, and use the same permission
+ * checks, validation and writes as the `/v1` routes.
+ */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
@@ -17,7 +20,10 @@ import { parseList } from './parameters.ts'
 
 type OperationFields = Omit<CreateOperationBody, 'cluster'>
 
-/** If the operation is refused for what it requests, the error names `parameter`. */
+/**
+ * Starts an operation and returns its UID as the CloudStack job ID. If the operation is refused as invalid, the error
+ * names `parameter` as the cause.
+ */
 async function startJob(call: Call, { metadata }: ManagedCluster, fields: OperationFields, parameter: string) {
   try {
     const asked = parseOperationRequest(call.principal, { ...fields, cluster: metadata.name }, undefined)
@@ -35,7 +41,7 @@ async function store({ services, request }: Call, cluster: ManagedCluster, setti
   }
 }
 
-/** CloudStack's batch is always at least one worker, also if that is the only one. */
+/** Returns the fields of a Rollout operation. As in CloudStack, the rollout may restart a cluster's only worker. */
 const rollout = (settings: SettingsChanges | undefined, maxUnavailable = 1) =>
   omitUndefined<OperationFields>({ type: 'Rollout', settings, maxUnavailable, allowLastWorker: true })
 
@@ -116,7 +122,7 @@ export const upgradeKubernetesCluster: Command = {
   },
   async run(call) {
     const version = call.params.text('kubernetesversionid') ?? ''
-    // CloudStack also upgrades clusters with a single control node or worker.
+    // Both `allow` flags are set because CloudStack also upgrades clusters that have a single control-plane node or a single worker.
     const fields = {
       type: 'Upgrade',
       version,

@@ -1,4 +1,4 @@
-/** A ManagedCluster as CloudStack's `kubernetescluster`. Undefined fields are left out on the wire. */
+/** Converts a ManagedCluster to CloudStack's `kubernetescluster` object. Undefined fields are left out of the response. */
 import { quantityOf } from '../../api/quantity.ts'
 import type { ManagedCluster, NodeSettings, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
@@ -6,7 +6,7 @@ import type { NodeRow } from '../../core/nodes/state/cluster-insight.ts'
 import { lockOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { cloudStackTime } from '../../net/cloudstack-signature.ts'
 
-/** Clients offer scale, upgrade and stop only for this type. */
+/** The `clustertype` of every cluster. CloudStack clients offer to scale, upgrade and stop only clusters of this type. */
 export const CLUSTER_TYPE = 'CloudManaged'
 
 export const timeOf = (timestamp: string | undefined): string | undefined =>
@@ -41,12 +41,13 @@ export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[
 
 function typeFields({ spec, status }: ManagedCluster, type: NodeType, machines: readonly NodeRow[]) {
   const groups = spec.nodeGroups.filter((group) => group.type === type)
-  /** Undefined if the groups of the type disagree. */
+  /** Returns the value of a setting that all node groups of this type share, or undefined if they differ. */
   const shared = <T>(read: (settings: NodeSettings) => T): T | undefined => {
     const [value, ...others] = new Set(groups.map(({ settings }) => read(settings)))
     return others.length === 0 ? value : undefined
   }
-  // The status lags behind settings that were just stored, so it only counts while the provider does not answer.
+  // Nodes are counted from the provider's live machines, because the cluster's status lags behind settings that were
+  // just stored. The status is used only if the provider reports no machines.
   const live = machines.map((row) => ({
     type: row.type,
     nodes: 1,

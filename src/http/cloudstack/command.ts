@@ -6,7 +6,7 @@ import { visibleClusters } from '../clusters/find-cluster.ts'
 import { invalidParameter } from './errors.ts'
 import type { CommandParameters, ParameterSpec, ParameterSpecs } from './parameters.ts'
 
-/** One authenticated request. */
+/** One authenticated call of a CloudStack command. */
 export interface Call {
   readonly services: ClusterServices
   readonly request: FastifyRequest
@@ -19,13 +19,16 @@ export interface Command {
   /** Whether the command responds with a `jobid`. */
   readonly isAsync: boolean
   readonly params: ParameterSpecs
-  /** The content of the envelope. @throws ApiError */
+  /** Runs the command and returns the object that goes inside `<command>response`. @throws ApiError if the command is refused. */
   run(call: Call): Promise<object> | object
 }
 
 export const CLUSTER_ID: ParameterSpec = { type: 'uuid', description: 'UID or name of the cluster.', required: true }
 
-/** The cluster that `id` names, read past the cache: the caller's last request may have gone to another replica. */
+/**
+ * Returns the cluster whose UID or name is the `id` parameter. It is read from the API server, not the cache, because
+ * the caller's last change may have gone through another replica.
+ */
 export async function clusterOf({ services, principal, params }: Call): Promise<ManagedCluster> {
   const id = params.text('id')?.toLowerCase()
   const visible = visibleClusters(services, principal).map(({ metadata }) => metadata)

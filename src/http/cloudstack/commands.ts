@@ -1,4 +1,4 @@
-/** The commands of `/client/api`. */
+/** Lists the CloudStack commands that `/client/api` serves. */
 import {
   scaleKubernetesCluster,
   startKubernetesCluster,

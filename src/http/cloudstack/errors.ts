@@ -1,4 +1,4 @@
-/** Kobe's errors under CloudStack's error codes. The code is also the HTTP status. */
+/** Maps Kobe's errors to CloudStack's error codes. CloudStack also uses `errorcode` as the HTTP status. */
 import { ApiError, type ApiErrorReason } from '../errors.ts'
 
 const codes = (errorcode: number, cserrorcode = 9999) => ({ errorcode, cserrorcode })

@@ -1,6 +1,7 @@
 /**
- * Async jobs, which need no storage of their own, so any replica answers for them after any restart. The ID of a job is the UID of
- * its NodeOperation. A request that was complete when it was answered gets an ID derived from its cluster and command.
+ * Implements CloudStack's async jobs without any storage of their own, so that every replica can report on them, even
+ * after a restart. A job's ID is the UID of its NodeOperation. A command that finishes within its request has no
+ * NodeOperation, and gets an ID that is derived from the cluster and the type of operation.
  */
 import { hash } from 'node:crypto'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -66,12 +67,15 @@ async function findJob({ services, principal }: Call, jobid: string | undefined)
     const type = OPERATION_TYPES.find((one) => completedJob(cluster, one).jobid === jobid)
     if (type !== undefined) return { clusterName: cluster.metadata.name, type }
   }
-  // Another replica may have created it a moment ago.
+  // The NodeOperation may be missing from the cache because another replica has just created it, so ask the API server.
   const { client, namespace } = services.deps
   return among((await client.list(NODE_OPERATIONS, { namespace })).items)
 }
 
-/** Until the cluster is released too, so that the client's next command is not refused. */
+/**
+ * Reports whether a job is still pending. A finished operation counts as pending until it has released the cluster's
+ * lock, so that the client's next command is not refused.
+ */
 const isPending = ({ operation }: Job, cluster: ManagedCluster | undefined): boolean =>
   operation !== undefined && (!hasEnded(operation) || (cluster && lockOf(cluster))?.uid === operation.metadata.uid)
 
@@ -84,7 +88,7 @@ async function resultOf({ services }: Call, { operation, type }: Job, cluster: M
   }
   const succeeded = { ...ended, jobstatus: 1, jobresultcode: 0 }
   if (cluster === undefined || type === 'Stop') return { ...succeeded, jobresult: { success: true } }
-  // A replica that did not run the operation still has the machines from before it in its cache.
+  // After an operation the machines are read afresh, because a replica that did not run it may have cached their earlier state.
   const rows = await services.deps.insight.nodes(cluster, { fresh: operation !== undefined })
   return { ...succeeded, jobresult: { kubernetescluster: clusterResponse(cluster, rows) } }
 }

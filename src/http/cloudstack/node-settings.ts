@@ -1,4 +1,4 @@
-/** The per-type maps of updateKubernetesCluster. */
+/** Converts CloudStack's map parameters, such as `nodeofferings`, which have one entry per node type, into settings of node groups. */
 import type { ManagedCluster, NodeSettings } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import type { Refusal, SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
@@ -10,7 +10,7 @@ import { type CommandParameters, parseCount, parseList } from './parameters.ts'
 interface SettingsMap {
   readonly name: string
   readonly field: keyof NodeSettings
-  /** The key of the value in an entry, and its aliases. */
+  /** The key under which a map entry has its value, followed by the aliases of that key. */
   readonly keys: readonly string[]
   parse(value: string): NodeSettings[keyof NodeSettings]
 }
@@ -26,7 +26,10 @@ const MAPS: readonly SettingsMap[] = [
   { name: 'nodeaffinitygroups', field: 'affinityGroups', keys: ['affinitygroup'], parse: parseList },
 ]
 
-/** By group name: an entry applies to every group of its type. Undefined if no setting is given. */
+/**
+ * Returns the requested settings by group name, or undefined if there are none. An entry for a node type applies to
+ * every group of that type.
+ */
 export function settingsOf(params: CommandParameters, { spec }: ManagedCluster): SettingsChanges | undefined {
   const offering = params.text('serviceofferingid')
   const changes = new Map<string, NodeSettings>(
@@ -55,7 +58,10 @@ function valuesByType(params: CommandParameters, { name, keys }: SettingsMap): M
   return values
 }
 
-/** Names the parameter at fault in a refusal: that of each refused setting, otherwise the given one. */
+/**
+ * Prefixes the message of a 409 or 422 error with the CloudStack parameter that caused it. A refused setting gets the
+ * name of its own parameter, and any other such error gets `parameter`.
+ */
 export function blame(error: unknown, parameter: string): unknown {
   if (error instanceof SettingsRefusedError)
     return new ApiError(error.reason, { detail: error.refusals.map(withParameters).join('; ') })

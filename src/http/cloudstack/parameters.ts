@@ -1,4 +1,4 @@
-/** The parameters of a request, checked against those that its command declares. Names are case-insensitive. */
+/** Parses the parameters of a CloudStack request and checks them against those that its command declares. Names are case-insensitive. */
 import { invalidParameter } from './errors.ts'
 
 export interface ParameterSpec {
@@ -8,7 +8,7 @@ export interface ParameterSpec {
 }
 export type ParameterSpecs = Readonly<Record<string, ParameterSpec>>
 
-/** CloudMonkey applies `filter` and `exclude` to its output, but sends them too. */
+/** The parameters that every command accepts. CloudStack's CLI, CloudMonkey, applies `filter` and `exclude` itself but also sends them. */
 const COMMON = ['command', 'apikey', 'signature', 'signatureversion', 'expires', 'response', '_', 'filter', 'exclude']
 const MAP_ENTRY = /^(\w+)\[(\d{1,4})\]\.(\w+)$/
 const MAX_VALUE_LENGTH = 20_000
@@ -17,8 +17,9 @@ export class CommandParameters {
   readonly #values = new Map<string, string>()
 
   /**
-   * CloudStack only logs an unknown parameter; here a misspelt `maxunavailable` or `cancelrollout` is refused. This also protects
-   * the signature: names are signed unencoded, so one that contains `=` and `&` could swallow its neighbour.
+   * Refuses unknown parameters, which CloudStack would only log, so that a misspelt `maxunavailable` or `cancelrollout`
+   * is not ignored. This also protects the signature: names are signed without encoding, so a name that contains `=`
+   * and `&` could replace two signed parameters with one.
    */
   constructor(received: URLSearchParams, specs: ParameterSpecs) {
     for (const [sent, value] of received) {
@@ -47,7 +48,7 @@ export class CommandParameters {
     return value === undefined ? undefined : parseCount(name, value)
   }
 
-  /** The entries `name[0].key=value`, one map for each index. */
+  /** Returns the entries of a map parameter, which is sent as `name[0].key=value`. The result has one map for each index. */
   entries(name: string): ReadonlyMap<string, string>[] {
     const byIndex = new Map<string, Map<string, string>>()
     for (const [sent, value] of this.#values) {

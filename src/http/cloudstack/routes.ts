@@ -1,4 +1,7 @@
-/** `/client/api`: CloudStack's cluster API over the managed clusters. `listApis` describes it, not the OpenAPI document. */
+/**
+ * Serves CloudStack's Kubernetes cluster API for the managed clusters at `/client/api`. The route is not in the OpenAPI
+ * document. The command `listApis` describes it.
+ */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isRecord } from '../../base/is-record.ts'
@@ -10,7 +13,10 @@ import { COMMANDS } from './commands.ts'
 import { errorResponse } from './errors.ts'
 import { CommandParameters } from './parameters.ts'
 
-/** The body holds the credential, so it is read from anybody. */
+/**
+ * The limit on a request's body. It is small because the body contains the credential, and so is read before the caller
+ * is authenticated.
+ */
 const MAX_BODY_BYTES = 64 * 1024
 
 export function cloudStackRoutes(app: FastifyInstance, services: ClusterServices): void {
@@ -28,7 +34,7 @@ export function cloudStackRoutes(app: FastifyInstance, services: ClusterServices
       url: '/client/api',
       schema: { hide: true },
       bodyLimit: MAX_BODY_BYTES,
-      // A GET can change a cluster; a link checker's HEAD must not.
+      // HEAD is not served, because a GET can change a cluster here, and a link checker's HEAD request would run the same handler.
       exposeHeadRoute: false,
       async handler(request, reply) {
         const received = receivedBy(request)
@@ -64,7 +70,7 @@ function send(reply: FastifyReply, received: URLSearchParams, body: object): Fas
   return reply.type('text/xml; charset=utf-8').send(renderXml(key, body))
 }
 
-/** Renders CloudStack's default response format, in which a list repeats its element. */
+/** Renders a response as XML, CloudStack's default format. A list becomes one element per item, each with the list's name. */
 const renderXml = (root: string, body: object): string =>
   `<?xml version="1.0" encoding="UTF-8"?>${element([root, body])}`
 

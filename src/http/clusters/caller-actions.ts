@@ -1,4 +1,7 @@
-/** Changes to a cluster on behalf of a request's caller, for every API: each checks the permission and writes the audit line. */
+/**
+ * Changes a cluster on behalf of a request's caller, for both `/v1` and the CloudStack API. Each function checks the
+ * caller's permission and writes to the audit log.
+ */
 import type { FastifyRequest } from 'fastify'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'

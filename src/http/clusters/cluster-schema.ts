@@ -1,4 +1,4 @@
-/** Request and response schemas of the cluster routes (camelCase). */
+/** Defines the request and response schemas of the cluster routes, whose field names are in camelCase. */
 
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
@@ -10,11 +10,14 @@ import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES } from '../../api/v
 import { RotationFields } from '../rotation/rotation-view.ts'
 import { array, ConditionView, count } from '../server/schema.ts'
 
-/** Checked against the schema of the kind, which `docs/reference/kinds.md` describes field by field. */
+/**
+ * Returns a schema that accepts any object. The value is validated later against the ManagedCluster's own schema, which
+ * `docs/reference/kinds.md` describes field by field.
+ */
 const partOfKind = (description: string) =>
   Type.Unsafe<Record<string, unknown>>({ type: 'object', description, additionalProperties: true })
 
-/** As in the kind; a whole number or a percentage. */
+/** Returns the schema of a value that is either a whole number or a percentage, like `maxUnavailable` in a ManagedCluster. */
 const Amount = (description: string) =>
   Type.Unsafe<number | string>({ anyOf: [{ type: 'integer', minimum: 1 }, { type: 'string' }], description })
 
@@ -147,7 +150,10 @@ export type CreateClusterBody = Static<typeof CreateClusterBody>
 
 const { connection: _flattened, ...SPEC_FIELDS } = ManagedClusterSchema.properties.spec.properties
 
-/** The body with the kind's own schemas in place of the parts that the OpenAPI document leaves open. */
+/**
+ * All fields that a registration may contain, for finding unknown ones. Where `CreateClusterBody` accepts any object,
+ * this schema has the ManagedCluster's own fields.
+ */
 export const CREATE_CLUSTER_FIELDS = Type.Object({ ...CreateClusterBody.properties, ...SPEC_FIELDS })
 export const SPEC_FIELD_NAMES: readonly string[] = Object.keys(SPEC_FIELDS)
 

@@ -1,4 +1,4 @@
-/** A ManagedCluster on the wire. */
+/** Converts a ManagedCluster to the form in which the HTTP API returns it. */
 import type { ManagedCluster, NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -9,7 +9,7 @@ import { lockOf, stateOf } from '../../core/nodes/state/held-cluster.ts'
 import { rotationFields } from '../rotation/rotation-view.ts'
 import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 
-/** Other clusters are named only to a `viewer` who may see them. */
+/** Returns the API's view of a cluster. `sameClusterAs` lists only the clusters that `viewer` may view, and none without a viewer. */
 export function clusterView(cluster: ManagedCluster, viewer?: Principal): ClusterView {
   const { metadata, spec, status = {} } = cluster
   const same = status.sameClusterAs?.filter((name) => viewer !== undefined && mayOnCluster(viewer.rule, 'view', name))
@@ -49,7 +49,10 @@ function groupView({ status }: ManagedCluster, { name, type, settings, maxUnavai
   return { name, type, ...counts, settings, maxUnavailable }
 }
 
-/** `steps`: the nodes of the operation that holds the cluster. */
+/**
+ * Returns the API's view of a cluster with its nodes. `steps` is the progress of each node in the operation that has
+ * locked the cluster.
+ */
 export function clusterDetail(
   cluster: ManagedCluster,
   viewer: Principal,

@@ -33,7 +33,7 @@ import { webhookCredentials } from './webhook-credentials.ts'
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 const MAX_ERRORS = 10
-/** The limit per identity. The operator keeps connections and caches for each cluster. */
+/** How many clusters a caller who is not an administrator may register. The operator keeps connections and caches for each cluster. */
 const MAX_CLUSTERS = 100
 
 export interface Registration {
@@ -41,7 +41,7 @@ export interface Registration {
   readonly warning: string | undefined
 }
 
-/** @throws ApiError, leaving nothing behind */
+/** Validates a registration and creates its ManagedCluster. @throws ApiError if it is refused, in which case no object remains. */
 export async function createCluster(
   services: Stores,
   principal: Principal,
@@ -51,7 +51,7 @@ export async function createCluster(
   requireVerbs(principal, body.name, 'create')
   if (!DNS_LABEL.test(body.name))
     throw invalidRequest('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
-  // This precedes every read of a Secret, so that no answer reveals which ones exist.
+  // Permissions are checked before any Secret is read, so that the response cannot reveal which Secrets exist.
   const named = decidedFields({ ...body, ...parsedUpload(body) })
   requireAuthority(principal, body.name, named)
   const secretName = uploadSecretName(body.name, deps.random.hex(3))
@@ -84,7 +84,10 @@ export async function createCluster(
   }
 }
 
-/** Requests that are in flight together can overshoot the limit, but only by the caller's share of open requests. */
+/**
+ * Refuses a registration if the caller already has `MAX_CLUSTERS` clusters. Concurrent requests can exceed that limit,
+ * but by no more than the number of requests that one caller may have open.
+ */
 function requireRoom({ clusters }: Stores, principal: Principal): void {
   if (isAdministrator(principal.rule)) return
   const owner = ownerKey(principal)
@@ -102,7 +105,10 @@ export function parsedUpload({ kubeconfig: text }: Pick<CreateClusterBody, 'kube
 
 type ProviderBody = CreateClusterBody['provider']
 
-/** The kind's default ConfigMap holds the machines of the demo cluster, which only an administrator may reach. */
+/**
+ * Gives the simulated cluster of a caller who is not an administrator its own ConfigMap of machines. The default
+ * ConfigMap contains the machines of the demo cluster, which only an administrator may control.
+ */
 function withOwnMachines(provider: ProviderBody, cluster: string, { rule }: Principal): ProviderBody {
   const simulated = provider['simulated'] ?? {}
   if (provider.type !== 'simulated' || isAdministrator(rule) || !isRecord(simulated)) return provider
@@ -131,7 +137,10 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
   throw invalidRequest(field, shown.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
 }
 
-/** The API server would drop a misspelt `command`, and the default one would run on the nodes. */
+/**
+ * Refuses unknown fields in `spec.provider`. The API server would silently drop a misspelt `command`, and the default
+ * command would then run on the nodes.
+ */
 function refuseUnknownProviderFields(cluster: ManagedCluster): void {
   if (cluster.spec.provider.type === 'simulated') return
   const strict = parseObject('ManagedCluster', cluster, { unknownFields: 'reject' })
@@ -141,11 +150,14 @@ function refuseUnknownProviderFields(cluster: ManagedCluster): void {
   throw invalidRequest(field, `${field} ${unknown.message}`)
 }
 
-/** Drops unknown fields, which the `Warning` header has already reported. */
+/** Returns the spec without its unknown fields, which the response's `Warning` header already reports. */
 const known = (spec: Readonly<Record<string, unknown>>): Record<string, unknown> =>
   Object.fromEntries(SPEC_FIELD_NAMES.filter((name) => spec[name] !== undefined).map((name) => [name, spec[name]]))
 
-/** The controllers refuse these too, when they read them; this tells the caller at once. */
+/**
+ * Refuses references to Secrets that are reserved for another purpose, such as an AccessPolicy's token. The controllers
+ * also refuse such a Secret when they read it, but this check tells the caller at once.
+ */
 async function refuseReservedSecrets({ deps }: Stores, named: readonly DecidedField[]): Promise<void> {
   const credentials = named.filter(({ isSecretRef, field }) => isSecretRef && !field.endsWith('.caSecretRef'))
   for (const { field, value } of credentials) {
@@ -158,7 +170,7 @@ async function refuseReservedSecrets({ deps }: Stores, named: readonly DecidedFi
   }
 }
 
-/** Returns a warning if the cluster cannot be read yet. */
+/** Validates how Kobe is to connect to the cluster, and tries the kubeconfig. Returns a warning if the cluster cannot be read yet. */
 async function checkConnection(services: Stores, body: CreateClusterBody): Promise<string | undefined> {
   const { kubeconfig, kubeconfigSecret, inCluster, endpoints = [] } = body
   const plain = endpoints.findIndex((endpoint) => !isHttpsUrl(endpoint))
@@ -176,7 +188,10 @@ async function checkConnection(services: Stores, body: CreateClusterBody): Promi
   return await tryCredentials(services, stored, 'kubeconfigSecret')
 }
 
-/** Anything but a refused credential is returned as a warning, because the cluster may be stopped, or get its roles later. */
+/**
+ * Tries a kubeconfig against its API server and throws on a 401. Any other failure is returned as a warning, because
+ * the cluster may be stopped, or Kobe's RBAC roles may be created there later.
+ */
 export async function tryCredentials({ deps }: Stores, kubeconfig: string, field: string): Promise<string | undefined> {
   const error = await deps.tryKubeconfig(kubeconfig)
   if (error?.code !== 'Unauthorized') return error && `Kobe cannot read the cluster yet: ${truncate(error.message)}`
@@ -205,7 +220,10 @@ async function checkProviderSecrets(services: Stores, { spec }: ManagedCluster, 
   }
 }
 
-/** Callers must not reference Secrets that the operator created, such as those of leased clusters. */
+/**
+ * Returns a value of a Secret that a user created. A Secret that has Kobe's label or an owner reference counts as
+ * missing, because callers must not use the operator's own Secrets, such as those of leased clusters.
+ */
 async function readUserSecret({ deps }: Stores, name: string, key: string): Promise<string | undefined> {
   const secret = await readObject(deps.client, SECRETS, { name, namespace: deps.namespace })
   const isOurs = secret?.metadata.labels?.[Label.managedBy] === OPERATOR_NAME
@@ -214,7 +232,10 @@ async function readUserSecret({ deps }: Stores, name: string, key: string): Prom
   return Buffer.from(data, 'base64').toString('utf8')
 }
 
-/** Created before the cluster, so that the first reconcile can connect. */
+/**
+ * Creates the Secret for uploaded credentials. It must exist before the ManagedCluster refers to it, so that the first
+ * reconcile can connect.
+ */
 export async function createCredentialsSecret(
   { deps }: Stores,
   name: string,

@@ -1,4 +1,4 @@
-/** Looks up clusters and operations. Those the caller may not view appear not to exist. */
+/** Looks up clusters and operations for a caller. An object that the caller may not view appears not to exist. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -8,7 +8,7 @@ import type { ClusterServices } from './cluster-services.ts'
 
 type Stores = Pick<ClusterServices, 'clusters' | 'operations'>
 
-/** @throws ApiError `cluster_not_found` */
+/** Returns the named cluster. @throws ApiError `cluster_not_found` if it does not exist or the caller may not view it. */
 export async function visibleCluster({ clusters }: Stores, { rule }: Principal, name: string): Promise<ManagedCluster> {
   const mayView = mayOnCluster(rule, 'view', name)
   const cluster = mayView ? await clusters.find(name) : undefined
@@ -27,7 +27,7 @@ export function visibleClusters({ clusters }: Stores, { rule }: Principal): Mana
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
-/** @throws ApiError `operation_not_found` */
+/** Returns the named operation. @throws ApiError `operation_not_found` if it does not exist or the caller may not view its cluster. */
 export async function visibleOperation(
   { operations }: Stores,
   principal: Principal,
@@ -36,12 +36,15 @@ export async function visibleOperation(
   return requireVisible(await operations.find(name), principal)
 }
 
-/** Like `visibleOperation`, from the cache only. */
+/**
+ * Returns the named operation from the cache, without asking the API server.
+ * @throws ApiError `operation_not_found` if it is not cached or the caller may not view its cluster.
+ */
 export function visibleOperationNow({ operations }: Stores, principal: Principal, name: string): NodeOperation {
   return requireVisible(operations.peek(name), principal)
 }
 
-/** @throws ApiError `operation_not_found` */
+/** Returns the given operation. @throws ApiError `operation_not_found` if it is undefined or the caller may not view its cluster. */
 export function requireVisible(operation: NodeOperation | undefined, { rule }: Principal): NodeOperation {
   if (operation !== undefined && mayOnCluster(rule, 'view', operation.spec.clusterRef.name)) return operation
   throw new ApiError('operation_not_found', {
@@ -51,7 +54,7 @@ export function requireVisible(operation: NodeOperation | undefined, { rule }: P
   })
 }
 
-/** Newest first. */
+/** Returns the operations on the clusters that the caller may view, newest first. */
 export function visibleOperations({ operations }: Stores, { rule }: Principal): NodeOperation[] {
   return operations
     .list()
@@ -59,7 +62,10 @@ export function visibleOperations({ operations }: Stores, { rule }: Principal): 
     .sort(newestFirst)
 }
 
-/** Timestamps have whole seconds. Of two operations from the same second, the one that ends later is the newer. */
+/**
+ * Returns the key that sorts operations by age. Creation timestamps have whole seconds, so of two operations from the
+ * same second, the one that ends later counts as newer.
+ */
 const ageKey = ({ metadata, status }: NodeOperation): string =>
   [metadata.creationTimestamp, status?.finishedAt ?? 'running', metadata.name].join(' ')
 

@@ -1,4 +1,4 @@
-/** The Secrets that a provider block refers to. */
+/** Finds the Secrets that `spec.provider` of a ManagedCluster refers to. */
 
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
@@ -16,11 +16,11 @@ export interface SecretUse {
 
 const ETCD_KEYS = ['ca.crt', 'tls.crt', 'tls.key']
 
-/** `keys` applies to references that name no key. */
+/** Lists the Secret keys that a reference needs: the fixed `keys`, and the reference's own `key` if it has one. */
 const uses = (field: string, ref: { name: string; key?: string } | undefined, ...keys: string[]): SecretUse[] =>
   ref === undefined ? [] : keys.concat(ref.key ?? []).map((key) => ({ field, name: ref.name, key }))
 
-/** @throws ApiError if the block is incomplete */
+/** Returns each Secret and key that the provider's settings refer to. @throws ApiError if the settings are incomplete or invalid. */
 export function providerSecrets(spec: ManagedClusterSpec): SecretUse[] {
   const { type, webhook, cloudstack } = spec.provider
   if (type === 'awsAutoScaling') return awsSecrets(parseAwsSettings(spec))

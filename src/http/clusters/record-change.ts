@@ -1,4 +1,7 @@
-/** Writes one audit line per cluster change: who, what and the request ID. Never logs settings or credentials. */
+/**
+ * Writes one audit line for each change to a cluster, with the caller, the kind of change and the request ID.
+ * Credentials and node settings are never logged.
+ */
 import type { FastifyRequest } from 'fastify'
 import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import { audit } from '../../kube/audit.ts'
@@ -6,7 +9,7 @@ import type { RouteDeps } from '../server/route-deps.ts'
 
 export interface Change {
   readonly ManagedCluster: string
-  /** `create`, `set`, `kubeconfig`, `cancel`, or the type of the operation. */
+  /** What was done, such as `create`, `set`, `kubeconfig`, `cancel` or `delete`, or the type of the operation that was started. */
   readonly change: string
   readonly NodeOperation?: string
   readonly overrides?: Overrides | undefined

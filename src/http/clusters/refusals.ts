@@ -1,4 +1,4 @@
-/** API errors for requests that a cluster cannot accept right now. */
+/** Builds the API errors for changes that a cluster cannot accept, because of its state or because the settings are invalid. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { busyMessage } from '../../core/nodes/cluster/claim-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/state/cluster-insight.ts'
@@ -7,7 +7,7 @@ import { refuseStoring } from '../../core/nodes/targets/store-settings.ts'
 import { ApiError } from '../errors.ts'
 import type { ClusterServices } from './cluster-services.ts'
 
-/** @throws ApiError `cluster_busy`, naming the holder */
+/** Checks that no operation has locked the cluster. @throws ApiError `cluster_busy`, which names the operation that has. */
 export function requireFree(cluster: ManagedCluster): void {
   const lock = lockOf(cluster)
   if (lock === undefined) return
@@ -33,7 +33,10 @@ export async function acceptedGroups(
   return nodeGroups
 }
 
-/** An unreachable cluster takes precedence, because the same request may succeed later. */
+/**
+ * Returns the error for refused settings. If any refusal is temporary, the error is `cluster_unreachable`, because the
+ * same request may succeed later.
+ */
 function settingsRefused(refusals: readonly Refusal[]): ApiError {
   const passing = refusals.find(({ temporary }) => temporary === true)
   if (passing !== undefined)

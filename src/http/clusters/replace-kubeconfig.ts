@@ -1,4 +1,7 @@
-/** Gives a registered cluster new credentials. An operation may hold it meanwhile, because it may be waiting for them. */
+/**
+ * Gives a registered cluster new credentials. This is allowed while an operation runs on the cluster, because the
+ * operation may be waiting for them.
+ */
 import { SECRETS } from '../../api/builtin/core.ts'
 import { KUBECONFIG_KEY } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -23,7 +26,10 @@ import {
   tryCredentials,
 } from './create-cluster.ts'
 
-/** @throws ApiError */
+/**
+ * Replaces a cluster's kubeconfig. @throws ApiError if the caller may not do so, or the kubeconfig is refused or is for
+ * another cluster.
+ */
 export async function replaceKubeconfig(
   services: ClusterServices,
   principal: Principal,
@@ -38,7 +44,8 @@ export async function replaceKubeconfig(
     throw invalidRequest('kubeconfig', `cluster ${name} is the operator's own and has no kubeconfig`)
   const secret = await readObject(client, SECRETS, { name: ref.name, namespace })
   const upload = secret !== undefined && isUploadOf(name, secret) ? secret : undefined
-  // Every safety check believes the API server, so choosing that takes the authority to register the cluster as it is.
+  // The caller needs the same permissions as for registering this cluster with its current spec. The kubeconfig selects
+  // the API server, and every safety check of a rollout trusts that server's answers.
   const registration = {
     ...cluster.spec,
     ...parsedUpload({ kubeconfig }),
@@ -60,7 +67,7 @@ export async function replaceKubeconfig(
   return { cluster, warning }
 }
 
-/** A Secret that somebody else created is never overwritten. */
+/** Stores the kubeconfig in a new Secret and points the cluster at it, so that a Secret that somebody else created is not overwritten. */
 async function useNewSecret(
   services: ClusterServices,
   cluster: ManagedCluster,

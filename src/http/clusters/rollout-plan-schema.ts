@@ -1,4 +1,4 @@
-/** Request and response schemas of rollout plans (camelCase). */
+/** Defines the request and response schemas of rollout plans, whose field names are in camelCase. */
 
 import type { Static } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** The plan of a rollout on the wire. */
+/** Converts a rollout plan to the form in which the HTTP API returns it. */
 
 import { hash } from 'node:crypto'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -8,7 +8,10 @@ import { ApiError } from '../errors.ts'
 import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 
-/** What a user agrees to. The order of the nodes and the places of pods change all the time, and are left out. */
+/**
+ * Returns a digest of what a user approves in a plan: the nodes, their changes and the cluster's node groups. The order
+ * of the nodes and the destinations of evicted pods are left out, because they change all the time.
+ */
 function digestOf({ batches }: RolloutPlan, { metadata, spec }: ManagedCluster): string {
   const changes = batches.flatMap(({ nodes }) => nodes.map(({ name, reasons }) => [name, ...reasons].join()))
   return hash('sha256', canonicalJson([metadata.uid, changes.sort(), spec.nodeGroups])).slice(0, 16)
@@ -18,7 +21,7 @@ export function requireShownPlan(digest: string, plan: RolloutPlan, cluster: Man
   if (digest !== digestOf(plan, cluster)) throw new ApiError('plan_changed', { field: 'planDigest' })
 }
 
-/** Copies the arrays, because the schema's types are mutable. */
+/** Returns the API's view of a plan. Its read-only arrays are copied, because the response schema's types are mutable. */
 export function rolloutPlanView(plan: RolloutPlan, cluster: ManagedCluster): RolloutPlanView {
   return {
     ...plan,

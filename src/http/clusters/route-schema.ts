@@ -1,4 +1,4 @@
-/** What the schemas of the routes under `/v1/clusters/{name}` share. */
+/** Defines the path parameter, tag and errors that all routes under `/v1/clusters/{name}` share. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** Writes desired settings to a ManagedCluster. Each write is conditional on the version that was validated. */
+/** Writes desired node settings to a ManagedCluster. Each write succeeds only on the resourceVersion that was validated. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { SettingsChanges, SettingsCheck } from '../../core/nodes/state/cluster-insight.ts'
@@ -12,7 +12,7 @@ import { acceptedGroups, requireStorable } from './refusals.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
-/** Stores the settings without changing any node. @throws ApiError */
+/** Stores the settings without changing any node. @throws ApiError if the cluster is busy or the settings are refused. */
 export async function keepSettings(
   services: Stores,
   cluster: ManagedCluster,
@@ -21,7 +21,10 @@ export async function keepSettings(
   return await writeSettings(services, cluster, { settings, rollout: false }, requireStorable)
 }
 
-/** Before each attempt, validates the settings and calls `allow` (which throws to reject) on the version being written. */
+/**
+ * Writes settings to a cluster, and retries after a conflict. Each attempt first calls `allow`, which throws to refuse
+ * the write, and validates the settings against the version of the cluster that it is about to change.
+ */
 export async function writeSettings(
   services: Stores,
   cluster: ManagedCluster,

@@ -1,4 +1,7 @@
-/** The signing secret and CA of a webhook, when they come as text with a new cluster. They are stored beside its kubeconfig. */
+/**
+ * Handles the signing secret and CA of a webhook provider when a registration contains them as text. They are stored in
+ * the same Secret as the cluster's kubeconfig.
+ */
 import { X509Certificate } from 'node:crypto'
 import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
@@ -22,7 +25,10 @@ const CREDENTIALS = [
   },
 ] as const
 
-/** The entries for the Secret `secretName`, and the provider that refers to them. @throws ApiError */
+/**
+ * Returns the webhook credentials to store in the Secret `secretName`, and provider settings that refer to them.
+ * @throws ApiError if a credential is malformed or does not fit the provider, or if a webhook has no signing secret.
+ */
 export function webhookCredentials(body: CreateClusterBody, secretName: string) {
   const entries: Record<string, string> = {}
   const { provider } = body

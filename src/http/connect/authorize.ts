@@ -1,7 +1,8 @@
 /**
- * Authorizes proxy requests. The lease's token acts as the cluster's administrator; a ServiceAccount token that the cluster accepts
- * acts as that account. Both work only while the lease is Bound and unexpired and both sides of its binding agree. A wrong token and an unknown lease
- * get the same answer; only the holder of a lease is told what state it is in.
+ * Authorizes requests to the `/connect` proxy. The lease's token acts as the cluster's administrator, and a
+ * ServiceAccount token that the cluster accepts acts as that account. Both work only while the lease is Bound and
+ * unexpired, and while the lease and its ClusterInstance name each other. A wrong token and an unknown lease get the
+ * same answer, so only the holder of a lease learns what state it is in.
  */
 
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -22,12 +23,12 @@ import { ConnectError, type Refusal } from './status-body.ts'
 
 export interface AuthorizedAccess {
   readonly leaseName: string
-  /** The cluster, with the credential that this caller gets. */
+  /** The connection to the leased cluster, with the credential under which this caller's request is forwarded. */
   readonly guest: Guest
-  /** For the audit line: the lease's holder, and the ServiceAccount that the request is forwarded as. */
+  /** The identity of the lease's holder, for the audit log. */
   readonly identity: string
   readonly serviceAccount?: string
-  /** Adds to a refusal why the cluster is down or the lease has ended. Only for the holder of the lease's token. */
+  /** Adds to a refusal why the cluster is down or the lease has ended. It is set only for callers who sent the lease's own token. */
   readonly explain?: (refusal: Refusal) => Refusal
 }
 
@@ -40,7 +41,7 @@ interface AuthorizeDeps {
   readonly accounts: ServiceAccounts
   readonly clock: Clock
   connect(leaseName: string, instanceName: string): Promise<Guest>
-  /** Set while the caches are still filling. */
+  /** Returns why the operator is not ready while its caches are still filling, and undefined afterwards. */
   notReady(): string | undefined
 }
 
@@ -59,7 +60,10 @@ const tryAgain = (why: string, reason: 'binding_resolution' | 'lease_lookup'): C
     retryAfterSeconds: 1,
   })
 
-/** Throws `ConnectError`, or `KubeError` when the API server is needed and does not answer. */
+/**
+ * Returns the function that authorizes a proxy request. That function throws `ConnectError` to refuse the request, or
+ * `KubeError` if it needs the host's API server and gets no answer.
+ */
 export function createAuthorize(deps: AuthorizeDeps): Authorize {
   const issuersOf = createIssuerIndex({
     ...deps,
@@ -102,7 +106,10 @@ async function asAdministrator({ access, connect }: AuthorizeDeps, lease: Cluste
   }
 }
 
-/** The review comes first: a cluster that allows anonymous requests must not be reachable with a made-up token. */
+/**
+ * Authorizes a request with a ServiceAccount token of the leased cluster. The token must pass a TokenReview before it
+ * is forwarded, or a made-up token would reach a cluster that allows anonymous requests.
+ */
 async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<AuthorizedAccess> {
   if (keyIdOf(token) === undefined || usableUntil(lease, deps.clock.now()) === undefined)
     throw wrongToken('invalid_token')
@@ -113,8 +120,8 @@ async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token:
 }
 
 /**
- * The lease whose cluster signed a ServiceAccount token. It is found by the ID of the key, so that the token is not shown to other
- * tenants' clusters; when two of them claim the key, it is shown to neither.
+ * Returns the lease whose cluster signed a ServiceAccount token. The cluster is found by the ID of its signing key, so
+ * that the token is not sent to other tenants' clusters. If two clusters claim that key, the token is sent to neither.
  */
 async function findIssuer(
   deps: AuthorizeDeps,
@@ -130,9 +137,10 @@ async function findIssuer(
   return issuers.length === 1 ? issuers[0] : undefined
 }
 
-/** Undefined unless the token is the revoked one of this lease. */
+/** Returns the ended lease if `token` is the token that was revoked at its end, and otherwise undefined. */
 async function revokedOn(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<ClusterLease | undefined> {
-  // The cache of Secrets may show the deletion before the cache of leases shows the digest.
+  // A lease without the digest of a revoked token is read again from the API server, because the Secret cache may show
+  // that the token was deleted before the lease cache shows the digest.
   const hasDigest = lease.metadata.annotations?.[Annotation.revokedToken] !== undefined
   const current = hasDigest ? lease : await deps.store.refresh(lease.metadata.name)
   return current !== undefined && isRevokedToken(current, token) ? current : undefined

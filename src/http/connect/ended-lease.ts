@@ -1,6 +1,7 @@
 /**
- * Responses for the holder of an ended lease. Its token is deleted, and kubectl hides the message of a 401, so the lease keeps a digest of
- * the token. The digest identifies the holder but grants no access.
+ * Tells the holder of an ended lease why its requests are refused. A plain 401 would not do, because kubectl hides its
+ * message. The lease's token is deleted when the lease ends, so the lease keeps a digest of it, which identifies the
+ * holder but grants no access.
  */
 
 import { hash } from 'node:crypto'
@@ -14,10 +15,10 @@ import type { Refusal } from './status-body.ts'
 const digestOn = (lease: ClusterLease | undefined): string | undefined =>
   lease !== undefined && isOver(lease) ? lease.metadata.annotations?.[Annotation.revokedToken] : undefined
 
-/** Digests are compared, so the time that it takes reveals nothing about the token. */
+/** Reports whether `token` is the revoked token of an ended lease. Only digests are compared, so timing reveals nothing about the token. */
 export const isRevokedToken = (lease: ClusterLease, token: string): boolean => digestOn(lease) === hash('sha256', token)
 
-/** Finds the ended lease of a token, for clients that drop the lease's name from the path. */
+/** Returns a function that finds an ended lease by its revoked token, for clients that drop the lease's name from the path. */
 export function createRevokedIndex(
   store: Pick<LeaseStore, 'list' | 'peek' | 'onAnyChange'>,
 ): (token: string) => ClusterLease | undefined {
@@ -48,7 +49,7 @@ export function unusableRefusal(lease: ClusterLease): Refusal {
   if (phase === 'Expired' || (isActive(lease) && phase === 'Bound')) {
     return { status: 410, message: `${name} has expired (${lease.status?.expiresAt}). ${NEXT}`, outcome: 'expired' }
   }
-  // Not 409, which clients take for a conflict and retry.
+  // A lease that the operator has ended gets 410 rather than 409, because clients take a 409 for a conflict and retry.
   return endedByOperator(lease)
     ? { status: 410, message: `${name} has ended: ${whyEnded(lease)?.message}. ${NEXT}`, outcome: 'phase_not_bound' }
     : { status: 409, message: `${name} is not active (phase ${phase}). ${NEXT}`, outcome: 'phase_not_bound' }

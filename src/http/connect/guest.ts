@@ -1,6 +1,6 @@
 /**
- * Connection details of a leased cluster (address, CA, credential), from its admin kubeconfig. Callers only ever hold
- * tokens, never this credential.
+ * Reads the address, CA and credential of a leased cluster from its admin kubeconfig, and keeps connections to it.
+ * Callers of the proxy have only tokens and never get this credential.
  */
 
 import { Agent } from 'node:https'
@@ -13,18 +13,22 @@ import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 export interface Guest {
   readonly hostname: string
   readonly port: number
-  /** Path of the server URL without a trailing slash; put before every path. */
+  /** The path of the server URL, without a trailing slash. It is put before the path of every forwarded request. */
   readonly basePath: string
   readonly tls: GuestTls
-  /** Bearer token of the credential, where it is not a client certificate. */
+  /** The bearer token that is sent to the cluster. It is absent if the kubeconfig has only a client certificate. */
   readonly token?: string
-  /** Kept-alive connections; destroyed when the lease ends. */
+  /** The pool of keep-alive connections to the cluster. It is destroyed when the lease ends. */
   readonly agent: Agent
-  /** Connections that present no client certificate. */
+  /** A second pool of connections that present no client certificate, for requests that carry the caller's own token. */
   readonly tokenAgent: Agent
 }
 
-/** IMPORTANT: drops our client certificate. The cluster would prefer it to the token and make the caller an administrator. */
+/**
+ * Returns the connection for forwarding a request with the caller's own token.
+ * IMPORTANT: Kobe's client certificate is left out. The cluster would prefer it to the token and make the caller an
+ * administrator.
+ */
 export function withCallerToken(guest: Guest, token: string): Guest {
   return { ...guest, tls: withoutCertificate(guest.tls), token, agent: guest.tokenAgent }
 }
@@ -44,7 +48,7 @@ interface GuestTls {
 }
 
 export interface Guests {
-  /** Throws `ConnectError` when the kubeconfig is missing or cannot be used. */
+  /** Returns the connection to a ClusterInstance's cluster. @throws ConnectError if its kubeconfig is missing or unusable. */
   get(instanceName: string): Promise<Guest>
   /** Closes all connections to an instance, including active ones. */
   drop(instanceName: string): void
@@ -86,7 +90,10 @@ interface Kubeconfig {
   readonly users?: readonly { name: string; user: Readonly<Record<string, unknown>> }[]
 }
 
-/** Reads the current context. Only inline data counts: a path in a Secret would point nowhere. */
+/**
+ * Parses the current context of a kubeconfig. Only inline certificates and keys are read, because the kubeconfig comes
+ * from a Secret and the files that it might name do not exist here.
+ */
 export function parseGuest(text: string): Guest {
   const { cluster, user } = currentContext(text)
   const server = URL.parse(field(cluster, 'server') ?? '')
@@ -137,7 +144,7 @@ function parseYaml(text: string): Kubeconfig {
     const parsed: unknown = parse(text)
     return typeof parsed === 'object' && parsed !== null ? parsed : {}
   } catch {
-    // The parser quotes the text in its message, and the text holds a key: neither message nor cause is passed on.
+    // The YAML parser's error is dropped, because it quotes the kubeconfig, which contains a private key.
     throw unusable('kubeconfig_parse', 'the kubeconfig of the cluster is not YAML')
   }
 }

@@ -1,4 +1,4 @@
-/** Leases by the IDs of the keys that their clusters sign ServiceAccount tokens with. Built on demand. */
+/** Finds leases by the ID of the key with which their cluster signs ServiceAccount tokens. The index is built on demand. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -6,7 +6,7 @@ import type { LeaseStore } from '../leases/lease-store.ts'
 
 export interface Issuers {
   readonly leases: readonly ClusterLease[]
-  /** False if some cluster did not answer. */
+  /** False if some leased cluster did not report its keys, in which case `leases` may be incomplete. */
   readonly complete: boolean
 }
 
@@ -16,7 +16,7 @@ export interface IssuerIndexDeps {
   keyIds(lease: ClusterLease): Promise<readonly unknown[]>
 }
 
-/** Short, so that a new key or a cluster that is back is noticed. */
+/** How long the index is reused. It is short so that a new key, or a cluster that answers again, is noticed soon. */
 const TTL_MS = 1_000
 
 export function createIssuerIndex({ store, clock, keyIds }: IssuerIndexDeps): (keyId: string) => Promise<Issuers> {
@@ -31,7 +31,8 @@ export function createIssuerIndex({ store, clock, keyIds }: IssuerIndexDeps): (k
     }
   }
   let index: ReturnType<typeof build> | undefined
-  // A newly bound cluster may share a key with another, which must not be shown its tokens.
+  // The index is dropped when a new lease becomes usable. Its cluster may have the same key ID as another one, and a
+  // stale index would send its tokens to that other cluster.
   store.onAnyChange((name) => {
     const lease = index && store.peek(name)
     if (isUsable(lease) && !index?.uids.has(lease.metadata.uid)) index = undefined
@@ -49,7 +50,7 @@ export function createIssuerIndex({ store, clock, keyIds }: IssuerIndexDeps): (k
 
 async function readKeys(leases: readonly ClusterLease[], keyIds: IssuerIndexDeps['keyIds']) {
   const byKey = new Map<unknown, ClusterLease[]>()
-  // One cluster that is down must not fail the requests for another.
+  // Failures are tolerated, because one cluster that is down must not fail the requests for other clusters.
   const results = await Promise.allSettled(
     leases.map(async (lease) => {
       for (const id of new Set(await keyIds(lease))) byKey.set(id, [...(byKey.get(id) ?? []), lease])

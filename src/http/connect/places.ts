@@ -5,10 +5,16 @@ import { createShares } from '../server/shares.ts'
 import { streamOf } from './route.ts'
 import { ConnectError, type Refusal } from './status-body.ts'
 
-/** Returns the function that frees the place. Throws `ConnectError` if the holder has used up its share. */
+/**
+ * Counts a request against the lease holder's limit, and returns the function to call when the request ends.
+ * @throws ConnectError if the holder has too many requests or tunnels open.
+ */
 export type TakePlace = (leaseName: string, isUpgrade: boolean, target: string) => () => void
 
-/** Only these are tunnels. Java clients open a WebSocket for every watch and log, which counts like any other request. */
+/**
+ * Reports whether a request is an exec, attach, port-forward or proxy request. Only such upgraded connections count as
+ * tunnels, because Java clients also open a WebSocket for every watch and log.
+ */
 const leadsIntoCluster = (target: string): boolean => (streamOf(target) ?? 'log') !== 'log'
 
 const TOO_MANY_TUNNELS: Refusal = {

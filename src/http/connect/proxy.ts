@@ -1,6 +1,7 @@
 /**
- * `/connect/<lease>/...`: the API server of a leased cluster, for callers that `authorize.ts` lets pass. Requests and tunnels are
- * cut at once when the lease ends. One audit line for each, without query (it may hold a command) and without secrets.
+ * Proxies `/connect/<lease>/...` to the API server of a leased cluster, for the callers that `authorize.ts` accepts.
+ * Open requests and tunnels are closed as soon as the lease ends. Each request is written to the audit log, without
+ * secrets and without its query, which may contain a command.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -32,11 +33,11 @@ import {
 import { endableWatch, SpdyExec } from './stream-endings.ts'
 
 export interface ConnectProxy {
-  /** Returns undefined if the request is not for a leased cluster. */
+  /** Returns the lease, path and token of a request for a leased cluster, or undefined if the request is for Kobe itself. */
   route(incoming: IncomingMessage): ConnectRoute | undefined
   handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
   handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
-  /** Ends watches, and waits this long for the other requests and tunnels. */
+  /** Ends all watches, and waits up to `timeoutMs` for the other requests and tunnels to finish. */
   finishRequests(timeoutMs: number): Promise<void>
   /** Closes all open requests and tunnels. */
   close(): Promise<void>
@@ -67,13 +68,13 @@ interface ProxiedRequest {
   readonly abort: AbortController
   readonly startedAt: number
   passage?: AuthorizedAccess
-  /** Set once it is authorized and within the limits. */
+  /** Set once the request is authorized and within the limits on open requests. */
   admitted?: true
-  /** Set if the lease ended during the request. */
+  /** True if the lease ended during the request. */
   ended: boolean
 }
 
-/** No object name is longer, so the log truncates here. */
+/** The length at which lease names are truncated in the log. No Kubernetes object has a longer name. */
 const MAX_NAME_LENGTH = 253
 const MAX_PATH_LENGTH = 2000
 
@@ -122,7 +123,7 @@ function requestHandler(
 function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, client: Duplex, head: Buffer): Handler {
   return {
     pass(relay, request) {
-      // A session can last for hours, and its closing line is lost if the operator is killed.
+      // A tunnel is also audited when it opens, because it can last for hours, and its final audit line is lost if the operator is killed.
       audit(deps.log, 'connect.open', auditFields(deps, visit, {}))
       const onUpgraded = ({ headers, socket }: IncomingMessage): void => {
         const hasExitCode = ['exec', 'attach'].includes(streamOf(request.target) ?? '')
@@ -149,7 +150,8 @@ function relayOf(deps: ConnectProxyDeps, visit: ProxiedRequest, { guest }: Autho
   return {
     incoming: visit.incoming,
     destination: destinationIn(guest, visit.route.target),
-    // `Impersonate-*` passes: it only reduces the lease's rights, and without it `kubectl --as` would silently act as the admin.
+    // The `Impersonate-*` headers are forwarded. They can only reduce the lease's rights, and without them `kubectl
+    // --as` would silently act as the administrator.
     withheld: ORIGIN_HEADERS,
     requestId: visit.requestId,
     timeoutMs: deps.limits.dialTimeoutMs,
@@ -160,9 +162,9 @@ function relayOf(deps: ConnectProxyDeps, visit: ProxiedRequest, { guest }: Autho
 }
 
 interface Handler {
-  /** Returns the HTTP status once forwarding is complete. */
+  /** Forwards the request to the cluster, and returns the HTTP status once forwarding is complete. */
   pass(relay: Relay, request: OpenRequest): Promise<number>
-  /** Returns false if the response has already started. */
+  /** Sends a refusal to the client. Returns false if that is impossible, because the response has started or the client has gone. */
   refuse(refusal: Refusal): boolean
   drop(): void
 }
@@ -199,7 +201,7 @@ function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, e
   const refusal = explainedRefusal(visit, error)
   const answered = handler.refuse(refusal)
   if (!answered) handler.drop()
-  // Neither a client that hangs up nor a lease that ends under a watch is a failure: that is how every watch ends.
+  // A client that hangs up, or a lease that ends during a response, does not count as a failure, because watches normally end that way.
   const failed = answered || (error instanceof ConnectError && !visit.ended)
   const outcome = failed ? refusal.outcome : 'ok'
   deps.metrics.connectOutcomes.inc({ outcome })
@@ -219,7 +221,10 @@ function explainedRefusal({ ended, passage }: ProxiedRequest, error: unknown): R
   return passage?.explain?.(bare) ?? bare
 }
 
-/** A request that may have reached the cluster always gets its line. Returns false if a refused one was only counted. */
+/**
+ * Audits a failed request, and returns whether a line was written. A request that may have reached the cluster is
+ * always logged. One that was refused earlier may only be counted, so that a flood of them cannot fill the log.
+ */
 function auditFailure(deps: ConnectProxyDeps, visit: ProxiedRequest, result: object): boolean {
   const fields = auditFields(deps, visit, result)
   if (!visit.admitted) return deps.refusals.record('connect', fields)

@@ -1,15 +1,19 @@
 /**
- * Which requests are meant for a leased cluster. Kubeconfigs point at `/connect/<lease>`, but `kubectl proxy`, `kubectl get --raw`
- * and several client libraries drop the path of a server URL. Their requests are recognised by the token.
+ * Decides which requests are meant for a leased cluster. Kubeconfigs point at `/connect/<lease>`, but `kubectl proxy`,
+ * `kubectl get --raw` and several client libraries drop the path of a server URL. Their requests are recognised by
+ * their token.
  */
 import type { IncomingMessage } from 'node:http'
 import { subprotocolToken } from '../../net/relay-headers.ts'
 import { bearerOf } from '../auth/credential-verifier.ts'
 
 export interface ConnectRoute {
-  /** Undefined if neither the path nor a lease token names the lease. A ServiceAccount token may still identify it. */
+  /**
+   * The name of the lease, or undefined if neither the path nor a lease token gives it. A ServiceAccount token may
+   * still identify the lease.
+   */
   readonly leaseName: string | undefined
-  /** Path and query for the cluster, exactly as they were sent: decoding them would change their meaning. */
+  /** The path and query to send to the cluster, exactly as the client sent them. Decoding them would change their meaning. */
   readonly target: string
   readonly token: string | undefined
 }
@@ -19,7 +23,7 @@ const KOBE_API_PATH = /^\/+v1(?:[/?]|$)/
 const KUBERNETES_PATH = /^\/(?:apis?|version|openapi|openid)(?:[/?]|$)/
 const CLIENT_GO_AGENT = ' kubernetes/'
 
-/** Returns undefined if the request is for Kobe itself. */
+/** Returns the lease, path and token of a request for a leased cluster, or undefined if the request is for Kobe itself. */
 export function routeOf(
   { url = '', headers }: Pick<IncomingMessage, 'url' | 'headers'>,
   leaseOfToken: (token: string) => string | undefined,
@@ -34,8 +38,9 @@ export function routeOf(
 }
 
 /**
- * Both servers have `/readyz` and `/metrics`. A monitor that sends some token of its own means Kobe's, while kubectl with the token
- * of an ended lease must not take Kobe's health for its cluster's.
+ * Reports whether a request with an unknown token is meant for a Kubernetes API server, judging by its path or a
+ * client-go User-Agent. Kobe and Kubernetes both serve `/readyz` and `/metrics`. A monitor that sends its own token
+ * wants Kobe's, whereas kubectl with the token of an ended lease must not take Kobe's health for that of its cluster.
  */
 function expectsKubernetes(url: string, headers: IncomingMessage['headers']): boolean {
   return KUBERNETES_PATH.test(url) || headers['user-agent']?.includes(CLIENT_GO_AGENT) === true
@@ -44,7 +49,7 @@ function expectsKubernetes(url: string, headers: IncomingMessage['headers']): bo
 const STREAM = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(exec|attach|portforward|proxy|log)(?:[/?]|$)/
 const WATCH = /^\/(?:api|apis\/[^/?]+)\/[^/?]+\/watch\/|[?&]watch=(?:true|1)(?:&|$)/i
 
-/** The subresource through which a request reaches into a container or a node, if it does. */
+/** Returns the streaming subresource that a path names (`exec`, `attach`, `portforward`, `proxy` or `log`), or undefined. */
 export const streamOf = (target: string): string | undefined => STREAM.exec(target)?.[1]
 
 export const isWatch = (target: string): boolean => WATCH.test(target) && streamOf(target) === undefined

@@ -10,24 +10,33 @@ import { destinationIn, type Guest } from './guest.ts'
 import { ConnectError, unreachable } from './status-body.ts'
 
 export interface ServiceAccounts {
-  /** The user name under which the cluster accepts the token; undefined when it does not. @throws ConnectError */
+  /**
+   * Returns the ServiceAccount's user name if the cluster accepts the token, and otherwise undefined.
+   * @throws ConnectError if the cluster does not answer or too many reviews are pending.
+   */
   review(guest: Guest, token: string): Promise<string | undefined>
-  /** IDs of the keys that the cluster signs tokens with. @throws ConnectError */
+  /** Returns the IDs of the keys that the cluster signs tokens with. @throws ConnectError if they cannot be read. */
   keyIds(guest: Guest): Promise<readonly unknown[]>
 }
 
-/** Caching does not delay a revocation, because the cluster authenticates every forwarded request again. */
+/**
+ * How long an accepted token is cached. This does not delay a revocation, because the cluster authenticates every
+ * forwarded request again.
+ */
 const REVIEW_TTL_MS = 10_000
 const KEYS_TTL_MS = 60_000
-/** Short, because a request that dropped the path waits for the keys of every leased cluster. */
+/**
+ * The timeout for reading a cluster's keys. It is short because a request whose path names no lease waits for the keys
+ * of every leased cluster.
+ */
 const KEYS_TIMEOUT_MS = 3_000
-/** Anybody who knows the name of a lease can cause a review. */
+/** The limit on concurrent TokenReviews per cluster. It is needed because anybody who knows a lease's name can cause a review. */
 const MAX_PENDING_REVIEWS = 32
 const MAX_ACCEPTED_TOKENS = 1000
 const MAX_TOKEN_LENGTH = 16_384
 const MAX_ANSWER_BYTES = 1 << 16
 
-/** The `kid` of a JWT, unverified; undefined for any other token. */
+/** Returns the key ID (`kid`) in the header of a JWT without verifying the token, or undefined for any other token. */
 export function keyIdOf(token: string): string | undefined {
   const header = token.length > MAX_TOKEN_LENGTH ? undefined : /^([\w-]+)\.[\w-]+\.[\w-]+$/.exec(token)?.[1]
   if (header === undefined) return undefined
@@ -36,7 +45,7 @@ export function keyIdOf(token: string): string | undefined {
 }
 
 interface GuestState {
-  /** Both maps are keyed by the token's digest. */
+  /** The TokenReviews in progress. This map and `accepted` are keyed by the token's digest. */
   readonly pending: Map<string, Promise<string | undefined>>
   readonly accepted: LRUCache<string, { readonly user: string; readonly until: number }>
   keys?: { readonly ids: Promise<readonly unknown[]>; until: number }
@@ -65,10 +74,11 @@ export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceA
     async keyIds(guest) {
       const state = stateOf(guest)
       if (state.keys !== undefined && state.keys.until > clock.monotonic()) return await state.keys.ids
-      // A cluster that is slow for a moment keeps its keys, or another tenant could claim them meanwhile.
+      // If the keys cannot be read, the previous ones remain in use. Otherwise another tenant could claim the key IDs
+      // of a cluster that is slow for a moment, and receive its tokens.
       const previous = state.keys?.ids
       const reading = readKeyIds(guest).catch((error: unknown) => previous ?? Promise.reject(error))
-      // A failure is remembered too, but not for long.
+      // A read that fails is cached too, but only for `REVIEW_TTL_MS`. Once there are keys, the entry is extended to `KEYS_TTL_MS`.
       const keys = { ids: reading, until: clock.monotonic() + REVIEW_TTL_MS }
       state.keys = keys
       const ids = await keys.ids

@@ -1,23 +1,26 @@
-/** Tracks open proxy sessions by lease, and closes them on expiry or on the cache event that makes the lease unusable. */
+/** Tracks the open proxy requests of each lease, and closes them when the lease expires or a cache event shows that it is unusable. */
 import type { Clock } from '../../kube/clock.ts'
 
 interface ConnectSession {
-  /** Ends both sides at once. */
+  /** Closes the connections to the client and to the cluster immediately. */
   cut(): void
 }
 
 interface SessionWatch {
-  /** When the lease stops being usable, in epoch milliseconds; undefined if it is not usable now. */
+  /** Returns the time at which the lease stops being usable, in epoch milliseconds, or undefined if it is not usable now. */
   usableUntil(leaseName: string): number | undefined
-  /** Called once when a lease becomes unusable, so that its connections can be closed. */
+  /** Called whenever a check finds the lease unusable, so that the connections to its cluster can be closed. */
   onEnded(leaseName: string): void
 }
 
 export interface ConnectSessions {
   open(leaseName: string, session: ConnectSession): () => void
-  /** Rechecks one lease; called on each of its cache events. */
+  /**
+   * Closes a lease's sessions if the lease is unusable, and otherwise resets their expiry timer. Call it on each cache
+   * event of the lease.
+   */
   review(leaseName: string): void
-  /** Cuts everything. */
+  /** Closes the open sessions of all leases. */
   closeAll(): void
   readonly size: number
 }

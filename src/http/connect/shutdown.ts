@@ -1,6 +1,7 @@
 /**
- * What a stopping replica does with its proxied requests. Watches end at once, because their clients resume them. Everything else
- * may finish until the timeout. Sessions that are still open then are recorded on their leases, and the caller cuts them.
+ * Ends the proxied requests of a replica that is stopping. Watches end at once, because their clients resume them.
+ * Other requests may finish until the timeout. Sessions such as exec and port-forward that are still open then are
+ * recorded on their leases, and the caller closes them.
  */
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,14 +16,14 @@ import type { SpdyExec } from './stream-endings.ts'
 export interface OpenRequest {
   readonly leaseName: string
   readonly target: string
-  /** Set for an `exec` or `attach` over SPDY, once it is connected. */
+  /** The tracker of the SPDY frames. It is set for an `exec` or `attach` over SPDY once the connection is upgraded. */
   spdy?: SpdyExec
 }
 
 export interface ProxyShutdown {
-  /** Aborts when the replica begins to stop. */
+  /** The signal that aborts when the replica begins to stop. */
   readonly signal: AbortSignal
-  /** Returns the function that marks the end of the request. */
+  /** Registers an open request, and returns the function to call when the request ends. */
   track(request: OpenRequest): () => void
   finishRequests(timeoutMs: number): Promise<void>
 }
@@ -31,7 +32,7 @@ interface ShutdownDeps extends Pick<HttpDeps, 'clock' | 'log'> {
   recordCut(leaseName: string, cause: LeaseCause): Promise<unknown>
 }
 
-/** The time for a last event or frame to reach its client. */
+/** The time that a last watch event or SPDY frame is given to reach its client. */
 const FLUSH_MS = 500
 const RECORD_TIMEOUT_MS = 3_000
 
@@ -60,7 +61,11 @@ export function createProxyShutdown(deps: ShutdownDeps): ProxyShutdown {
   }
 }
 
-/** IMPORTANT: this precedes the cut, so that a job whose command exits because of it finds the record. */
+/**
+ * Records on each lease that its open sessions are about to be closed, and sends SPDY clients an error.
+ * IMPORTANT: call this before closing the sessions, so that a job whose command exits as a result already finds the
+ * record.
+ */
 async function reportCuts({ clock, log, recordCut }: ShutdownDeps, sessions: OpenRequest[], timeoutMs: number) {
   const waited = timeoutMs > 0 ? `, after waiting ${formatDuration(timeoutMs)} for it` : ''
   const describe = ({ target }: OpenRequest) =>

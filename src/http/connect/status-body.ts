@@ -1,9 +1,9 @@
-/** Refusals of the proxy, as the Kubernetes `Status` that kubectl knows how to print. */
+/** Renders the proxy's refusals as Kubernetes `Status` objects, which kubectl knows how to print. */
 
 import { isKubeError } from '../../kube/errors.ts'
 import { responseHead } from '../../net/relay.ts'
 
-/** Outcome label of `kobe_connect_proxy_request_outcome_total`. */
+/** The values of the `outcome` label of `kobe_connect_proxy_request_outcome_total`. */
 export const CONNECT_OUTCOMES = [
   'ok',
   'missing_token',
@@ -15,7 +15,7 @@ export const CONNECT_OUTCOMES = [
 ] as const
 type ConnectOutcome = (typeof CONNECT_OUTCOMES)[number]
 
-/** Reason label of `kobe_connect_proxy_error_reason_total`. */
+/** The values of the `reason` label of `kobe_connect_proxy_error_reason_total`. */
 export const CONNECT_ERROR_REASONS = [
   'kubeconfig_unavailable',
   'kubeconfig_parse',
@@ -36,7 +36,7 @@ export type ConnectErrorReason = (typeof CONNECT_ERROR_REASONS)[number]
 
 export interface Refusal {
   readonly status: number
-  /** Shown by kubectl: what is wrong and what to do. */
+  /** The text that kubectl shows. It says what is wrong and what to do. */
   readonly message: string
   readonly outcome: ConnectOutcome
   readonly reason?: ConnectErrorReason
@@ -89,12 +89,15 @@ export function statusBody(refusal: Refusal): string {
   })
 }
 
-/** During discovery, which precedes most commands, kubectl drops the body of a refusal. It always prints a warning. */
+/**
+ * The statuses for which the message is repeated in a `Warning` header. kubectl drops the body of a refusal during API
+ * discovery, which precedes most commands, but it always prints a warning.
+ */
 const WITH_CAUSE: ReadonlySet<number> = new Set([409, 410, 502, 504])
 
 const warningOf = (message: string): string => `299 - ${JSON.stringify(message.replace(/[^ -~]+/g, ' '))}`
 
-/** Headers that go with `statusBody`. */
+/** Returns the response headers for a refusal whose body comes from `statusBody`. */
 export function refusalHeaders(refusal: Refusal, requestId: string, body: string): Record<string, string> {
   return {
     'content-type': 'application/json',
@@ -106,7 +109,7 @@ export function refusalHeaders(refusal: Refusal, requestId: string, body: string
   }
 }
 
-/** The raw response, for a socket that is detached from the HTTP server (a failed upgrade). */
+/** Returns a refusal as raw HTTP text. A failed upgrade needs this, because its socket is detached from the HTTP server. */
 export function rawRefusal(refusal: Refusal, requestId: string): string {
   const body = statusBody(refusal)
   const headers = { ...refusalHeaders(refusal, requestId, body), connection: 'close' }

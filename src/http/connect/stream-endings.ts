@@ -1,20 +1,24 @@
-/** Keeps a proxied watch open while it is quiet, and ends a stream early, in a way that its client understands correctly. */
+/** Keeps idle proxied watches open, and ends watches and exec sessions early in a way that their clients understand correctly. */
 import type { IncomingMessage } from 'node:http'
 import { type Duplex, pipeline, Transform } from 'node:stream'
 import type { Clock } from '../../kube/clock.ts'
 import type { Answer } from '../../net/relay.ts'
 
 const NEWLINE = 0x0a
-/** Load balancers close a connection that is idle for 60 s, and some after 30 s. kubectl then exits as if the watch were over. */
+/**
+ * The interval between keep-alive bytes on a watch. Load balancers close a connection that is idle for 60 s, and some
+ * after 30 s, and kubectl then exits as if the watch were over.
+ */
 const KEEP_ALIVE_MS = 20_000
-/** JSON may begin with a space. An empty line would fail in clients that parse each line. */
+/** The keep-alive byte is a space, which JSON allows before the next event. An empty line would break clients that parse each line. */
 const KEEP_ALIVE = Buffer.from(' ')
 
 /** Passes a watch on until `stop` aborts, and then ends it after a whole event, so that the client resumes it elsewhere. */
 export function endableWatch(answer: IncomingMessage, stop: AbortSignal, clock: Clock): Answer {
   const { rawHeaders, headers, statusCode } = answer
   if (statusCode !== 200 || headers['content-length'] !== undefined) return { rawHeaders, body: answer }
-  // Only client-go asks for other encodings, and it resumes a watch that ends within an event.
+  // Event boundaries are tracked only in uncompressed JSON. Only client-go asks for other encodings, and it resumes a
+  // watch that ends in the middle of an event.
   const hasLines = headers['content-type']?.includes('json') === true && headers['content-encoding'] === undefined
   const events = eventsUntil(answer, stop, hasLines)
   return { rawHeaders, body: hasLines ? keptAlive(events, clock) : events }
@@ -34,7 +38,7 @@ async function* keptAlive(chunks: AsyncIterable<Buffer>, clock: Clock): AsyncGen
   }
   let cancel = clock.setTimer(KEEP_ALIVE_MS, tick)
   try {
-    // An error destroys `output`, and so reaches its reader.
+    // The callback can ignore errors, because an error destroys `output` and so reaches its reader.
     yield* pipeline(chunks, output, () => undefined)
   } finally {
     cancel()
@@ -65,13 +69,16 @@ async function* eventsUntil(answer: IncomingMessage, stop: AbortSignal, hasLines
 }
 
 const HEADER_BYTES = 8
-/** client-go opens the stream for the command's result first. A control frame has the top bit set instead of an ID. */
+/**
+ * The ID of the SPDY stream that carries the command's result, which client-go opens first. A control frame never
+ * matches it, because its header starts with a set bit instead of a stream ID.
+ */
 const ERROR_STREAM = 1
 const FLAG_FIN = 1
 
 /**
- * Over SPDY, kubectl takes a connection that closes without a result for exit code 0. This follows the frames from the cluster, so
- * that it can send a failure between two of them.
+ * Tracks the SPDY frames that a cluster sends for an exec or attach session, so that a failure can be inserted between
+ * two frames. Without that, kubectl exits with code 0 when the connection closes before a result has arrived.
  */
 export class SpdyExec {
   readonly #server: Duplex
@@ -83,7 +90,7 @@ export class SpdyExec {
   /** Whether the client has been sent a result, by the cluster or by `fail`. */
   hasResult = false
 
-  /** Create it in the same tick in which `server` is piped to `client`. */
+  /** Call this in the same tick in which `server` is piped to `client`, so that no frame is missed. */
   constructor(server: Duplex, client: Duplex) {
     this.#server = server
     this.#client = client
@@ -116,13 +123,17 @@ export class SpdyExec {
       return
     }
     this.#server.pause()
-    // One write leaves at once, whereas a second would wait, and be lost if the connection is cut right away.
+    // The last bytes and the failure are sent in a single write. A second write would be queued, and lost if the
+    // connection is closed right away.
     this.#client.write(Buffer.concat([bytes, failure]), (error) => {
       this.hasResult = !error
     })
   }
 
-  /** Returns how many bytes may be passed on. */
+  /**
+   * Tracks the frame boundaries in a chunk, and returns how many of its bytes may be forwarded. After `fail`, that is
+   * only the rest of the current frame.
+   */
   #follow(chunk: Buffer): number {
     let at = 0
     while (at < chunk.length && !(this.#failure !== undefined && this.#isBetweenFrames)) {

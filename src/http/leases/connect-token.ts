@@ -1,6 +1,7 @@
 /**
- * A bound lease's token: the Secret `<lease>-connect-token`, created on first use and owned by the lease. If two replicas
- * race to create it, the loser reads the winner's.
+ * Manages the token with which a bound lease reaches its cluster. It is stored in the Secret `<lease>-connect-token`,
+ * which the lease owns and which is created on first use. If two replicas race to create the Secret, the loser reads
+ * the winner's.
  */
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
@@ -12,11 +13,11 @@ import { secretText } from '../../kube/secret-data.ts'
 import type { HttpDeps } from '../deps.ts'
 
 export interface ConnectTokens {
-  /** The token of the lease, if it has one. */
+  /** Returns the lease's token, or undefined if it has none. */
   find(lease: ClusterLease): Promise<string | undefined>
   /** Returns the lease's token, creating it if needed. Throws `KubeError`. */
   ensure(lease: ClusterLease): Promise<string>
-  /** The name of the lease that this token was made for. A hint for routing: `find` decides. */
+  /** Returns the name of the lease that a token was made for. Use it only for routing, and authorize the request with `find`. */
   leaseOf(token: string): string | undefined
   close(): void
 }
@@ -24,7 +25,7 @@ export interface ConnectTokens {
 type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'random'> & { readonly cache: HttpDeps['caches']['secrets'] }
 
 export function createConnectTokens({ client, cache, namespace, random }: Deps): ConnectTokens {
-  /** Secrets this replica made or read itself, by name, until the cache shows them. */
+  /** The Secrets that this replica has created or read directly, by name. Each is kept until the cache shows it. */
   const own = new Map<string, Secret>()
   const index = createTokenIndex()
   const unsubscribe = cache.on(({ type, object }) => {
@@ -77,7 +78,7 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
   }
 }
 
-/** Keyed by digest, so that the time of a lookup reveals nothing about a token. */
+/** Creates an index from tokens to lease names. It is keyed by digest, so that the time of a lookup reveals nothing about a token. */
 function createTokenIndex() {
   const leases = new Map<string, string>()
   return {

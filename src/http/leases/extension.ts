@@ -1,4 +1,4 @@
-/** Decides an extension from the requester's current policy, and maps refusals to API errors. */
+/** Decides whether a lease may be extended under its requester's current AccessPolicy, and maps refusals to API errors. */
 
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { leaseGrant, type PolicyFinder } from '../../core/access/lease-grant.ts'
@@ -12,7 +12,7 @@ interface ExtensionRequest {
   readonly extensionMs: number
   readonly givesRoot?: GivesRoot | undefined
   readonly findPolicy: PolicyFinder
-  /** Epoch milliseconds. */
+  /** The current time, in epoch milliseconds. */
   readonly now: number
 }
 
@@ -25,7 +25,10 @@ const REASONS: Readonly<Record<ExtensionRefusal, ApiErrorReason>> = {
   InvalidState: 'extension_refused',
 }
 
-/** Returns the status to write. A lease that its policy no longer covers cannot be extended. */
+/**
+ * Returns the status of the extended lease, or the error that refuses the extension. A lease that its AccessPolicy does
+ * not cover any more cannot be extended.
+ */
 export function decideExtension({
   lease,
   extensionMs,
@@ -41,7 +44,10 @@ export function decideExtension({
   return new ApiError(REASONS[plan.refusal], { error: plan.message, field: 'extend_ttl' })
 }
 
-/** Undefined if the lease is kept already, so that a repeated request changes nothing. */
+/**
+ * Returns the status that keeps a lease's cluster for inspection. Returns undefined if the lease is already kept, so
+ * that a repeated request changes nothing.
+ */
 export function decideKeep({
   lease,
   extensionMs,

@@ -1,4 +1,4 @@
-/** Whether the cluster of a lease may be used right now, and which one it is. Both sides of the binding have to agree. */
+/** Finds the ClusterInstance that a lease may use right now. The lease and the instance must both record the same binding. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
@@ -20,7 +20,10 @@ export type Access =
   | { readonly ok: false; readonly code: BindingProblem }
 
 export interface LeaseAccess {
-  /** Uses the cache, but confirms a negative result with the API server, because the cache may lag. */
+  /**
+   * Returns the lease's instance, or what is wrong with the binding. A problem is confirmed with the API server,
+   * because the cache may lag.
+   */
   resolve(lease: ClusterLease): Promise<Access>
 }
 
@@ -45,7 +48,10 @@ async function fresh(
   return await getIfPresent(client, CLUSTER_INSTANCES, { name, namespace })
 }
 
-/** Ignores the pool: editing or deleting it does not affect a live lease. */
+/**
+ * Checks that a lease and an instance are bound to each other. The pool is not checked, because editing or deleting it
+ * does not affect an active lease.
+ */
 function checkBinding(lease: ClusterLease, instance: ClusterInstance | undefined): Access {
   const binding = lease.status?.binding
   if (binding === undefined) return { ok: false, code: 'binding_missing' }
@@ -57,10 +63,14 @@ function checkBinding(lease: ClusterLease, instance: ClusterInstance | undefined
   return problem === undefined ? { ok: true, instance } : { ok: false, code: problem }
 }
 
-/** Deleting a leased instance waits for its lease, so deletion alone does not revoke access. */
+/**
+ * Checks the instance's side of the binding. A `deletionTimestamp` does not revoke access, because the deletion of a
+ * leased instance waits for its lease to end.
+ */
 function checkInstance(lease: ClusterLease, { status }: ClusterInstance): BindingProblem | undefined {
   if (status?.phase !== 'Leased') return 'instance_phase_mismatch'
-  // Either record is proof enough, so that a CRD that drops one locks nobody out; neither may name another lease.
+  // Either `leaseRef` or `binding` is enough, so that an outdated CRD that drops one of them locks nobody out. Neither
+  // may name another lease.
   const { name, uid } = status.leaseRef ?? status.binding?.lease ?? {}
   if (name !== lease.metadata.name || uid !== lease.metadata.uid) return 'lease_ref_mismatch'
   if (status.binding && status.binding.bindingId !== lease.status?.binding?.bindingId)

@@ -1,4 +1,4 @@
-/** Builds the lease response, including the kubeconfig once it is bound. */
+/** Builds the response for a lease, which includes a kubeconfig once the lease is bound. */
 import type { FastifyRequest } from 'fastify'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -11,7 +11,7 @@ import type { LeaseServices } from './lease-services.ts'
 import { leaseDetail } from './lease-view.ts'
 import { waitingView } from './waiting-view.ts'
 
-/** Throws `KubeError` when the token cannot be made. */
+/** Returns the response for one lease. @throws KubeError if the lease's token cannot be created. */
 export async function leaseAnswer(
   services: LeaseServices,
   lease: ClusterLease,
@@ -25,7 +25,8 @@ export async function leaseAnswer(
   const kubeconfig = renderLeaseKubeconfig({
     leaseName: detail.id,
     clusterName: bound.instance.metadata.name ?? detail.id,
-    // The port of the plain listener serves no leased clusters.
+    // The kubeconfig uses the request's own host only if the request came over HTTPS, because the plain HTTP port does
+    // not serve `/connect`.
     ...deps.endpoint(request.protocol === 'https' ? request.host : undefined),
     token: await tokens.ensure(lease),
   })
@@ -38,7 +39,7 @@ function templateView(
   member: ClusterInstance,
 ): Pick<LeaseDetail, 'spec_hash' | 'pool_spec_hash' | 'outdated' | 'warning'> {
   const pool = caches.pools.get(namespace, lease.spec.poolRef)
-  // A fork has the content of its source, whichever member it was loaded into.
+  // A forked lease reports the template of its source's cluster, because it has that cluster's content, whichever member it runs in.
   const source = lease.spec.from && store.peek(lease.spec.from.name)?.status?.clusterName
   const origin = (source ? caches.instances.get(namespace, source) : undefined) ?? member
   const { status } = origin

@@ -1,4 +1,4 @@
-/** The kubeconfig for a bound lease: Kobe's proxy, Kobe's CA and the lease's token. */
+/** Renders the kubeconfig of a bound lease, with the URL of Kobe's proxy, Kobe's CA and the lease's token. */
 interface LeaseKubeconfig {
   readonly leaseName: string
   readonly clusterName: string
@@ -7,7 +7,10 @@ interface LeaseKubeconfig {
   readonly token: string
 }
 
-/** Avoids the YAML library, which takes most of a millisecond per lease. JSON strings are valid YAML. */
+/**
+ * Renders the kubeconfig without the YAML library, which would take most of a millisecond per lease. Values are quoted
+ * as JSON strings, which are valid YAML.
+ */
 export function renderLeaseKubeconfig({ leaseName, clusterName, publicUrl, caPem, token }: LeaseKubeconfig): string {
   const lease = JSON.stringify(leaseName)
   const cluster = JSON.stringify(clusterName)

@@ -1,4 +1,4 @@
-/** Response schemas of `GET /v1/leases/:id/plan` and `/explain`. */
+/** Defines the response schemas of `GET /v1/leases/:id/plan` and `GET /v1/leases/:id/explain`. */
 
 import type { Static } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'

@@ -14,7 +14,7 @@ import { nextLookSeconds, noteView } from '../server/note-schema.ts'
 import type { LeaseExplanation, LeasePlan } from './lease-plan-schema.ts'
 import { leaseDetail, type WaitingView } from './lease-view.ts'
 
-/** `now` is epoch milliseconds. */
+/** Returns what the lease's next reconcile would do at `now`, which is in epoch milliseconds. */
 export function leasePlan(observed: LeaseObserved, now: number): LeasePlan {
   const plan = planLease(observed, now)
   return omitUndefined({
@@ -29,7 +29,7 @@ export function leasePlan(observed: LeaseObserved, now: number): LeasePlan {
   })
 }
 
-/** `waiting` has the estimate, which the planner does not make. */
+/** Explains why a lease is in its phase. The estimated wait comes from `waiting`, because the planner does not compute it. */
 export function leaseExplanation(observed: LeaseObserved, waiting: WaitingView, now: number): LeaseExplanation {
   const plan = planLease(observed, now)
   const { teardown_receipt: _, ...detail } = leaseDetail(observed.lease, waiting)
@@ -45,7 +45,7 @@ export function leaseExplanation(observed: LeaseObserved, waiting: WaitingView, 
 const upcoming = (observed: LeaseObserved, now: number): LeasePlan['upcoming'] =>
   leaseMoments(observed, now).map(({ kind, at, message }) => ({ kind, at: formatTimestamp(at), message }))
 
-/** For a pending lease, what blocks it; otherwise, what bound or ended it. */
+/** Returns why a lease is in its phase: what blocks a pending lease, or what bound or ended any other. */
 function causeOf({ conditions, phase }: LeaseStatus): LeaseExplanation['because'] {
   const decisive = phase === 'Pending' ? ConditionType.Satisfiable : ConditionType.Ready
   const condition = findCondition(conditions, decisive) ?? findCondition(conditions, ConditionType.Bound)

@@ -1,4 +1,4 @@
-/** Parses and validates `POST /v1/leases`, using only the request and the policy. */
+/** Parses and validates the body of `POST /v1/leases`, using only the request and the caller's AccessPolicy. */
 import { hash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -15,7 +15,10 @@ export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const MAX_KEY_LENGTH = 255
 const DURATION_HELP = "Use a format like '30m', '1.5h', '2h30m' or '7d' (at most 365 days)."
 
-/** Throws the first `ApiError` in the order of the checks: profile, policy, alias, TTL, the rest. */
+/**
+ * Validates a request for a lease. It checks the pool's name, the caller's access to the pool, the alias, the TTL and
+ * then the rest, and throws an `ApiError` for the first problem.
+ */
 export function parseLeaseRequest(
   principal: Principal,
   body: CreateLeaseBody,
@@ -60,7 +63,7 @@ export function parseLeaseRequest(
   })
 }
 
-/** Bytes of JSON; the same limit that Kubernetes puts on annotations. */
+/** The maximum size of a lease's `metadata`, in bytes of JSON. Kubernetes puts the same limit on annotations. */
 const MAX_METADATA_SIZE = 256 * 1024
 
 function metadataOf({ metadata }: CreateLeaseBody): Record<string, unknown> | undefined {
@@ -105,7 +108,10 @@ export function durationField(text: string | null | undefined, name: string): nu
   return ms
 }
 
-/** Reads it from the body or the header. @throws ApiError `invalid_idempotency_key` */
+/**
+ * Returns the idempotency key from the body or the `Idempotency-Key` header.
+ * @throws ApiError `invalid_idempotency_key` if the two differ, or the key is empty or too long.
+ */
 export function idempotencyKeyOf(
   body: { readonly idempotencyKey?: string | null },
   header: string | undefined,
@@ -140,15 +146,18 @@ export function keyHash(principal: Pick<Principal, 'type' | 'identity'>, key: st
   return hash('sha256', `${ownerKey(principal)}\n${key}`)
 }
 
-/** Every field that shapes the lease, in a fixed order, absent and null alike. */
+/**
+ * Hashes every request field that affects the lease, to detect an idempotency key that is reused for another request.
+ * Absent and null fields hash alike.
+ */
 function requestHash(pool: string, body: CreateLeaseBody): string {
   const parts = [body.ttl, body.alias, body.metadata, body.cleanup_mode, body.allow_stale, body.idle_timeout]
-  // Appended only when present, so that stored hashes stay valid.
+  // These fields are appended only when present, so that a request without them still matches the hashes stored on existing leases.
   const later = [body.diagnostics, body.from].filter((part) => part !== undefined && part !== null)
   return hash('sha256', JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
 }
 
-/** Limits how much input an error echoes. */
+/** Truncates a caller's input before it is quoted in an error. */
 function shorten(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 80)}...`
 }

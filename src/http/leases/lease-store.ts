@@ -1,4 +1,4 @@
-/** This replica's view of leases, indexed by requester and by pool. */
+/** Gives access to this replica's cached leases, indexed by requester and by pool. */
 
 import { LRUCache } from 'lru-cache'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -9,18 +9,27 @@ import type { Clock } from '../../kube/clock.ts'
 import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../server/object-store.ts'
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {
-  /** The leases of one principal (`ownerKey`). */
+  /** Returns the leases of the caller whose `ownerKey` is `key`. */
   ofRequester(key: string): ClusterLease[]
   ofPool(pool: string): ClusterLease[]
-  /** The store has every lease that existed at this resourceVersion and still exists. Empty if unknown. */
+  /**
+   * Returns the resourceVersion that the cache has reached, or '' if it is unknown. The store has every lease that
+   * existed at that version and still exists.
+   */
   knownUpTo(): string
-  /** Whether the watch has reported the deletion of the lease that was created for this admission entry. */
+  /** Reports whether the watch has seen the deletion of the lease that was created for this entry of an admission record. */
   wasDeleted(admission: string): boolean
-  /** Rereads a lease that looks pending or overdue: another replica may have told the caller that it is bound or extended. */
+  /**
+   * Returns the lease, read again from the API server if it looks pending or past its expiry. Another replica may
+   * already have told the caller that it is bound or extended.
+   */
   recheck(lease: ClusterLease): Promise<ClusterLease>
 }
 
-/** A forgotten deletion only keeps its quota slot until the admission entry expires. */
+/**
+ * How many deleted leases are remembered. Forgetting one is harmless: it only counts against the quota until its
+ * admission entry expires.
+ */
 const MAX_DELETIONS = 2_000
 
 export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonly clock: Clock }): LeaseStore {

@@ -1,9 +1,10 @@
 /**
- * Counts proxied traffic as activity for leases with `idleTimeout`. The proxy only notes it; it is stored in the background:
- * - pause: the stored activity is recent, so new use and open streams wait for the pause to end
- * - store: one write; activity stored by any replica starts the next pause
- * - retry: the write failed or timed out, and is retried while the lease lives
- * A replica that dies loses the activity noted during its current pause.
+ * Records proxied traffic as activity of leases that have an `idleTimeout`. The proxy only notes each use in memory. It
+ * is written to the lease's `lastHeartbeat` in the background, in a cycle of these steps:
+ * - Pause: while the stored activity is recent, new requests and open streams cause no write.
+ * - Store: one write records the latest use. Activity that any replica stores starts the next pause.
+ * - Retry: a write that fails or times out is repeated for as long as the lease is active.
+ * A replica that crashes loses the activity that it noted during its current pause.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -19,7 +20,7 @@ import type { LeaseWrites } from './lease-writes.ts'
 export interface LeaseUse {
   /** Marks the start of a request, and returns a function that marks its end. Never blocks or throws. */
   begin(leaseName: string): () => void
-  /** Stores what is noted, so that replacing a replica shortens no idle timeout. */
+  /** Writes the activity that is not stored yet, so that no lease is released as idle too early because a replica was replaced. */
   close(): Promise<void>
 }
 
@@ -28,7 +29,7 @@ interface LeaseUseDeps {
   readonly log: Log
   readonly store: Pick<LeaseStore, 'peek' | 'onAnyChange'>
   readonly writes: Pick<LeaseWrites, 'use'>
-  /** Default `Math.random`. */
+  /** The source of jitter for retries. Default `Math.random`. */
   readonly random?: Random
 }
 
@@ -60,12 +61,12 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   }
 }
 
-/** Tracks one lease from its first use until a whole pause passes without any. */
+/** Tracks the activity of one lease, from its first use until a whole pause between writes passes without any use. */
 class UsedLease {
   readonly #deps: LeaseUseDeps
   readonly #name: string
   readonly #forget: () => void
-  /** Requests and streams in flight. */
+  /** The number of requests and streams in flight. */
   #open = 0
   /** Time of the last use that is not stored yet, in epoch milliseconds. */
   #unstored: number | undefined
@@ -92,7 +93,10 @@ class UsedLease {
     }
   }
 
-  /** The lease has changed. */
+  /**
+   * Handles a change of the lease: stops tracking it if it has ended, and reschedules the next write if its
+   * `lastHeartbeat` or `idleTimeout` has changed.
+   */
   review(): void {
     const lease = this.#deps.store.peek(this.#name)
     if (lease === undefined || isOver(lease)) {
@@ -120,10 +124,11 @@ class UsedLease {
     this.#stopTimer()
   }
 
-  /** Activity was stored. */
+  /** Starts the pause before the next write, after this or another replica has stored a new `lastHeartbeat`. */
   #heard(): void {
     const { sign } = this.#seen
-    // Another replica may store a use that is older than the one noted here. Timestamps have whole seconds.
+    // The use noted here is dropped only if the stored time covers it, because another replica may have stored an older
+    // use. The extra second allows for timestamps having whole seconds.
     if ((this.#unstored ?? 0) < (parseTimestamp(sign) ?? 0) + 1_000) this.#unstored = undefined
     this.#failures = 0
     this.#pause(this.#storing === sign ? 'us' : 'other')
@@ -174,11 +179,13 @@ class UsedLease {
       return
     }
     this.#storing = sign
-    // `review` sees the stored write and ends this wait, so a lost response does not block it.
+    // This timer repeats the write if it hangs. `review` replaces the timer as soon as the cache shows the write, even
+    // if its response is lost.
     const patience = this.#storeAfter(this.#patienceMs())
     writes.use(lease, at).then(
       (stored) => {
-        // Within the same second, only the response shows who wrote it.
+        // Another replica stored activity first. If it did so within the same second, its timestamp equals this one, so
+        // only this result shows who wrote it.
         if (!stored && !this.#closed) this.#pause('other')
       },
       (error: unknown) => {
@@ -187,7 +194,7 @@ class UsedLease {
     )
   }
 
-  /** A quarter of the idle timeout. */
+  /** Returns how long to wait for a write before repeating it, which is normally a quarter of the idle timeout. */
   #patienceMs(): number {
     const { store, clock } = this.#deps
     const lease = store.peek(this.#name)

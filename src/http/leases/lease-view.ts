@@ -1,4 +1,7 @@
-/** Converts a ClusterLease to its API response: snake_case, fields omitted rather than null, and one spelling for each field. */
+/**
+ * Converts a ClusterLease to its API response. Field names are in snake_case, each field has one spelling, and absent
+ * fields are omitted rather than null.
+ */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -32,7 +35,10 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
 
 const RUN_URL = /^https?:\/\/[\w.:/-]{1,300}\/(actions\/runs|-\/jobs)\/\d+$/
 
-/** Others see this, while the rest of the metadata is private. So only what the action and the template write counts. */
+/**
+ * Returns the name and URL of the CI job that holds a lease. Other users can see these, while the rest of the metadata
+ * is private, so the URL must look like the ones that Kobe's GitHub action and GitLab template write.
+ */
 export function jobOf({ spec }: ClusterLease): LeaseSummary['job'] {
   const { job, run } = spec.metadata ?? {}
   return typeof job === 'string' && typeof run === 'string' && RUN_URL.test(run)
@@ -63,7 +69,7 @@ export interface WaitingView {
   estimate_basis?: NonNullable<LeaseSummary['estimate_basis']>
 }
 
-/** The last reported reason why a lease is waiting, why its cluster is down, or why it has ended. */
+/** Returns the last reported reason why a lease is waiting, why its cluster is down, or why it has ended. */
 export function waitingOf(lease: ClusterLease): WaitingView {
   const { status } = lease
   const phase = phaseOf(lease)
@@ -81,6 +87,6 @@ export function waitingOf(lease: ClusterLease): WaitingView {
   }
 }
 
-/** The URL is absolute, because clients store it. */
+/** Returns the download URL of a lease's diagnostics bundle. It is absolute, because clients store it. */
 export const diagnosticsUrl = ({ endpoint }: Pick<HttpDeps, 'endpoint'>, id: string): string =>
   `${endpoint().publicUrl}/v1/leases/${id}/diagnostics/bundle`

@@ -1,6 +1,6 @@
 /**
- * Writes to a lease: release, extend, heartbeat. Each is a read-modify-write that retries on conflict, so
- * callers do not see conflicts.
+ * Writes the status of a lease, for example to release or extend it or to record a heartbeat. Each write reads the
+ * lease again and retries after a conflict.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -25,14 +25,15 @@ import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {
   /**
-   * A no-op for an ended lease. Throws `lease_not_found` if it does not exist.
-   * `revocation` is set if somebody other than its holder ends it: what the holder is told
+   * Releases a lease, and does nothing if it has already ended. If somebody other than the holder releases it,
+   * `revocation` is the message for the holder.
+   * @throws ApiError `lease_not_found` if the lease does not exist.
    */
   release(
     lease: ClusterLease,
     end?: { readonly revocation?: string; readonly job?: JobResult | undefined },
   ): Promise<void>
-  /** Returns the lease with its new expiry. */
+  /** Extends the lease, and returns it with its new expiry. */
   extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
   keep(lease: ClusterLease, keepMs: number, job?: JobResult): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
@@ -41,7 +42,7 @@ export interface LeaseWrites {
    * `lease` was read.
    */
   use(lease: ClusterLease, at?: number): Promise<boolean>
-  /** Tells the holder that this replica cuts one of its sessions. */
+  /** Records in the lease's `SessionCut` condition that this replica is closing one of the holder's sessions. */
   recordCut(leaseName: string, cause: LeaseCause): Promise<void>
 }
 
@@ -83,7 +84,8 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       change(deps, lease, (now) => {
         if (isOver(now)) throw new ApiError('lease_ended', omitUndefined({ detail: now.status?.message }))
         const last = parseTimestamp(now.status?.lastHeartbeat) ?? 0
-        // Timestamps have whole seconds, so a second heartbeat within one is a no-op. A future timestamp is clock skew.
+        // Timestamps have whole seconds, so a heartbeat within a second of the stored one is not written. A stored time
+        // further in the future comes from clock skew, and is overwritten.
         return Math.abs(clock.now() - last) < 1000 ? undefined : { lastHeartbeat: formatTimestamp(clock.now()) }
       }),
     async use(lease, at = clock.now()) {
@@ -101,7 +103,8 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       if (lease === undefined) return
       await change(deps, lease, (now) => {
         const conditions = now.status?.conditions
-        // A later cut must not hide that a command's result is unknown.
+        // An `ExitCodeLost` condition is never overwritten, because a later closed session must not hide that a
+        // command's result is unknown.
         if (isOver(now) || findCondition(conditions, ConditionType.SessionCut)?.reason === Reason.ExitCodeLost)
           return undefined
         return {
@@ -116,7 +119,10 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   }
 }
 
-/** A lease counts as one job, and only if it had a cluster. */
+/**
+ * Adds the result of a CI job to a status. Only a Bound lease gets a result, and a result that it already has is kept,
+ * so that each lease counts as at most one job.
+ */
 function withJob(
   lease: ClusterLease,
   status: LeaseStatus | undefined,

@@ -1,15 +1,15 @@
-/** Caches the outlook of each pool briefly. */
+/** Briefly caches each pool's outlook, which is the forecast from which the waiting time of a pending lease is estimated. */
 import { LRUCache } from 'lru-cache'
 import { type Outlook, type OutlookInput, outlookOf } from '../../core/lease/estimate.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface Outlooks {
-  /** Up to `OUTLOOK_MS` old, so that a burst of requests shares one computation. */
+  /** Returns a pool's outlook. It may be up to `OUTLOOK_MS` old, so that a burst of requests shares one computation. */
   of(pool: string): Outlook
 }
 
 const OUTLOOK_MS = 250
-/** Pool names come from requests, so old entries must be evicted. */
+/** The maximum number of cached pools. Pool names come from requests, so the cache would otherwise grow without limit. */
 const MANY_POOLS = 1_000
 
 export function createOutlooks(

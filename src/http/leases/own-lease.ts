@@ -1,4 +1,7 @@
-/** Which leases a caller may see and end. Without a grant, someone else's lease is indistinguishable from a missing one. */
+/**
+ * Decides which leases a caller may see, use and end. Unless the caller's rule grants access, somebody else's lease
+ * appears not to exist.
+ */
 import type { LeaseVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerKey, ownerOf } from '../../core/access/owner.ts'
@@ -14,7 +17,10 @@ export async function ownLease(store: LeaseStore, principal: Principal, id: stri
   return requireOwn(await find(store, id), principal)
 }
 
-/** The caller's own lease as the source of a fork. It is read, because another replica may just have reported it Bound. */
+/**
+ * Returns the caller's own lease as the source of a fork. It is read from the API server, because another replica may
+ * just have reported it as Bound.
+ */
 export async function sourceLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
   return requireOwn(OBJECT_NAME.test(id) ? await store.read(id) : undefined, principal, 'from')
 }
@@ -24,7 +30,7 @@ export function ownLeaseNow(store: LeaseStore, principal: Principal, id: string)
   return requireOwn(store.peek(id), principal)
 }
 
-/** The caller's own lease, or one that its rule lets it end. */
+/** Returns a lease that the caller may release: its own, or somebody else's if its rule grants `view` and `release` on that pool. */
 export async function releasableLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
   const lease = await find(store, id)
   if (lease === undefined || isOwn(lease, principal) || !oversees(principal, lease)) return requireOwn(lease, principal)
@@ -35,20 +41,23 @@ export async function releasableLease(store: LeaseStore, principal: Principal, i
 export const mayInspect = ({ rule }: Principal, pool: string): boolean =>
   rule.leases?.includes('inspect') === true && mayUsePool(rule, pool)
 
-/** Only its holder's request opens a cluster to others, so nobody gets into that of a running job. */
+/**
+ * Reports whether a lease was kept for inspection and the caller may inspect it. Only the holder can mark a lease as
+ * kept, so nobody else can get into the cluster of a running job.
+ */
 export const isKeptFor = (lease: ClusterLease, principal: Principal): boolean =>
   lease.status?.keptAt !== undefined && mayInspect(principal, lease.spec.poolRef)
 
-/** The caller's own lease, or a kept one that its rule lets it use. */
+/** Returns a lease whose details the caller may read: its own, or one that was kept for inspection if its rule grants `inspect`. */
 export async function readableLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
   const lease = await find(store, id)
   if (lease?.status?.keptAt === undefined || isOwn(lease, principal)) return requireOwn(lease, principal)
-  // Whoever may list the lease knows that it exists.
+  // A caller who may list the lease already knows that it exists, and so gets a 403 that names the missing verb instead of a 404.
   if (oversees(principal, lease)) requireVerb(principal, 'inspect')
   return isKeptFor(lease, principal) ? lease : requireOwn(lease, principal)
 }
 
-/** The caller's own leases, and everybody's in the pools of its rule. */
+/** Returns the caller's own leases, and everybody's leases in the pools that the caller's rule covers. It requires the verb `view`. */
 export function allVisibleLeases(store: LeaseStore, principal: Principal): ClusterLease[] {
   requireVerb(principal, 'view')
   return store.list().filter((lease) => isOwn(lease, principal) || oversees(principal, lease))
@@ -63,7 +72,7 @@ function requireVerb({ rule }: Principal, verb: LeaseVerb): void {
   throw new ApiError('leases_forbidden', { detail, field: 'authorization' })
 }
 
-/** Skips the lookup for an invalid object name. */
+/** Returns the lease with this ID, or undefined. An ID that is not a valid object name is not looked up. */
 const find = async (store: LeaseStore, id: string): Promise<ClusterLease | undefined> =>
   OBJECT_NAME.test(id) ? await store.find(id) : undefined
 

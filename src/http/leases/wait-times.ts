@@ -1,4 +1,7 @@
-/** Per-pool samples of creation times and lease durations. Each replica derives them from cache events; nothing is stored. */
+/**
+ * Collects each pool's recent cluster creation times and lease durations, for estimating waits. Each replica derives
+ * them from cache events and keeps them only in memory.
+ */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -8,18 +11,17 @@ import { isSameNamespace } from '../server/read-object.ts'
 
 interface WaitTimes {
   of(pool: string): PoolTimes
-  /** Members of the pool. */
   members(pool: string): readonly ClusterInstance[]
   close(): void
 }
 
-/** Samples to keep: enough for a mean, few enough to follow a change. */
+/** The number of recent samples that are kept: enough for a stable mean, and few enough for the mean to follow a change. */
 const KEPT = 50
 
 interface PoolSamples {
   readonly creations: number[]
   readonly holds: number[]
-  /** By name. */
+  /** The pool's ClusterInstances, indexed by name. */
   readonly members: Map<string, ClusterInstance>
 }
 
@@ -28,7 +30,7 @@ export function createWaitTimes(
   namespace: string,
 ): WaitTimes {
   const pools = new Map<string, PoolSamples>()
-  // Existing objects that were already sampled.
+  // The UIDs of the existing leases and instances that have already given a sample, so that none is counted twice.
   const counted = new Set<string>()
   const isOurs = isSameNamespace(namespace)
   const measured = (pool: string): PoolSamples => {
@@ -42,7 +44,8 @@ export function createWaitTimes(
     into.push(took)
     if (into.length > KEPT) into.shift()
   }
-  // Leases and members can name a pool that is gone, or that never existed.
+  // Drops the samples of a pool that does not exist and has no members. Leases and members can name a pool that was
+  // deleted or never existed.
   const forgetIfGone = (pool: string): void => {
     if (poolCache.get(namespace, pool) === undefined && pools.get(pool)?.members.size === 0) pools.delete(pool)
   }

@@ -1,4 +1,4 @@
-/** What a pending lease reports: reason, estimate and queue timeout. */
+/** Builds what the API reports about a pending lease: why it waits, the estimated wait and the time until its queue timeout. */
 
 import { isUnobserved } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -19,7 +19,9 @@ export function waitingView(
   const { poolRef } = lease.spec
   const pool = deps.caches.pools.get(deps.namespace, poolRef)
   const now = deps.clock.now()
-  // The outlook knows only the members that are not free, and a new lease is about to get one that is. A fork has its own while it is copied.
+  // A lease that is about to be bound gets no estimate, because the outlook forecasts only members that are not free
+  // yet. That applies to a new lease whose pool has a Ready member, and to a fork, which already has its member while
+  // the cluster is copied.
   const isAboutToBind = isUnobserved(lease) ? (pool?.status?.ready ?? 0) > 0 : lease.status?.binding !== undefined
   const estimate = isAboutToBind ? undefined : estimateFor(outlooks.of(poolRef), lease, now)
   const timeoutAt = queueTimeoutAt({ lease, pool })
@@ -31,7 +33,10 @@ export function waitingView(
   })
 }
 
-/** A lease for which the pool is about to create a member does not wait for another lease to end. */
+/**
+ * Estimates a pending lease's wait. There is no estimate if the pool is about to create a member for the lease, because
+ * the outlook would wrongly assume that it waits for another lease to end.
+ */
 function estimateFor(outlook: Outlook, lease: ClusterLease, now: number): Estimate | undefined {
   const isMemberDue = waitingOf(lease).reason === Reason.Warming && outlook.basis.coming === 0
   return isMemberDue ? undefined : estimateWait(outlook, lease.status?.queuePosition || 1, now)

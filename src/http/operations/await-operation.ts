@@ -1,4 +1,4 @@
-/** Waits, on cache events, for a new operation to acquire its cluster or end. */
+/** Waits for a new NodeOperation to lock its cluster or to end, and maps the reasons for which it can be refused to API errors. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -8,12 +8,12 @@ import { ApiError, type ApiErrorReason } from '../errors.ts'
 import { waitForObject } from '../server/wait.ts'
 import type { Stores } from './create-operation.ts'
 
-/** Resolves with the operation once it holds its cluster, ends or is deleted, or after `ms`. */
+/** Waits until the operation has locked its cluster, has ended or is deleted, for at most `ms`. Returns its latest known state. */
 export async function untilDecided(services: Stores, operation: NodeOperation, ms: number): Promise<NodeOperation> {
   return await until(services, operation, { ms, done: (current) => hasEnded(current) || holds(services, current) })
 }
 
-/** Resolves when it has ended, when it is gone, or after `ms`. */
+/** Waits until the operation has ended or is deleted, for at most `ms`. Returns its latest known state. */
 export async function untilEnded(services: Stores, operation: NodeOperation, ms: number): Promise<NodeOperation> {
   return await until(services, operation, { ms, done: hasEnded })
 }
@@ -43,7 +43,7 @@ export function holds({ clusters }: Pick<Stores, 'clusters'>, { metadata, spec }
   return cluster !== undefined && lockOf(cluster)?.uid === metadata.uid
 }
 
-/** API errors for an operation that ended before it started, by reason. */
+/** Maps each reason for which the controller can refuse to start an operation to its API error. */
 const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
   [NodeReason.ClusterBusy]: 'cluster_busy',
   [NodeReason.MaintenanceUnfinished]: 'maintenance_unfinished',
@@ -66,7 +66,7 @@ const FIELDS: Partial<Record<ApiErrorReason, string>> = {
   upgrade_refused: 'version',
 }
 
-/** The error for a rejected operation; otherwise undefined. */
+/** Returns the API error for an operation that the controller refused to start, or undefined for any other operation. */
 export function refusalOf(operation: NodeOperation): ApiError | undefined {
   const { status } = operation
   const reason = REFUSALS[reasonOf(operation) ?? '']
@@ -77,7 +77,7 @@ export function refusalOf(operation: NodeOperation): ApiError | undefined {
   })
 }
 
-/** The error for a refusal that was foreseen before an operation exists. */
+/** Returns the API error for a refusal reason that a check found before any operation was created, or undefined if the reason has none. */
 export function refusalError(code: string, detail: string): ApiError | undefined {
   const reason = REFUSALS[code]
   return reason && new ApiError(reason, { detail })

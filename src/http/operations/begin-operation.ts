@@ -1,4 +1,4 @@
-/** Drives a new operation until it runs on its own or is rejected. */
+/** Waits for a newly created operation to lock its cluster, and then stores the requested settings so that the operation can proceed. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { SettingsChanges } from '../../core/nodes/state/cluster-insight.ts'
 import { lockOf } from '../../core/nodes/state/held-cluster.ts'
@@ -9,7 +9,11 @@ import { holds, refusalOf, untilDecided, untilEnded } from './await-operation.ts
 import type { Stores } from './create-operation.ts'
 import { cancelOperation, confirmSettings, endedAlready } from './operation-writes.ts'
 
-/** Returns the started operation. @throws ApiError if it was rejected, or cancelled because its settings were not stored */
+/**
+ * Returns the operation once it has started. An operation without settings is also returned if it is still pending
+ * after the wait.
+ * @throws ApiError if the operation was refused, or was cancelled because its settings could not be stored.
+ */
 export async function beginOperation(
   services: Stores,
   created: NodeOperation,
@@ -36,7 +40,7 @@ const notStarted = ({ limits }: Stores): ApiError =>
     retryAfterSeconds: 5,
   })
 
-/** Stores only while this operation holds the cluster and its settings are unconfirmed. */
+/** Writes the operation's settings to its cluster, but only while the operation has the cluster's lock and has not ended. */
 async function storeFor(services: Stores, operation: NodeOperation, settings: SettingsChanges): Promise<void> {
   const { name, uid } = operation.metadata
   const cluster = services.clusters.peek(operation.spec.clusterRef.name)
@@ -48,13 +52,19 @@ async function storeFor(services: Stores, operation: NodeOperation, settings: Se
   })
 }
 
-/** Other errors may contain internal details. */
+/**
+ * Returns the cancel reason that is recorded for an error. Only an `ApiError` is quoted, because other errors may
+ * contain internal details.
+ */
 const reasonFor = (error: unknown): string =>
   error instanceof ApiError
     ? [error.message, error.details.detail].filter(Boolean).join(': ')
     : 'the settings could not be stored'
 
-/** Cancels before any node is touched, restoring the cluster's state. If that fails, the operation times out on its own. */
+/**
+ * Cancels an operation whose settings were not stored, which restores the cluster's state before any node is touched.
+ * If the cancellation fails, the operation times out by itself.
+ */
 async function giveUp(services: Stores, operation: NodeOperation, why: string): Promise<void> {
   const { deps, limits } = services
   try {

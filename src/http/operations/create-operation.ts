@@ -1,9 +1,11 @@
 /**
- * Creates an operation: check that the cluster is free and in a valid state, validate the settings, create the object, wait
- * for it to acquire the cluster, validate again and store the settings, confirm them.
+ * Creates a NodeOperation, after checking that the cluster is free, that its state allows the operation, and that the
+ * settings are valid. `begin-operation.ts` then waits for the operation to lock the cluster, validates and stores the
+ * settings, and sets `spec.settingsStored`.
  *
- * Any failure before the settings are stored cancels the operation and restores the cluster's state. If this process dies
- * then, the operation gives up after `nodeTimeout`; a retry with the same idempotency key resumes it.
+ * Any failure before the settings are stored cancels the operation and restores the cluster's state. If this process
+ * dies at that point, the operation gives up after `nodeTimeout`, unless a retry with the same idempotency key resumes
+ * it.
  */
 
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -25,7 +27,7 @@ import { scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 export type Stores = Pick<ClusterServices, 'deps' | 'clusters' | 'operations' | 'limits' | 'closing'>
 
-/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
+/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError if the request is refused. */
 export async function createOperation(
   services: Stores,
   request: OperationRequest,
@@ -38,7 +40,7 @@ export async function createOperation(
   }
   const current = await fresh(services, cluster)
   requireEnterable(request, current)
-  // Validated again once the operation holds the cluster, which may change until then.
+  // The settings are validated again once the operation has locked the cluster, because the cluster may change until then.
   if (request.settings !== undefined)
     await acceptedGroups(services, current, { settings: request.settings, rollout: true })
   await requirePlan(services, request, current)
@@ -59,12 +61,15 @@ async function requirePlan({ deps }: Stores, request: OperationRequest, cluster:
     requireShownPlan(planDigest, await deps.insight.plan(cluster, { ...asked, type }), cluster)
 }
 
-/** Fails early, so that a request that cannot succeed leaves no operation behind. */
+/**
+ * Checks that the cluster is free and that its state allows this type of operation, so that a request that cannot
+ * succeed leaves no NodeOperation behind.
+ */
 function requireEnterable({ type }: OperationRequest, cluster: ManagedCluster): void {
   requireFree(cluster)
   const state = stateOf(cluster)
   const entry = entryOf(type, state)
-  // Recovering lasts only a moment, and the operation waits for it.
+  // The state `Recovering` is not refused, because it lasts only a moment and the operation waits for it to pass.
   if (entry.allowed || state === 'Recovering') return
   const cause = state === 'Created' ? findCondition(cluster.status?.conditions, 'Ready')?.message : undefined
   throw new ApiError('cluster_state_refused', {
@@ -79,7 +84,10 @@ async function fresh({ clusters }: Stores, { metadata }: ManagedCluster): Promis
   throw new ApiError('cluster_not_found', { field: 'cluster' })
 }
 
-/** An idempotency key determines the name, so the API server's AlreadyExists detects duplicates. */
+/**
+ * Returns the name for a new operation. With an idempotency key the name is derived from the key, so that a duplicate
+ * request gets AlreadyExists.
+ */
 function nameFor({ deps }: Stores, { type, idempotency }: OperationRequest): string {
   return idempotency === undefined
     ? `${type.toLowerCase()}-${deps.random.hex(6)}`
@@ -112,7 +120,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       selector,
     }),
   }
-  // All defaulted fields are set, and the API server returns a complete NodeOperation.
+  // The cast is safe because every field that has a default is set here, and the API server returns a complete NodeOperation.
   return operation as NodeOperation
 }
 
@@ -126,7 +134,7 @@ function sameRequest({ idempotency }: OperationRequest, operation: NodeOperation
 
 async function overtaken(services: Stores, request: OperationRequest, name: string): Promise<NodeOperation> {
   const operation = await services.operations.read(name)
-  // The operation was deleted between two calls, or a random name collided (1 in 2^48). The next attempt succeeds.
+  // The operation was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client's retry will succeed.
   if (operation === undefined || request.idempotency === undefined)
     throw new ApiError('operation_not_started', { retryAfterSeconds: 1 })
   return sameRequest(request, operation)

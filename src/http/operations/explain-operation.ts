@@ -10,7 +10,7 @@ import { hasEnded, reasonOf } from '../../core/nodes/state/operation.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import { nodesOf } from './operation-view.ts'
 
-/** `cluster` is absent if it was deleted. */
+/** Returns notes on what an operation is doing or waiting for. `cluster` is undefined if the ManagedCluster has been deleted. */
 export function explainOperation(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {
   const { status } = operation
   const level = status?.phase === OperationPhase.Failed ? 'Warning' : 'Info'

@@ -1,4 +1,7 @@
-/** The Events of operations. All followers share one watch, which runs only while there are any. */
+/**
+ * Reads the Kubernetes Events of operations, which the API calls notes. All event streams share one watch, which runs
+ * only while a stream is open.
+ */
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -9,19 +12,19 @@ import type { NoteView } from '../server/note-schema.ts'
 type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'clock' | 'log'>
 
 export interface NoteFeed {
-  /** Returns the notes not yet taken, oldest first, starting with the history. */
+  /** Returns the notes that have arrived since the last call, oldest first. The first call includes the earlier ones. */
   take(): NoteView[]
   close(): void
 }
 
 export interface OperationNotes {
-  /** All known notes, oldest first. */
+  /** Returns all notes of an operation that the API server still has, oldest first. */
   of(operation: NodeOperation): Promise<NoteView[]>
-  /** `onNote` is called for each new one. */
+  /** Starts collecting an operation's notes, and calls `onNote` whenever a new one arrives. */
   follow(operation: NodeOperation, onNote: () => void): Promise<NoteFeed>
 }
 
-/** A slow list of Events must not delay showing the operation. */
+/** The longest wait for the initial list of Events, so that a slow list does not delay showing the operation. */
 const FIRST_NOTES_MS = 1_000
 
 export function createOperationNotes(deps: Deps): OperationNotes {
@@ -39,7 +42,7 @@ export function createOperationNotes(deps: Deps): OperationNotes {
       const { informer, filled, release } = watch.use()
       const unsubscribe = informer.on(({ type, object }) => {
         const { uid } = object.metadata
-        // A repeat only increments the Event's count, and was already delivered.
+        // Each Event is delivered once. An update to a known Event is skipped, because it only increments the Event's count.
         if (type === 'DELETED' || object.involvedObject.uid !== metadata.uid || told.has(uid)) return
         told.add(uid)
         waiting.push(object)

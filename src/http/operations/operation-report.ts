@@ -1,4 +1,4 @@
-/** The report of an operation on the wire: who asked for which change, and what happened when. */
+/** Builds the API's report of an operation: who asked for which change, and what happened to each node at what time. */
 
 import type { Static } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'
@@ -72,7 +72,7 @@ export const OperationReport = object('What an operation did, and when.', {
 })
 export type OperationReport = Static<typeof OperationReport>
 
-/** `now` is epoch milliseconds. */
+/** Builds an operation's report from its recorded timeline, or from its status if it has none. `now` is in epoch milliseconds. */
 export function operationReport(
   operation: NodeOperation,
   recorded: Timeline | undefined,
@@ -83,7 +83,7 @@ export function operationReport(
   const { changes, current, ended, holds, verdicts } = recorded ?? fromStatus(operation, now)
   const turns = [...ended, ...(view.ended ? current.map(cutOff) : current)].sort((a, b) => a.from - b.from)
   const from = Math.min(parseTimestamp(view.startedAt ?? view.createdAt) ?? now, turns[0]?.from ?? now)
-  // The operation's own times have whole seconds.
+  // The report ends with the last recorded entry if that is later than the operation's end, which is stored only in whole seconds.
   const end = [...turns, ...holds].reduce(
     (last, one) => Math.max(last, one.to ?? one.from),
     parseTimestamp(view.endedAt) ?? now,
@@ -92,7 +92,8 @@ export function operationReport(
     startMs: Math.max(0, Math.round(start - from)),
     durationMs: Math.max(0, Math.round(to - start)),
   })
-  // A scaling group's machines have no names at first, so they cannot be told done one by one.
+  // After a successful Scale, every node is reported as done. The new machines of a scaling group have no names at
+  // first, so the timeline cannot record which of them has finished.
   const isAllDone = view.type === 'Scale' && view.phase === 'Succeeded'
   const nodes = turns.map((turn) => turnView(isAllDone ? { ...turn, isDone: true } : turn, span))
   return {
@@ -114,7 +115,10 @@ export function operationReport(
 
 type Span = Pick<TurnView, 'startMs' | 'durationMs'>
 
-/** An operation of an earlier release has only the last step of its unfinished nodes. */
+/**
+ * Builds a timeline from the status of an operation that has no recorded one, such as one that an earlier Kobe release
+ * ran. The status has only the last step of each unfinished node.
+ */
 function fromStatus(operation: NodeOperation, now: number): Timeline {
   const { hold } = operation.status ?? {}
   return {
@@ -132,7 +136,7 @@ function fromStatus(operation: NodeOperation, now: number): Timeline {
 function turnView(turn: Turn, span: (from: number, to?: number) => Span): TurnView {
   const { name, group, from, steps } = turn
   const last = steps.at(-1)
-  // A failed or skipped node stays in the status, although nothing is done to it any more.
+  // A failed or skipped node ends at its last step. `turn.to` would be too late, because such a node stays in the operation's status.
   const to = last && isFinalStep(last[0]) ? from + last[1] : turn.to
   return {
     name,

@@ -18,7 +18,7 @@ export interface OperationRequest
   readonly principal: Principal
   readonly cluster: string
   readonly type: CreateOperationBody['type']
-  /** To be stored once the operation holds its cluster. */
+  /** The settings to store on the cluster once the operation has locked it. */
   readonly settings?: SettingsChanges
   readonly maxUnavailable?: number | string
   readonly allowLastWorker?: boolean
@@ -48,7 +48,7 @@ const TYPES_BY_FIELD: Readonly<Record<keyof RequestFields, readonly OperationReq
   nodes: ['Scale'],
 }
 
-/** @throws ApiError for a field that the type does not take, or a missing one that it needs */
+/** Checks that a request's fields fit its type of operation. @throws ApiError if a field is not allowed or a required one is missing. */
 export function requireFieldsOfType(type: OperationRequest['type'], body: RequestFields): void {
   for (const [field, types] of Object.entries(TYPES_BY_FIELD)) {
     if (body[field as keyof RequestFields] === undefined || types.includes(type)) continue
@@ -58,7 +58,7 @@ export function requireFieldsOfType(type: OperationRequest['type'], body: Reques
   requireTarget(type, body)
 }
 
-/** @throws ApiError for the first invalid field */
+/** Validates a request for an operation. @throws ApiError for the first field that is invalid. */
 export function parseOperationRequest(
   principal: Principal,
   body: CreateOperationBody,
@@ -87,7 +87,7 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
   const key = idempotencyKeyOf(body, header)
   if (key === undefined) return undefined
   const { cluster, type, settings, maxUnavailable, allowLastWorker, selector, groups, overrides } = body
-  // Appended only when present, so that hashes stored without it still match.
+  // `restart` is hashed only when present, so that a request without it still matches the hashes stored on existing operations.
   const restart = body.restart === undefined ? [] : [body.restart]
   const target = Object.entries({ ...scaleUpgradeFields(body), groups, overrides }).filter(
     ([, value]) => value !== undefined,
@@ -101,7 +101,10 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
 
 const AMOUNT = /^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$/
 
-/** Parses `maxUnavailable`: a whole number of at least 1, also as text, or 1% to 100%. @throws ApiError `invalid_request` */
+/**
+ * Parses `maxUnavailable`, which is a whole number of at least 1 (possibly as text) or a percentage from 1% to 100%.
+ * @throws ApiError `invalid_request` for any other value.
+ */
 export function amountOf(value: number | string | undefined): number | string | undefined {
   if (value === undefined) return undefined
   const text = String(value)

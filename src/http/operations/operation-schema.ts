@@ -1,4 +1,4 @@
-/** Request and response schemas of the operation routes (camelCase). */
+/** Defines the request and response schemas of the operation routes, whose field names are in camelCase. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

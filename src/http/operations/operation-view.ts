@@ -1,4 +1,4 @@
-/** A NodeOperation on the wire. */
+/** Converts a NodeOperation to the form in which the HTTP API returns it. */
 import { remedyText } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -11,7 +11,10 @@ import { isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import { hasEnded, isRefused, reasonOf, remedySubjectOf } from '../../core/nodes/state/operation.ts'
 import type { OperationView } from './operation-schema.ts'
 
-/** `now` is epoch milliseconds. Without `cluster`, the operation is taken to be the latest of its cluster. */
+/**
+ * Returns the API's view of an operation. `now` is in epoch milliseconds. Without `cluster`, the remedy assumes that no
+ * later operation has run on the cluster.
+ */
 export function operationView(operation: NodeOperation, now: number, cluster?: ManagedCluster): OperationView {
   const { metadata, spec, status = {} } = operation
   const ended = hasEnded(operation)
@@ -55,13 +58,19 @@ export function operationView(operation: NodeOperation, now: number, cluster?: M
   })
 }
 
-/** An ended operation works on no node, whatever step an older operator stored last. */
+/**
+ * Returns the nodes to show for an operation. Once it has ended, only failed and skipped nodes are shown, even if an
+ * older operator version left others in the status as in progress.
+ */
 export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
   const nodes = operation.status?.nodes ?? []
   return hasEnded(operation) ? nodes.filter(isUnfinished) : nodes
 }
 
-/** `--resume` continues the cluster's last operation, so it must not be advised for an earlier one. */
+/**
+ * Returns advice on what to do about a failed or frozen operation. If a later operation has started, it points to the
+ * cluster's status instead, because `--resume` would continue that later operation.
+ */
 function remedyView(operation: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
   const remedy = remedyText(remedySubjectOf(operation))
   const later = remedy === undefined || isRefused(operation) ? undefined : laterOperation(operation, cluster)
@@ -69,7 +78,10 @@ function remedyView(operation: NodeOperation, cluster: ManagedCluster | undefine
   return `see \`kobe node status ${operation.spec.clusterRef.name}\`, because ${later} has started since`
 }
 
-/** The times are compared too, because the cache of clusters may lag behind that of operations. */
+/**
+ * Returns the name of an operation that has run on the cluster since this one ended, if any. A different UID is not
+ * enough: the cluster's cache may lag and still show an earlier operation, so the times are compared too.
+ */
 function laterOperation({ metadata, status }: NodeOperation, cluster: ManagedCluster | undefined): string | undefined {
   const { operation: lock, lastOperation: last } = cluster?.status ?? {}
   const { name, uid } = lock ?? last ?? {}

@@ -1,4 +1,4 @@
-/** Writes an operation's two mutable fields. Each only changes to true, so the writes are idempotent. */
+/** Sets `spec.cancel` and `spec.settingsStored` of a NodeOperation. Each only ever changes to true, so the writes are idempotent. */
 
 import type { ObjectMeta } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -16,14 +16,20 @@ type Stores = Pick<ClusterServices, 'deps' | 'operations'>
 
 const MAX_REASON = 1_000
 
-/** `why` is recorded on the operation. @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
+/**
+ * Asks an operation to cancel, and records `why` in an annotation.
+ * @throws ApiError `operation_not_found` or `operation_ended`, or `conflict_retryable` after too many conflicts.
+ */
 export const cancelOperation = (services: Stores, operation: NodeOperation, why: string): Promise<NodeOperation> =>
   setTrue(services, operation, {
     field: 'cancel',
     annotations: { [Annotation.cancelReason]: why.slice(0, MAX_REASON) },
   })
 
-/** @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
+/**
+ * Tells an operation that its settings are stored on the cluster, so that it may proceed.
+ * @throws ApiError `operation_not_found` or `operation_ended`, or `conflict_retryable` after too many conflicts.
+ */
 export const confirmSettings = (services: Stores, operation: NodeOperation): Promise<NodeOperation> =>
   setTrue(services, operation, { field: 'settingsStored' })
 

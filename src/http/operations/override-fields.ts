@@ -1,4 +1,4 @@
-/** The request fields that narrow an operation to groups or set a safety rule aside, shared with the previews. */
+/** Defines the request fields that limit an operation to some node groups or override a safety rule. Previews accept the same fields. */
 
 import { object, optional, text } from '../../api/field.ts'
 import { OverridesSchema } from '../../api/v1alpha1/overrides.ts'

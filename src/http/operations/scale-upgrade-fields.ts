@@ -1,4 +1,4 @@
-/** The request fields of Scale and Upgrade, shared by operations and their previews. */
+/** Defines the request fields of Scale and Upgrade operations. Previews accept the same fields. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { flag, optional, text } from '../../api/field.ts'
@@ -31,7 +31,7 @@ export function scaleUpgradeFields(from: ScaleUpgradeFields): ScaleUpgradeFields
   return omitUndefined({ version, allowApiDowntime, allowRemovedApis, allowNewTarget, group, size, nodes })
 }
 
-/** @throws ApiError `invalid_request` */
+/** Checks that an Upgrade has a version, and that a Scale has either a size or nodes. @throws ApiError `invalid_request` otherwise. */
 export function requireTarget(type: OperationType, { version, size, nodes }: ScaleUpgradeFields): void {
   if (type === 'Upgrade' && version === undefined) throw invalidRequest('version', 'an Upgrade needs a version')
   if (type === 'Scale' && (size === undefined) === (nodes === undefined))

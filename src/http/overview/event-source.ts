@@ -1,4 +1,7 @@
-/** The Events about Kobe's objects, newest first. Whoever may see an object may see its Events, unless they tell more. */
+/**
+ * Supplies the overview with the Kubernetes Events about Kobe's objects, newest first. A caller who may see an object
+ * may see its Events, except those that reveal another caller's lease or details of a quarantine.
+ */
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -16,7 +19,7 @@ export function eventSource(deps: HttpDeps): Source {
   const events = createInformer(client, EVENTS, { namespace, clock, log })
   return {
     watch(changed, signal) {
-      // An Event can arrive before the object that decides who may see it.
+      // Leases and operations are watched too, because an Event can arrive before the object that decides who may see it.
       watchCaches(events, caches.leases, caches.operations)(changed, signal)
       events.start(signal).then(changed, changed)
     },
@@ -58,7 +61,10 @@ function entryOf(deps: HttpDeps, event: KubeEvent): Entry[] {
 
 const OF_QUARANTINE: ReadonlySet<string | undefined> = new Set([Reason.Quarantined, Reason.QuarantineReleased])
 
-/** An Event about a member may name a lease or what a tenant left behind, and access to the pool shows neither. */
+/**
+ * Returns the check for who may see an Event about a pool member. Access to the pool is not enough if the Event names a
+ * lease, or is about a quarantine and so may name what a tenant left behind.
+ */
 function readersOfMember(deps: HttpDeps, { reason, message }: KubeEvent, member: Scope): Scope['maySee'] {
   if (OF_QUARANTINE.has(reason))
     return (principal) => member.maySee(principal) && !!principal.rule.quarantine?.includes('view')
@@ -72,7 +78,7 @@ interface Scope {
   maySee(principal: Principal): boolean
 }
 
-/** If it is no longer known where an object belonged, its Events are for those who may see every object of its kind. */
+/** Returns who may see the Events of an object in a pool. If the pool is unknown, only callers with access to all pools may. */
 const ofPool = (pool: string | undefined): Scope => ({ pool, maySee: ({ rule }) => mayUsePool(rule, pool ?? '*') })
 const ofCluster = (cluster: string | undefined): Scope => ({
   cluster,

@@ -1,39 +1,45 @@
-/** A collection that is computed once for all of its readers, and only while it has any. */
+/**
+ * Keeps a collection of the overview, such as the pools or leases, up to date as a feed. A feed is computed once for
+ * all of its readers, and only while it has any.
+ */
 
 import type { Words } from '../../base/filter-by-words.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import type { HttpDeps } from '../deps.ts'
 
 export interface Entry {
-  /** What the filters of Events look at. */
+  /** The fields that the `warnings` and `filter` query parameters test. Only entries for Events have them. */
   readonly event?: { readonly warning: boolean; readonly words: Words }
   readonly name: string
-  /** The pool or cluster that it belongs to, for readers that narrow the collection. */
+  /** The pool that the item belongs to. Readers can narrow a collection by this field or by `cluster`. */
   readonly pool?: string | undefined
   readonly cluster?: string | undefined
-  /** The item's JSON for this principal, or undefined if the principal may not see it. */
+  /** Returns the item's JSON for this caller, or undefined if the caller may not see the item. */
   show(principal: Principal): string | undefined
 }
 
 export interface Source {
-  /** Calls `changed` whenever `read` might return something else, and once at the start when it can be read. */
+  /** Calls `changed` once the source can first be read, and then whenever the result of `read` may have changed, until `signal` aborts. */
   watch(changed: () => void, signal: AbortSignal): void
-  /** Returns undefined while the data is not there yet. */
+  /** Returns the current entries, or undefined while the data has not been loaded yet. */
   read(): readonly Entry[] | undefined | Promise<readonly Entry[]>
 }
 
 export interface Feed {
-  /** Undefined before the first read. The array is replaced, never changed. */
+  /** Returns the latest entries, or undefined before the first read. Each read produces a new array and leaves the old one unchanged. */
   entries(): readonly Entry[] | undefined
   leave(): void
 }
 
 export interface Feeds {
-  /** Joins the feed with this key, and starts it from `open` if it has no readers yet. */
+  /** Adds a reader to the feed with this key. If it is the first reader, the feed is started with the source that `open` returns. */
   join(key: string, open: () => Source, onChange: () => void): Feed
 }
 
-/** After each read a feed rests for a multiple of the time that it took, so a busy collection takes a bounded share of a core. */
+/**
+ * After each read, a feed pauses for `factor` times as long as the read took, within these bounds. That limits the CPU
+ * time that a busy collection takes.
+ */
 const REST = { factor: 20, leastMs: 150, mostMs: 5_000 }
 
 interface Running {
@@ -69,7 +75,7 @@ function start({ clock, log }: Deps, key: string, source: Source): Running {
   let isStale = false
   let isBusy = false
   const refresh = async (): Promise<void> => {
-    // An informer replays its objects to a new listener, and all of them belong into one read.
+    // Wait one tick, so that the objects that an informer replays to a new listener cause only one read.
     await Promise.resolve()
     while (isStale && !signal.aborted) {
       isStale = false

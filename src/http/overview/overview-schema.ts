@@ -1,4 +1,7 @@
-/** Request and response schemas of `/v1/overview` (camelCase). Items are small, because a client holds thousands of them. */
+/**
+ * Defines the request and response schemas of `/v1/overview`, whose field names are in camelCase. Items are kept small,
+ * because a client may have thousands of them.
+ */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** `/v1/overview`: whole collections, once or as a stream of changes. */
+/** Serves `/v1/overview`, which returns whole collections such as the pools or leases, either once or as a stream of changes. */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { filterByWords } from '../../base/filter-by-words.ts'
@@ -31,7 +31,10 @@ const WATCH_SCHEMA = overviewRoute('watchOverview', {
   response: { 200: EVENT_STREAM },
 })
 
-/** Longer than a read of nodes waits for the cluster and its provider together. */
+/**
+ * How long `GET /v1/overview` waits for its collections. It is longer than a read of nodes can wait for the cluster and
+ * its provider together.
+ */
 const FIRST_READ_MS = 20_000
 
 type OverviewRequest = FastifyRequest<{ Querystring: OverviewQuery }>
@@ -70,7 +73,7 @@ function join({ deps, sessions }: RouteDeps, feeds: Feeds, request: OverviewRequ
   const feedOf = (collection: Collection): Feed => {
     if (collection === 'events') return feeds.join(collection, () => eventSource(deps), onChange)
     if (collection !== 'nodes') return feeds.join(collection, () => cachedSources(deps)[collection], onChange)
-    // A caller must not make the operator read a cluster that the caller may not view.
+    // No feed is started for a cluster that the caller may not view, so that the caller cannot make the operator read it.
     if (cluster === undefined || !mayOnCluster(sessions.principalOf(request).rule, 'view', cluster))
       return { entries: () => NOTHING, leave: () => undefined }
     return feeds.join(`nodes/${cluster}`, () => nodeSource(deps, cluster), onChange)
@@ -90,7 +93,7 @@ const askedEvents = (entries: readonly Entry[], query: OverviewQuery) =>
       (query.warnings !== 'true' || event?.warning),
   )
 
-/** The JSON of each item that the principal may see, by name. */
+/** Returns the JSON of each item that the caller may see and has asked for, by name. */
 function visible(collection: Collection, entries: readonly Entry[], principal: Principal, query: OverviewQuery) {
   const items = new Map<string, string>()
   const [asked, most] = collection === 'events' ? [askedEvents(entries, query), MAX_EVENTS] : [entries, entries.length]
@@ -148,7 +151,10 @@ async function* changes(
   } while (await follower.next())
 }
 
-/** The items are JSON already, so the event is put together as text. */
+/**
+ * Yields a server-sent event with the changed and removed items, if there are any. It is assembled as text, because the
+ * items are already JSON.
+ */
 function* difference(collection: Collection, before: Sent['items'] | undefined, now: Sent['items']): Generator<string> {
   const put = [...now].flatMap(([name, json]) => (before?.get(name) === json ? [] : json))
   const remove = [...(before?.keys() ?? [])].filter((name) => !now.has(name))

@@ -1,4 +1,4 @@
-/** Where the collections of the overview come from, and who may see each item. */
+/** Builds the collections of the overview from the operator's caches, and decides who may see each item. */
 
 import type { KubeObject } from '../../api/resource.ts'
 import { isDeleting } from '../../api/resource.ts'
@@ -36,13 +36,13 @@ import { allAttention } from '../server/attention.ts'
 import type { Entry, Source } from './feed.ts'
 import type { Collection, Item } from './overview-schema.ts'
 
-/** An item that is the same for everybody who may see it. */
+/** Returns the entry for an item that looks the same to every caller who may see it. */
 export function sharedEntry(item: Item<Collection>, maySee: (principal: Principal) => boolean): Entry {
   const json = once(() => JSON.stringify(item))
   return { name: item.name, show: (principal) => (maySee(principal) ? json() : undefined) }
 }
 
-/** An item with fields that depend on the principal. Its JSON is made once for each value that they take. */
+/** Returns the entry for an item with fields that depend on the caller. Its JSON is built once for each distinct value of those fields. */
 function personalEntry<C extends Collection, Field extends keyof Item<C>>(
   item: Omit<Item<C>, Field> & { readonly name: string },
   fieldsFor: (principal: Principal) => Pick<Item<C>, Field> | undefined,
@@ -78,7 +78,10 @@ const watchTime =
     signal.addEventListener('abort', () => cancel())
   }
 
-/** A wait becomes too long, and a failure old, without any event. */
+/**
+ * How often the list of problems that need attention is recomputed. A timer is needed because no cache event fires when
+ * a wait becomes too long or a failure becomes old.
+ */
 const ATTENTION_MS = 15_000
 
 const granted = <Verb extends string>(verbs: Readonly<Record<Verb, boolean>>): Verb[] =>
@@ -138,7 +141,10 @@ function poolEntry({ observePool, clock }: HttpDeps, applied: ClusterPool): Entr
   })
 }
 
-/** Returns the lease that a message about a member names, even if it is gone. Not everybody who may see the member may see it. */
+/**
+ * Returns the name of the lease that a message about a member mentions, even if that lease is deleted. Such a message
+ * must not be shown to everybody who may see the member.
+ */
 export function namedLease({ caches, namespace }: HttpDeps, message = ''): string | undefined {
   const names = [...message.matchAll(/\b(?:lease|leased by) ([a-z0-9][-a-z0-9.]*)/g)].map(([, name = '']) => name)
   return names.find((name) => caches.leases.get(namespace, name) !== undefined) ?? names[0]
@@ -148,12 +154,13 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
   const { caches, namespace } = deps
   const { poolRef } = instance.spec
   const pool = poolRef && caches.pools.get(namespace, poolRef.name)
-  // A recreated pool does not own its predecessor's members.
+  // The UIDs are compared because a pool that was recreated under the same name does not own the earlier pool's members.
   if (pool === undefined || (poolRef?.uid ?? pool.metadata.uid) !== pool.metadata.uid || isGolden(instance)) return []
   const member = toMember(instance, currentHash(pool))
   const { name, bucket, drifted, since, notice, message } = member
   const trouble = notice?.message ?? (bucket === 'unhealthy' ? message : undefined)
-  // What is left of a quarantined member takes a grant of its own.
+  // Every user of the pool sees this item, so it omits a message that names a lease or lists what remains of a
+  // quarantined member. Seeing those requires further permissions.
   const isShared = bucket !== 'quarantined' && namedLease(deps, trouble) === undefined
   const item: Item<'members'> = omitUndefined({
     name,
@@ -212,7 +219,7 @@ function clusterEntry(cluster: ManagedCluster): Entry {
 
 function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperation): Entry {
   const cluster = caches.clusters.get(namespace, operation.spec.clusterRef.name)
-  // The time that is left would differ in every read.
+  // `etaMs` is left out, because the remaining time would differ in every read and the item would be sent again each time.
   const { etaMs: _, ...item } = operationView(operation, 0, cluster)
   return personalEntry<'operations', 'may'>(item, ({ rule }) => {
     if (!mayOnCluster(rule, 'view', item.cluster)) return undefined
@@ -221,7 +228,7 @@ function operationEntry({ caches, namespace }: HttpDeps, operation: NodeOperatio
   })
 }
 
-/** Providers announce no changes of their machines. */
+/** How often a cluster's nodes are read again. Polling is needed because providers do not announce changes to their machines. */
 const MACHINES_MS = 30_000
 
 export function nodeSource(deps: HttpDeps, name: string): Source {

@@ -1,4 +1,7 @@
-/** Links that log a browser in once. They are kept in memory, so only `kobe up`, which has one replica, offers them. */
+/**
+ * Issues and redeems one-time links that log a browser in. They are kept in memory, so only `kobe up`, which has one
+ * replica, offers them.
+ */
 import { hash, randomBytes } from 'node:crypto'
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
@@ -15,13 +18,13 @@ const LIFE_MS = 15 * 60_000
 const MAX_LINKS = 1_000
 
 export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
-  // Looking up a digest reveals nothing about the codes by its timing.
+  // Links are keyed by the digest of their code, so that the time of a lookup reveals nothing about the codes.
   const open = new LRUCache<string, { readonly token: string; readonly until: number }>({ max: MAX_LINKS })
   return {
     issue(token) {
       const code = randomBytes(24).toString('base64url')
       open.set(hash('sha256', code), { token, until: clock.now() + LIFE_MS })
-      // A browser does not send the fragment, so the code gets into no log.
+      // The code is put in the URL's fragment, which a browser does not send, so that it appears in no server log.
       return `/#login=${code}`
     },
     redeem(code) {
@@ -63,7 +66,7 @@ const REDEEM_SCHEMA = {
 
 export function loginLinkRoutes(app: FastifyInstance, { deps, sessions }: RouteDeps): void {
   const linksOf = ({ protocol }: FastifyRequest): LoginLinks => {
-    // The plain listener is the one that only this machine can reach.
+    // Login links work only on the plain HTTP listener, because it is on loopback and only this machine can reach it.
     if (deps.loginLinks === undefined || protocol !== 'http') throw new ApiError('login_links_unavailable')
     return deps.loginLinks
   }

@@ -1,4 +1,4 @@
-/** Serves the web page. It is one document, so replicas of different versions cannot mix their parts. */
+/** Serves the web page. It is a single HTML document, so a browser can never mix files from replicas of different versions. */
 import { hash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import type { FastifyInstance } from 'fastify'

@@ -1,6 +1,7 @@
 /**
- * A diff assumes `kubectl apply`, which keeps a field that no earlier manifest had, such as one from `kubectl create` or `kubectl patch`.
- * `kubectl replace` removes such a field, so the diff names those whose removal would roll the pool.
+ * Warns about fields that a stored pool has but a manifest lacks. A pool diff assumes `kubectl apply`, which keeps a
+ * field that no earlier manifest had, such as one set with `kubectl create` or `kubectl patch`. `kubectl replace` would
+ * remove it, so the diff names the fields whose removal would replace the pool's members.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
@@ -11,8 +12,8 @@ import { someOf } from '../../base/some-of.ts'
 const MAX_NAMED_FIELDS = 10
 
 /**
- * Returns the paths at which the two specs differ in a way that changes the spec hash. Each difference is tried alone, so that neither
- * the size nor a default that is spelled out is named beside a field that rolls.
+ * Returns the paths at which the two specs differ in a way that changes the spec hash. Each difference is hashed on its
+ * own, so that a harmless one, such as the pool's size or an explicit default, is not listed with those that matter.
  */
 export function rollingFields(
   applied: PoolSpec,
@@ -28,13 +29,13 @@ export function rollingFields(
 
 interface SingleChange {
   readonly path: string
-  /** The whole earlier value, with only the field at `path` changed. */
+  /** A copy of the whole earlier value in which only the field at `path` is changed. */
   readonly value: unknown
 }
 
 function singleChanges(before: unknown, after: unknown, path: string): SingleChange[] {
   if (isDeepStrictEqual(before, after)) return []
-  // The other fields of a backend are valid only with its type, so they change together.
+  // An object whose `type` changes counts as one change, because the other fields of a backend are valid only with their own type.
   if (!isRecord(before) || !isRecord(after) || before['type'] !== after['type']) return [{ path, value: after }]
   return Object.keys(before).flatMap((key) =>
     singleChanges(before[key], after[key], `${path}.${key}`).map((change) => ({

@@ -1,4 +1,4 @@
-/** Response schema of `GET /v1/pools/:name/explain`. */
+/** Defines the response schema of `GET /v1/pools/:name/explain`. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** Response schema of `GET /v1/pools/:name/plan`. */
+/** Defines the response schema of `GET /v1/pools/:name/plan`. */
 
 import type { Static } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'

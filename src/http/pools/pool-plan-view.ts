@@ -11,7 +11,7 @@ import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import { type NoteView, nextLookSeconds, noteView } from '../server/note-schema.ts'
 import type { PoolPlan } from './pool-plan-schema.ts'
 
-/** `now` is epoch milliseconds. */
+/** Returns what the pool's next reconcile would do at `now`, which is in epoch milliseconds. */
 export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   const plan = planPool(observed, now)
   return omitUndefined({
@@ -24,13 +24,13 @@ export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   })
 }
 
-/** The notes of the next reconcile. */
+/** Returns the reasons that the pool's next reconcile would give for acting or for waiting. */
 export const poolNotes = (observed: PoolObserved, now: number): NoteView[] =>
   planPool(observed, now).notes.map(noteView)
 
 type ActionView = PoolPlan['actions'][number]
 
-/** Returns undefined for bookkeeping that changes neither the pool nor a member. */
+/** Describes one planned action. Returns undefined for bookkeeping that changes neither the pool nor a member. */
 function actionView(action: PoolAction): ActionView | undefined {
   const { kind } = action
   switch (kind) {

@@ -1,4 +1,7 @@
-/** Response schemas of the pool and status routes (camelCase). Counters are always present and never null. */
+/**
+ * Defines the response schemas of the pool and status routes, whose field names are in camelCase. The counts of members
+ * by state are always present and never null.
+ */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

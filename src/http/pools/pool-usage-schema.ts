@@ -1,4 +1,4 @@
-/** Response schema of `GET /v1/pools/:name/usage`. */
+/** Defines the response schema of `GET /v1/pools/:name/usage`. */
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'
 import { SIZING_GOALS } from '../../core/usage/suggest.ts'

@@ -1,4 +1,4 @@
-/** The usage of a pool on the wire. */
+/** Builds the API's report on how well a pool has served its leases, with suggestions for its size. */
 import { formatDuration } from '../../api/duration.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -21,7 +21,7 @@ import type { PoolUsage } from './pool-usage-schema.ts'
 const timestamp = (seconds: number): string => formatTimestamp(seconds * 1000)
 const timeoutsOf = (leases: readonly LeaseEntry[]): number => leases.filter(({ timedOut }) => timedOut).length
 
-/** `defaultCreates` is the backend's default for `maxConcurrentCreates`. */
+/** Summarises a pool's recorded usage. `defaultCreates` is the backend's default for `maxConcurrentCreates`. */
 export function poolUsage(pool: ClusterPool, defaultCreates: number, record: UsageRecord, nowMs: number): PoolUsage {
   const now = Math.max(record.since, toSeconds(nowMs))
   const options = resolvePoolOptions(pool.spec, defaultCreates)
@@ -81,7 +81,7 @@ function changeOf(
   after: PoolOptions,
 ): Pick<PoolUsage['suggestions'][number], 'settings' | 'command'> {
   const fields = sizeFields(spec)
-  // The default limit of a fixed pool would fall with its size.
+  // A suggestion that shrinks a fixed pool also sets `maxClusters`, because its default would otherwise fall with `size`.
   const pinsCeiling = spec.scaling === undefined && spec.maxClusters === undefined && after.warm < before.warm
   const changes = (Object.keys(fields) as (keyof typeof fields)[])
     .filter((key) => before[key] !== after[key] || (key === 'ceiling' && pinsCeiling))

@@ -38,7 +38,10 @@ export function poolView(pool: ClusterPool): PoolView {
   })
 }
 
-/** Older clients give up a queued lease when they see `stalled`, so a failed upgrade has a field of its own. */
+/**
+ * Returns the fields of a pool's response that describe its upgrade. A failed upgrade is reported as `failedUpgrade`
+ * and not as `stalled`, because older clients give up a queued lease when they see `stalled`.
+ */
 function upgradeFields(pool: ClusterPool): Partial<PoolView> {
   const { metadata, status } = pool
   const stalled = stalledView(pool)
@@ -61,11 +64,14 @@ function isUnproven(pool: ClusterPool, upgrading: string | undefined): boolean {
   if (whyTemplateUnknown(pool) !== undefined) return true
   if (upgrading === Reason.UpgradePaused || upgrading === Reason.UpgradeUntried) return false
   const { ready = 0, leased = 0, creating = 0 } = pool.status ?? {}
-  // A first template is no upgrade, but its members are of no use either until its addons have started.
+  // A pool's first template is not an upgrade, but it also counts as unproven until its addons have started in a member.
   return isUpgradeUnproven(pool) || (awaitsAddons(pool) && ready + leased + creating > 0)
 }
 
-/** A member that only timed out may have been slowed down by its host, which passes. */
+/**
+ * Returns the last error if several members in a row have failed and the latest failed with an error. A timeout is not
+ * reported, because the host may have been slow only for a while.
+ */
 function lastingFailure({ status }: ClusterPool): string | undefined {
   const isLasting =
     (status?.consecutiveFailures ?? 0) >= FAILING_AFTER && status?.failures?.at(-1)?.reason === Reason.CreateFailed

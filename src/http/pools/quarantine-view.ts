@@ -1,4 +1,4 @@
-/** A quarantined member on the wire. */
+/** Converts a quarantined member, whose cleanup could not be proven, to the form in which the HTTP API returns it. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { flag, object, optional, text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** Schemas of the routes behind `kobe pool`. */
+/** Defines the request and response schemas of the routes that the `kobe pool` commands use. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

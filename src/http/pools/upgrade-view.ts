@@ -35,7 +35,10 @@ export function historyView({ pool: { status }, templates }: PoolObserved): Revi
   }))
 }
 
-/** The revision is that of the template as it is now. Its result comes from the status, once the operator has seen that template. */
+/**
+ * Returns the state of a pool's upgrade. The revision is computed from the current template. The result comes from the
+ * pool's status, and is `Progressing` until the operator has seen that template.
+ */
 export function upgradeView(
   observed: PoolObserved,
   mayName: (lease: ClusterLease) => boolean,
@@ -147,7 +150,10 @@ export const commandPreview = (observed: PoolObserved, accepted: Accepted, now: 
   digest: commandDigest(observed, accepted),
 })
 
-/** Identifies what a user agrees to. Members, outcomes and counts of jobs change all the time in a busy pool, and are left out. */
+/**
+ * Returns a digest of what a user approves in a command's preview. Members, outcomes and counts of jobs are left out,
+ * because they change all the time in a busy pool.
+ */
 export function commandDigest({ pool: { metadata } }: PoolObserved, { history, message }: Accepted): string {
   const { revision, revisions = [], restart, pin, pause } = history
   const { number, template, gates } = revisions.at(-1) ?? {}

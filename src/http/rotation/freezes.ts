@@ -1,4 +1,4 @@
-/** Sets and lifts the freeze objects of a cluster. */
+/** Creates and deletes the ConfigMaps that freeze a cluster. While a cluster is frozen, no further node is taken down. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
@@ -46,7 +46,10 @@ export async function freeze(
   return await viewWithFreezes(client, cluster, caller)
 }
 
-/** `policy.freeze` belongs to whoever owns the manifest, and GitOps would put it back. */
+/**
+ * Lifts the caller's own freeze and the one that Kobe set after a failure, or every freeze with `all`. It refuses while
+ * `spec.policy.freeze` is set, because that field belongs to the owner of the manifest, and GitOps would put it back.
+ */
 export async function unfreeze(
   client: KubeClient,
   cluster: ManagedCluster,
@@ -64,7 +67,10 @@ export async function unfreeze(
   return { ...(await viewWithFreezes(client, cluster, caller)), lifted: freezesFor(cluster, objects) }
 }
 
-/** The status follows a moment later, and only while an operator leads. */
+/**
+ * Returns the cluster's view with the freezes read from their ConfigMaps. The cluster's status shows a change only a
+ * moment later, and only while an operator is the leader.
+ */
 async function viewWithFreezes(client: KubeClient, cluster: ManagedCluster, viewer: Principal): Promise<ClusterView> {
   const freezes = freezesFor(cluster, await listTriggers(client, cluster))
   return clusterView({ ...cluster, status: { ...cluster.status, freezes } }, viewer)

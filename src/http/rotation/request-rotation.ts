@@ -27,7 +27,7 @@ export interface RotateCall {
 
 const sha256 = (value: unknown): string => hash('sha256', canonicalJson(value))
 
-/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
+/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError if the request is refused. */
 export async function requestRotation(
   { deps, operations, clusters }: Stores,
   cluster: ManagedCluster,
@@ -70,7 +70,11 @@ function requireValid(request: RotateRequest): void {
   if (invalid !== undefined) throw invalidRequest(invalid.field, invalid.message)
 }
 
-/** Like any plan, except that a running rotation is no obstacle. @throws ApiError `invalid_request` */
+/**
+ * Returns the plan of a rotation. Unlike in other plans, a rotation that is already running is no reason for a refusal,
+ * because the new one would supersede it.
+ * @throws ApiError `invalid_request` if an option is invalid.
+ */
 export async function previewRotation(
   { deps }: Pick<Stores, 'deps'>,
   cluster: ManagedCluster,

@@ -1,4 +1,4 @@
-/** Request schemas of the rotation routes. */
+/** Defines the request schemas of the routes that rotate and freeze a cluster. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { flag, object, optional, text } from '../../api/field.ts'

@@ -1,4 +1,4 @@
-/** Freezes and policy of a ManagedCluster on the wire. */
+/** Converts the freezes and `spec.policy` of a ManagedCluster to the form in which the HTTP API returns them. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

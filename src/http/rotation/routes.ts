@@ -1,4 +1,7 @@
-/** `/v1/clusters/{name}/rotate` and `/freeze`. */
+/**
+ * Serves `/v1/clusters/{name}/rotate`, which replaces outdated nodes, and `/v1/clusters/{name}/freeze`, which freezes
+ * and unfreezes a cluster.
+ */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'

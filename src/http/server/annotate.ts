@@ -1,10 +1,10 @@
-/** Sets annotations on an object. Fenced by UID only, so a concurrent status write is no conflict. */
+/** Sets annotations on an object. The patch has only a UID precondition, so a concurrent status write causes no conflict. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 
-/** Returns undefined if the object is gone. */
+/** Sets the annotations and returns the updated object, or undefined if the object has been deleted. */
 export async function annotate<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

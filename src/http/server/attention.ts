@@ -1,4 +1,4 @@
-/** The list of what needs a person, from the caches. */
+/** Builds the list of problems that need a person's attention, from the cached pools, clusters and operations. */
 import { choice, object, optional, text } from '../../api/field.ts'
 import { clusterAttention, latestOperation } from '../../core/attention/clusters.ts'
 import { type Attention, MAX_OBJECTS, SEVERITIES } from '../../core/attention/entry.ts'
@@ -24,7 +24,7 @@ export const AttentionView = object('One thing that needs a person.', {
   cluster: optional(text('The managed cluster that it belongs to.')),
 })
 
-/** Everybody's entries. Filter them with `maySeeAttention`. */
+/** Returns every problem that needs attention, whoever may see it. Filter the result with `maySeeAttention` before showing it. */
 export function allAttention({ caches, namespace, clock, ownAttention }: HttpDeps): Attention[] {
   const { pools, instances, clusters, operations } = caches
   const isOurs = isSameNamespace(namespace)

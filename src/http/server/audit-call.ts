@@ -1,4 +1,4 @@
-/** The audit lines of API requests, and the request ID that they carry. */
+/** Writes the audit lines of API requests, and chooses the request ID that they carry. */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { type AuditEvent, audit } from '../../kube/audit.ts'
@@ -6,7 +6,7 @@ import type { RandomIds } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 import type { RouteDeps } from './route-deps.ts'
 
-/** Audits a call that changed something, or opened what is somebody else's. */
+/** Audits a call that changed something, or that opened another user's cluster or diagnostics. */
 export function auditCall(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest,
@@ -17,7 +17,7 @@ export function auditCall(
   audit(deps.log, event, { ...fields, policy, identity, requestId: request.id, sourceIp: request.ip })
 }
 
-/** The caller chooses the path and some details, so their length is limited. */
+/** The length at which a refused request's path and detail are truncated in the audit log, because the caller controls their content. */
 const MAX_TEXT_LENGTH = 256
 
 /** Audits the requests that are refused because of who sent them, on every route. */
@@ -33,7 +33,7 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
       sourceIp: request.ip,
       requestId: request.id,
       method: request.method,
-      // The query of `/client/api` holds its credential.
+      // The query is left out, because for `/client/api` it contains the credential.
       path: request.url.slice(0, MAX_TEXT_LENGTH).split('?', 1)[0],
       reason,
       refusal: details.refusal,

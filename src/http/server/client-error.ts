@@ -1,17 +1,17 @@
-/** Unparseable requests never reach a route; this gives them the standard error body. */
+/** Sends the standard error body for requests that Node cannot parse, which never reach a route. */
 import type { Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { nodeHttp } from '../../net/node-http.ts'
 import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
 
-/** By the code of Node's parser; others are `bad_request`. */
+/** Maps the error codes of Node's HTTP server to API errors. Any other code becomes `bad_request`. */
 const REASONS: Readonly<Record<string, ApiErrorReason>> = {
   HPE_HEADER_OVERFLOW: 'headers_too_large',
   ERR_HTTP_REQUEST_TIMEOUT: 'request_timeout',
 }
 
 export function answerClientErrors(server: Server): void {
-  // Never write into a response that has already started.
+  // The sockets with a response in progress. They are closed without an error body, which would corrupt that response.
   const busy = new WeakSet<Duplex>()
   server.on('request', ({ socket }, response) => {
     busy.add(socket)
@@ -26,7 +26,7 @@ export function answerClientErrors(server: Server): void {
   })
 }
 
-/** For a URL that the listener accepts, because `/connect` needs it, but that is too long to give to the router. */
+/** Refuses a request whose URL is too long for Kobe's own routes. The listener accepts such URLs only because `/connect` needs them. */
 export function refuseLongUrl(response: ServerResponse): void {
   const error = new ApiError('headers_too_large', { field: 'url' })
   response.writeHead(error.status, { 'content-type': 'application/json; charset=utf-8', connection: 'close' })

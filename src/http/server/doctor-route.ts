@@ -1,4 +1,7 @@
-/** `/v1/doctor`: the findings about the installation. They name every tenant's pools and clusters, so only administrators get them. */
+/**
+ * Serves `/v1/doctor`, which checks the installation. The findings name every tenant's pools and clusters, so only
+ * administrators get them.
+ */
 
 import type { FastifyInstance } from 'fastify'
 import { choice, object, optional, text } from '../../api/field.ts'

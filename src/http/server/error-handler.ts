@@ -1,11 +1,11 @@
-/** The only place that turns a failure into a response and logs it. */
+/** Turns whatever a route throws into an error response, and logs server errors. */
 
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import { ApiError, type ApiErrorReason, errorBody, invalidRequest } from '../errors.ts'
 
-/** Fastify errors raised before a handler runs, by code. */
+/** Maps the codes of the errors that Fastify raises before a handler runs to API errors. */
 const FRAMEWORK: Readonly<Record<string, ApiErrorReason>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: 'body_too_large',
   FST_ERR_CTP_INVALID_MEDIA_TYPE: 'unsupported_media_type',
@@ -33,10 +33,11 @@ export function answer(error: unknown, request: FastifyRequest, reply: FastifyRe
   return reply.status(apiError.status).header('x-request-id', request.id).send(errorBody(apiError))
 }
 
-/** Logs the error and sets `Retry-After`; the caller sends the body. */
+/** Converts an error to an `ApiError`, logs it if it is a server error, and sets `Retry-After`. The caller sends the body. */
 export function reportError(error: unknown, request: FastifyRequest, reply: FastifyReply, log: Log): ApiError {
   const apiError = withStorageHint(toApiError(error))
-  // Anybody can cause a refusal, so those are left to the audit log, which limits them.
+  // Errors about a credential, such as an unreachable OIDC issuer, are not logged here. Anybody can cause them, so they
+  // go only to the audit log, which limits their number.
   if (apiError.status >= 500 && apiError.details.refusal === undefined) {
     const cause = apiError.cause ?? error
     log.error({ requestId: request.id, reason: apiError.reason, err: cause }, apiError.message)
@@ -46,7 +47,10 @@ export function reportError(error: unknown, request: FastifyRequest, reply: Fast
   return apiError
 }
 
-/** A full host disk is the one infrastructure failure that the caller may be able to fix. */
+/**
+ * Tells the caller if the host cluster is out of storage, because that is the one infrastructure failure that the
+ * caller may be able to fix.
+ */
 function withStorageHint(error: ApiError): ApiError {
   if (!isKubeError(error.cause) || error.cause.details.status !== INSUFFICIENT_STORAGE) return error
   const detail =
@@ -74,7 +78,7 @@ function frameworkReason(error: unknown): ApiErrorReason | undefined {
   return FRAMEWORK[String(error.code)]
 }
 
-/** The first schema violation, with the field's dotted path. */
+/** Converts a schema validation error to an `ApiError` that names the first invalid field. Returns undefined for any other error. */
 function shapeProblem(error: unknown): ApiError | undefined {
   if (!(error instanceof Error) || !('validation' in error) || !Array.isArray(error.validation)) return undefined
   const [finding] = error.validation

@@ -1,8 +1,8 @@
 export interface ErrorDefinition {
   readonly status: number
-  /** The default of `error`. */
+  /** The default text of the response's `error` field. */
   readonly error: string
-  /** When it occurs and what to do; shown in the reference. */
+  /** When the error occurs and what to do about it. This text is printed in the reference. */
   readonly meaning: string
 }
 

@@ -1,14 +1,14 @@
-/** Shared plumbing for server-sent event streams about one object. */
+/** Sends server-sent event streams, with keep-alive comments and backpressure. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { RouteDeps } from './route-deps.ts'
 
-/** Keeps proxies and clients from taking silence for a dead connection. */
+/** The interval between keep-alive comments, which stop proxies and clients from taking a silent stream for a dead connection. */
 const PING_MS = 15_000
-/** A reader that takes nothing for this long is disconnected. */
+/** How long a client may leave its stream unread, with the send buffer full, before it is disconnected. */
 const STALLED_MS = 15_000
 
 export interface Follower {
-  /** Resolves true after a change since the last call, false when the stream is over. */
+  /** Waits for a change since the last call and resolves to true, or resolves to false when the stream is over. */
   next(): Promise<boolean>
   /** Makes `next` resolve without a change. */
   wake(): void
@@ -27,7 +27,7 @@ export function eventText(event: string, data: unknown, id?: string): string {
   return `${id === undefined ? '' : `id: ${id}\n`}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`
 }
 
-/** Hijacks the response and resolves when it ends. */
+/** Takes the response over from Fastify and writes the events to it. Resolves when the stream ends. */
 export async function streamEvents(
   services: RouteDeps,
   request: FastifyRequest,
@@ -39,19 +39,19 @@ export async function streamEvents(
   raw.writeHead(200, {
     'content-type': 'text/event-stream',
     'cache-control': 'no-store',
-    // Otherwise nginx holds events back until its buffer is full.
+    // This header stops nginx from holding events back until its buffer is full.
     'x-accel-buffering': 'no',
     'x-request-id': request.id,
   })
   raw.flushHeaders()
   const follower = follow(onChange)
   raw.once('close', follower.stop)
-  // The client disconnected during the initial read.
+  // The client may have disconnected before the `close` listener was added.
   if (raw.destroyed) follower.stop()
   services.closing.addEventListener('abort', follower.stop, { once: true })
   const cancelPing = ping(services, () => {
     raw.write(': ping\n\n')
-    // Each pass of `events` authenticates again, so an idle stream also ends once its credential is gone.
+    // Waking the follower makes `events` authenticate the caller again, so that an idle stream also ends once its credential is revoked.
     follower.wake()
   })
   try {
@@ -69,12 +69,12 @@ export async function streamEvents(
   }
 }
 
-/** Authenticates again, because policies may have changed. Undefined if access was revoked. */
+/** Authenticates a stream's caller again, because the AccessPolicies may have changed. Returns undefined if access was revoked. */
 export async function stillAllowed({ sessions }: RouteDeps, request: FastifyRequest) {
   return (await sessions.find(request))?.principal
 }
 
-/** Coalesces changes that arrive while the reader is busy. */
+/** Returns a `Follower` for a source of changes. All changes that arrive between two calls of `next` count as one. */
 function follow(onChange: StreamedEvents['onChange']): Follower {
   let changed = false
   let stopped = false
@@ -112,7 +112,7 @@ function ping({ deps }: RouteDeps, send: () => void): () => void {
   return () => cancel()
 }
 
-/** Applies backpressure instead of buffering for a slow reader. */
+/** Waits until a slow client has read the buffered data, so that events do not pile up in memory. Disconnects it after `STALLED_MS`. */
 function drained({ deps }: RouteDeps, raw: FastifyReply['raw']): Promise<void> {
   return new Promise((resolve) => {
     const cancelTimer = deps.clock.setTimer(STALLED_MS, () => raw.destroy())

@@ -1,4 +1,4 @@
-/** Probes, which need no credential, and metrics, which need one only with `--metrics-auth`. */
+/** Serves the liveness and readiness probes, which need no credential, and `/metrics`, which needs one only with `--metrics-auth`. */
 
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
@@ -10,7 +10,7 @@ import { ApiError } from '../errors.ts'
 import { errorResponses } from './openapi.ts'
 import type { RouteDeps } from './route-deps.ts'
 
-/** The prober would have timed out by then. */
+/** How long `/readyz` waits for the Kubernetes API. Waiting longer is pointless, because the probe itself would have timed out. */
 const READY_TIMEOUT_MS = 3_000
 
 const health = (operationId: string, summary: string, response: object) => ({
@@ -79,7 +79,10 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
   })
 }
 
-/** Metrics name every tenant's pools and clusters, so no AccessPolicy grants them. */
+/**
+ * Checks that the request carries the token of the metrics Secret. No AccessPolicy grants access, because metrics name
+ * every tenant's pools and clusters.
+ */
 function requireMetricsToken({ deps: { caches, namespace } }: RouteDeps, { headers }: FastifyRequest): void {
   const expected = credentialText((name) => caches.secrets.get(namespace, name), METRICS_SECRET, POLICY_TOKEN_KEY)
   if (matchesSecret(bearerOf(headers.authorization ?? '') ?? '', expected)) return
@@ -96,7 +99,10 @@ function problemsOf({ deps, closing }: RouteDeps, kubernetes: string | undefined
   ]
 }
 
-/** The returned function says why the Kubernetes API does not answer, once no probe has reached it for `graceMs`. */
+/**
+ * Returns a function that calls the Kubernetes API and reports why it does not answer. It reports nothing until the
+ * calls have been failing for `graceMs`.
+ */
 function followOutages(deps: RouteDeps['deps']): (graceMs: number) => Promise<string | undefined> {
   let since: number | undefined
   return async (graceMs) => {

@@ -1,15 +1,21 @@
-/** Fastify's own schema compilers, run when a route is first used. Compiling every route takes a quarter of a start. */
+/**
+ * Runs Fastify's own schema compilers when a route is first used. Compiling every route in advance would take a quarter
+ * of the startup time.
+ */
 import { AjvCompiler, type BuildCompilerFromPool } from '@fastify/ajv-compiler'
 import { type SerializerFactory, SerializerSelector } from '@fastify/fast-json-stringify-compiler'
 import { once } from '../../base/once.ts'
 
-/** For `schemaController.compilersFactory`. Fastify then no longer lowercases the names in header schemas. */
+/**
+ * The compilers for Fastify's `schemaController.compilersFactory`. With custom compilers, Fastify does not lowercase
+ * the names in header schemas, so write them in lower case.
+ */
 export const lazyCompilers: { buildValidator: BuildCompilerFromPool; buildSerializer: SerializerFactory } = {
   buildValidator(shared, options) {
     const compiler = once(() => AjvCompiler()(shared, options))
     return (route) => {
       const validator = once(() => compiler()(route))
-      // Fastify calls the function and then reads `errors`. It needs nothing else of an Ajv validator.
+      // This wrapper can replace an Ajv validator, because Fastify only calls the function and then reads its `errors`.
       const validate = (data: unknown): unknown => validator()(data)
       return Object.defineProperty(validate, 'errors', { get: () => validator().errors }) as ReturnType<
         typeof validator

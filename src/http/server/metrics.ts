@@ -1,4 +1,4 @@
-/** Metrics of the HTTP side, in the registry of the process. No label holds an identity, a lease id or a path as sent. */
+/** Defines the Prometheus metrics of the HTTP server. No label contains an identity, a lease ID or a path as the client sent it. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
 import { initSeries } from '../../base/init-series.ts'
 import { REFUSAL_NAMES } from '../auth/refusal.ts'
@@ -83,7 +83,10 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
   return metrics
 }
 
-/** Shared with the controllers, which count `bound`, `released` and `expired`. Whichever starts first registers it. */
+/**
+ * Returns the counter `kobe_claims_total`, and registers it unless the controllers already have. They share it to count
+ * `bound`, `released` and `expired`.
+ */
 function claims(registry: Registry): Counter<'profile' | 'event'> {
   const name = 'kobe_claims_total'
   const existing = registry.getSingleMetric(name)

@@ -1,4 +1,4 @@
-/** Change subscriptions by object name. */
+/** Lets listeners subscribe to the changes of one object by its name, or to the changes of all objects. */
 interface NameSignals {
   on(name: string, listener: () => void): () => void
   onAny(listener: (name: string) => void): () => void

@@ -1,4 +1,4 @@
-/** The notes of planners in responses. */
+/** Defines how responses show a planner's notes, which are its reasons for acting or for not acting. */
 
 import type { Static } from '@sinclair/typebox'
 import { choice, object, optional, text } from '../../api/field.ts'
@@ -22,6 +22,6 @@ export const noteView = ({ reason, message, level, about }: Note): NoteView =>
     about: about?.name,
   })
 
-/** Whole seconds; undefined if only an event triggers a reconcile. */
+/** Converts the delay until the next reconcile to whole seconds. Returns undefined if only an event would trigger a reconcile. */
 export const nextLookSeconds = (requeueAfterMs: number | undefined): number | undefined =>
   requeueAfterMs === undefined ? undefined : Math.ceil(requeueAfterMs / 1000)

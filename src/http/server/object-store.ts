@@ -1,4 +1,4 @@
-/** The cached objects of one kind by name, with a fallback to the API server and change subscriptions. */
+/** Looks up the cached objects of one kind by name, falls back to the API server, and announces changes to subscribers. */
 
 import type { KubeObject } from '../../api/resource.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
@@ -7,20 +7,20 @@ import { createNameSignals } from './name-signals.ts'
 import { readObject } from './read-object.ts'
 
 export interface ObjectStore<T extends KubeObject> {
-  /** Newest state known here, without asking the API server. */
+  /** Returns the cached object, without asking the API server. */
   peek(name: string): Readonly<T> | undefined
-  /** `peek`, falling back to the API server. */
+  /** Returns the cached object, or reads it from the API server if it is not cached. */
   find(name: string): Promise<Readonly<T> | undefined>
-  /** Reads from the API server. */
+  /** Reads the object from the API server, and leaves the cache unchanged. */
   read(name: string): Promise<T | undefined>
-  /** `read`, and keeps the result until the cache has caught up. */
+  /** Reads the object from the API server, and puts it in the cache until the watch has caught up. */
   refresh(name: string): Promise<T | undefined>
   list(): Readonly<T>[]
-  /** Records an own write. */
+  /** Puts an object that this replica has just written in the cache, and notifies its subscribers. */
   wrote(object: T): void
-  /** Called after each change of the object, including deletion. */
+  /** Calls `listener` after each change of the named object, including its deletion. Returns the unsubscribe function. */
   onChange(name: string, listener: () => void): () => void
-  /** Called with the name of every object that changes. */
+  /** Calls `listener` with the name of every object that changes. Returns the unsubscribe function. */
   onAnyChange(listener: (name: string) => void): () => void
   close(): void
 }

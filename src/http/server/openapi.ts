@@ -1,4 +1,4 @@
-/** The OpenAPI document, made from the schemas of the routes. */
+/** Builds the OpenAPI document from the schemas of the routes. */
 
 import swagger from '@fastify/swagger'
 import type { FastifyInstance, FastifySchema } from 'fastify'
@@ -61,7 +61,10 @@ const OPENAPI_SCHEMA: FastifySchema = {
   response: { 200: { description: 'OpenAPI 3.1.', type: 'object', additionalProperties: true } },
 }
 
-/** A route's error responses: one entry per status, listing the reasons. Every authenticated route can be over the caller's share. */
+/**
+ * Returns a route's error responses for OpenAPI, with one entry per status that lists its reasons. `server_busy` is
+ * added to every route that can answer `unauthorized`, because any caller can have too many requests open.
+ */
 export function errorResponses(...reasons: ApiErrorReason[]): Record<number, object> {
   const byStatus = new Map<number, ApiErrorReason[]>()
   const shared: ApiErrorReason[] = reasons.includes('unauthorized') ? ['server_busy'] : []
@@ -92,7 +95,7 @@ export const BODY_ERRORS = [
 
 export interface RouteSchema extends FastifySchema {
   readonly response?: object
-  /** Without the errors that follow from needing a credential or taking a body. */
+  /** The errors that are specific to the route. Those that follow from needing a credential or taking a body are added automatically. */
   readonly errors?: readonly ApiErrorReason[]
 }
 

@@ -1,11 +1,11 @@
-/** Per-principal rate limiting with a token bucket. */
+/** Limits each caller's request rate with a token bucket. */
 import { createKeyedLimit } from '../../base/token-bucket.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { HttpLimits } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 
 export interface RateLimit {
-  /** Takes one token. Throws `ApiError` `rate_limited`, without charging, if there is none. */
+  /** Takes one token from the caller's bucket. @throws ApiError `rate_limited` if the bucket is empty. A refused request costs no token. */
   take(principal: string): void
 }
 

@@ -1,4 +1,4 @@
-/** Reads objects in the namespace that HTTP serves, by names that callers supply. */
+/** Reads objects in the operator's namespace by the names that callers supply. */
 
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -9,10 +9,10 @@ import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { HttpDeps } from '../deps.ts'
 
-/** Invalid names are never sent to the API server. */
+/** Matches a valid Kubernetes object name. A name from a caller that does not match is never sent to the API server. */
 export const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
 
-/** Undefined if it does not exist. */
+/** Reads an object from the API server. Returns undefined if it does not exist or its name is invalid. */
 export async function readObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -22,12 +22,12 @@ export async function readObject<T extends KubeObject>(
   return await getIfPresent(client, type, ref)
 }
 
-/** Caches may span namespaces; HTTP serves one. */
+/** Returns a filter for the objects of one namespace. The caches may contain several namespaces, but the HTTP API serves only one. */
 export function isSameNamespace(namespace: string): (object: KubeObject) => boolean {
   return (object) => object.metadata.namespace === namespace
 }
 
-/** Returns the pools that the principal may use, sorted by name. */
+/** Returns the pools that the caller may use, sorted by name. */
 export function usablePools(
   { caches, namespace }: Pick<HttpDeps, 'caches' | 'namespace'>,
   principal: Principal,
@@ -39,7 +39,7 @@ export function usablePools(
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
-/** A cache miss falls back to the API server, because the pool may have just been created. */
+/** Returns the named pool, or undefined. A cache miss falls back to the API server, because the pool may have just been created. */
 export async function findPool(
   { caches, client, namespace }: Pick<HttpDeps, 'caches' | 'client' | 'namespace'>,
   name: string,

@@ -1,8 +1,11 @@
-/** Audit lines for refused requests. Anybody can cause a refusal, so only the first few of each minute get a line of their own. */
+/**
+ * Writes the audit lines for refused requests. Anybody can cause a refusal, so only a caller's first few in each minute
+ * get a line of their own, and the rest are counted in a summary.
+ */
 import { type AuditEvent, audit } from '../../kube/audit.ts'
 import type { HttpDeps } from '../deps.ts'
 
-/** Who was refused: the identity if the credential was accepted, otherwise the address. */
+/** The sender of a refused request: its identity if its credential was accepted, and otherwise its IP address. */
 interface Source {
   readonly sourceIp?: string | undefined
   readonly policy?: string | undefined
@@ -10,16 +13,19 @@ interface Source {
 }
 
 export interface RefusalLog {
-  /** Writes the audit line, or counts it for the source's `refused.summary` and returns false. */
+  /**
+   * Writes the audit line and returns true. If the sender is over its limit, only counts the refusal for
+   * `refused.summary` and returns false.
+   */
   record(event: AuditEvent, fields: Source & Readonly<Record<string, unknown>>): boolean
 }
 
 const WINDOW_MS = 60_000
 const LINES_PER_SOURCE = 20
-/** Further sources in the same minute are counted together. */
+/** How many senders are tracked separately in one minute. The refusals of any further senders are only counted, all together. */
 const MAX_SOURCES = 50
 
-/** Writes the pending summaries when `closing` aborts. */
+/** Creates the log of refused requests. Its pending summaries are written when `closing` aborts. */
 export function createRefusalLog({ log, clock }: Pick<HttpDeps, 'log' | 'clock'>, closing: AbortSignal): RefusalLog {
   const counts = new Map<string, { readonly source: Source; readonly refused: number }>()
   let fromOthers = 0

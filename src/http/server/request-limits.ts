@@ -1,4 +1,7 @@
-/** Keeps one caller from stalling or filling the server: limits on what it has open, and on how its bodies are read. */
+/**
+ * Keeps one caller from stalling or filling the server, by limiting its open requests and the time that their bodies
+ * may take to arrive.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { ownerKey } from '../../core/access/owner.ts'
@@ -10,7 +13,7 @@ import type { RouteDeps } from './route-deps.ts'
 import { createShares } from './shares.ts'
 import { parseStrictJson } from './strict-json.ts'
 
-/** Parsing a body of this size takes about a millisecond. */
+/** The largest body that is parsed without first yielding to other requests. Parsing this much takes about a millisecond. */
 const SMALL_BODY = 16 * 1024
 
 export function installRequestLimits(app: FastifyInstance, route: RouteDeps): void {
@@ -21,7 +24,7 @@ export function installRequestLimits(app: FastifyInstance, route: RouteDeps): vo
     takeShare(request, reply)
     if (!announcesBody(request.headers)) return payload
     const timer = setTimeout(() => {
-      // A complete body has no error listener left.
+      // A body that has arrived completely has no error listener left, so emitting an error on it would throw.
       if (request.raw.complete) return
       reply.header('connection', 'close')
       payload.emit('error', new ApiError('request_timeout', { field: 'body' }))
@@ -32,7 +35,10 @@ export function installRequestLimits(app: FastifyInstance, route: RouteDeps): vo
   acceptJson(app)
 }
 
-/** Each kind of request has a limit of its own, so that a caller who waits a lot can still extend and release. */
+/**
+ * Returns a function that counts a request against its caller's limit on open requests, or throws `server_busy`. Each
+ * kind of request has its own limit, so that a caller with many long polls can still extend and release leases.
+ */
 function createGate({ limits, sessions }: RouteDeps): (request: FastifyRequest, reply: FastifyReply) => void {
   const shares = {
     'lease requests': createShares(limits.leaseRequestsInFlight),
@@ -50,7 +56,7 @@ function createGate({ limits, sessions }: RouteDeps): (request: FastifyRequest, 
       const detail = `You have too many ${kind} open; retry when some have ended`
       throw new ApiError('server_busy', { detail, retryAfterSeconds: 1 })
     }
-    // A disconnect emits only `close`, possibly already during authentication.
+    // A client that disconnects causes `close` without `finish`, and may already have done so during authentication.
     raw.once('finish', free).once('close', free)
     if (raw.destroyed) free()
   }
@@ -69,7 +75,10 @@ function kindOfWait(url: string | undefined, query: object) {
   return url?.endsWith('/events') || 'wait' in query ? 'long polls and event streams' : undefined
 }
 
-/** JSON only. A client that always sends `Content-Type: application/json` sends it with an empty body too. */
+/**
+ * Makes JSON the only accepted type of body. An empty body counts as none, because some clients send `Content-Type:
+ * application/json` with every request.
+ */
 function acceptJson(app: FastifyInstance): void {
   // Large bodies that arrive together are parsed one per turn of the event loop, so that other requests run in between.
   let turn = Promise.resolve()

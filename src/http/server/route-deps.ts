@@ -9,6 +9,6 @@ export interface RouteDeps {
   readonly metrics: HttpMetrics
   readonly sessions: Sessions
   readonly refusals: RefusalLog
-  /** Aborted when the app closes: ends waits and streams. */
+  /** The signal that aborts when the app closes, which ends all long polls and event streams. */
   readonly closing: AbortSignal
 }

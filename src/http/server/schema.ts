@@ -1,4 +1,4 @@
-/** Schemas that several routes share, and the builders that `api/field.ts` has only in their form for CRDs. */
+/** Defines the schemas that several routes share, and the schema builders of which `api/field.ts` has only variants for CRDs. */
 
 import { type ArrayOptions, type TArray, type TInteger, type TSchema, Type } from '@sinclair/typebox'
 import { object, optional, text } from '../../api/field.ts'

@@ -1,7 +1,7 @@
-/** Lets requests share an answer that is costly to compute, so that many open pages do not hold up leases. */
+/** Lets requests share an answer that is costly to compute, so that many open web pages do not slow down lease requests. */
 import type { RouteDeps } from './route-deps.ts'
 
-/** An answer about more items than this is reused for a while. A smaller one is shared only while it is computed. */
+/** An answer with more items than this is reused for `REUSE_MS`. A smaller one is shared only while it is being computed. */
 const LARGE = 500
 const REUSE_MS = 10_000
 

@@ -1,13 +1,14 @@
 /**
- * A limit that callers share. A caller gets another place only while it holds fewer than are still free. Alone it can take half
- * of them, the next caller half of the rest, and so on, so a few busy callers never lock the others out.
+ * Divides a limit on concurrent requests among callers. A caller gets another slot only while it has fewer than are
+ * still free. One caller can therefore take half of the slots, the next caller half of the rest, and so on, so a few
+ * busy callers never lock the others out.
  */
 export interface Shares {
-  /** Returns the function that frees the place, or undefined if the caller has used up its share. */
+  /** Takes a slot and returns the function that frees it. Returns undefined if the caller has used up its share. */
   take(caller: string): (() => void) | undefined
 }
 
-/** `perCaller` is the most that one caller can hold; all callers together can hold twice as many. */
+/** Creates a limit under which one caller can have at most `perCaller` slots, and all callers together twice as many. */
 export function createShares(perCaller: number): Shares {
   const held = new Map<string, number>()
   let free = 2 * perCaller

@@ -1,4 +1,4 @@
-/** `/v1/status`: server information and the caller's identity. Anonymous callers get a subset. */
+/** Serves `/v1/status`, which returns information about the server and the caller's identity. Anonymous callers get only part of it. */
 
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -33,7 +33,8 @@ export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenti
 
 function statusOf(services: RouteDeps, authenticator: Authenticator, session: Session | undefined): StatusView {
   const { deps } = services
-  // A policy's name is also the identity of its static token.
+  // Only administrators see the names of AccessPolicies, because a policy's name is also the identity of the caller who
+  // has its static token.
   const seesPolicies = session !== undefined && isAdministrator(session.principal.rule)
   const notes = seesPolicies ? authenticator.notes() : []
   const methods = authenticator.methods()

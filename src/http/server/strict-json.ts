@@ -1,12 +1,15 @@
 /** Parses a JSON body, rejecting what `JSON.parse` would silently alter: duplicate keys and numbers that lose precision. */
 import { ApiError, invalidRequest } from '../errors.ts'
 
-/** No valid body is deeper, and later processing is recursive. */
+/** The maximum nesting of a body. No valid body is deeper, and later recursive processing could overflow the stack. */
 const DEEPEST = 64
-/** Objects with very many fields are slow to build and to copy. A lease's `metadata` is only stored, and fills up before its limit. */
+/**
+ * The maximum number of fields in a body, because objects with very many fields are slow to build and to copy. A
+ * lease's `metadata` is only stored and may have more, so that it reaches its size limit first.
+ */
 const MAX_FIELDS = { request: 5_000, metadata: 50_000 } as const
 
-/** Throws `ApiError` `invalid_json` with the location. */
+/** Parses a request's body. @throws ApiError `invalid_json`, or `invalid_request` if the body has too many fields. */
 export function parseStrictJson(text: string): unknown {
   // The check comes first, so that a body that is too deep or too wide is never parsed.
   checkText(text)
@@ -22,15 +25,18 @@ function parse(text: string): unknown {
 }
 
 interface Level {
-  /** The keys so far, if there are any. */
+  /** The keys that this object has had so far. It is absent until the first key. */
   keys?: Set<string>
   /** The key or index that is being read. */
   at: string | number
-  /** The next string is a key. */
+  /** True if the next string is a key rather than a value. */
   expectsKey: boolean
 }
 
-/** The text need not be valid JSON. */
+/**
+ * Scans a body for duplicate keys, inexact numbers, and too many levels or fields. It runs before parsing, so the text
+ * may be invalid JSON.
+ */
 function checkText(text: string): void {
   const levels: Level[] = []
   const fields = { request: 0, metadata: 0 }
@@ -72,7 +78,7 @@ function enter(char: '{' | '[', levels: Level[]): void {
   levels.push(char === '{' ? { at: '', expectsKey: true } : { at: 0, expectsKey: false })
 }
 
-/** Returns the index after the string. */
+/** Skips a string, and refuses it if it is a duplicate key. Returns the index after the string. */
 function readString(text: string, start: number, levels: Level[]): number {
   let end = start + 1
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
@@ -89,7 +95,10 @@ function readString(text: string, start: number, levels: Level[]): number {
 }
 
 const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y
-/** Such a number needs no check. A body can hold half a million of them, so they are skipped without an allocation. */
+/**
+ * Matches a number with at most 15 integer digits and no exponent, which needs no check. A body can contain half a
+ * million numbers, so these are skipped without an allocation.
+ */
 const SHORT_NUMBER = /-?\d{1,15}(?:\.\d+)?(?![\d.eE])/y
 
 function readNumber(text: string, start: number, levels: Level[]): number {

@@ -1,6 +1,6 @@
 /**
- * Unknown body fields are ignored, because other client versions send some. To expose typos, they are listed in a `Warning`
- * header, or rejected with `?fieldValidation=Strict`.
+ * Handles unknown fields in request bodies. They are ignored, because other client versions may send some. To expose
+ * typos, they are listed in a `Warning` header, or rejected with `?fieldValidation=Strict`.
  */
 
 import { Type } from '@sinclair/typebox'
@@ -9,7 +9,7 @@ import { choice, optional } from '../../api/field.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { type ApiError, invalidRequest } from '../errors.ts'
 
-/** The query of the routes that take a body. */
+/** The `fieldValidation` query parameter of the routes that take a body. */
 export const FieldValidation = Type.Object({
   fieldValidation: optional(
     choice(
@@ -28,7 +28,7 @@ interface Fields {
 
 declare module 'fastify' {
   interface FastifyContextConfig {
-    /** For a route whose body schema leaves parts open. */
+    /** The schema against which unknown fields are found, for a route whose own body schema accepts any object in some places. */
     readonly knownFields?: object
   }
 }
@@ -85,5 +85,5 @@ function* unknownKeys(
   }
 }
 
-/** The name is sent in a header, so it must be printable. */
+/** Shortens a field name and replaces its unusual characters, so that it is safe to send in a header. */
 const printable = (name: string): string => name.slice(0, 64).replace(/[^\w.-]/g, '?')

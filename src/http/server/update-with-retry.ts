@@ -1,4 +1,4 @@
-/** Read-modify-write that retries on conflict, so that callers of the HTTP API do not see conflicts. */
+/** Retries a read-modify-write after conflicts, so that callers of the HTTP API see a conflict only if it persists. */
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -7,16 +7,16 @@ import { ApiError } from '../errors.ts'
 const ATTEMPTS = 8
 
 interface Update<T> {
-  /** Reads from the API server. */
+  /** Reads the object from the API server after a conflict. */
   readonly read: (name: string) => Promise<T | undefined>
   readonly notFound: ApiError['reason']
-  /** Replaces the standard title of `conflict_retryable`. */
+  /** The `error` text to use instead of the default when all attempts have conflicted (`conflict_retryable`). */
   readonly tooFast?: string
 }
 
 /**
- * Calls `change` with `object`, and after each conflict with the stored version. `change` must make its write conditional
- * on the version that it is given. An object with another UID counts as not found.
+ * Calls `change` with `object`, and after each conflict calls it again with the newly read object. `change` must make
+ * its write conditional on the resourceVersion that it is given. An object with another UID counts as not found.
  */
 export async function updateWithRetry<T extends KubeObject>(
   { read, notFound, tooFast }: Update<T>,

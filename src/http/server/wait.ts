@@ -1,4 +1,7 @@
-/** Waiting for an object, driven by the cache: nothing is polled and a waiter costs one map entry. */
+/**
+ * Waits for a cached object to reach some state, as long polls do. Cache events end the wait, so nothing is polled and
+ * each waiter costs one map entry.
+ */
 
 import type { Writable } from 'node:stream'
 import type { FastifyReply } from 'fastify'
@@ -10,14 +13,17 @@ import type { RouteDeps } from './route-deps.ts'
 
 interface WaitDeps<T> {
   readonly store: {
-    /** Undefined if it was deleted. */
+    /** Returns the cached object, or undefined if it has been deleted. */
     peek(name: string): T | undefined
     onChange(name: string, listener: () => void): () => void
   }
   readonly clock: Clock
 }
 
-/** Thousands of waits share a signal, and `addEventListener` goes through all the listeners that it already has. */
+/**
+ * Returns the set of waits that a signal ends. The signal gets one listener for all of them, because thousands of waits
+ * share it and each `addEventListener` call scans all existing listeners.
+ */
 const waitersOf = memoize((signal: AbortSignal): Set<() => void> => {
   const waiters = new Set<() => void>()
   signal.addEventListener('abort', () => {
@@ -33,7 +39,10 @@ interface Until<T> {
   readonly response?: Writable
 }
 
-/** Resolves as soon as `done` holds, the object is gone, `ms` have passed, `signal` aborts, or `response` closes. Never rejects. */
+/**
+ * Resolves as soon as `done` returns true, the object is deleted, `ms` have passed, `signal` aborts, or `response`
+ * closes. Never rejects.
+ */
 export function waitForObject<T>({ store, clock }: WaitDeps<T>, name: string, until: Until<T>): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -56,7 +65,10 @@ export function waitForObject<T>({ store, clock }: WaitDeps<T>, name: string, un
   })
 }
 
-/** `0` or absent means no wait. Longer waits are capped, before an intermediate proxy cuts them off. */
+/**
+ * Parses the `wait` query parameter into milliseconds, and returns 0 if it is absent. The result is capped at
+ * `longest`, so that the response is sent before a proxy times the request out.
+ */
 export function waitMs(text: string | undefined, longest: number): number {
   if (text === undefined || text === '' || /^0+[hms]?$/.test(text)) return 0
   const ms = parseDuration(text)
@@ -69,7 +81,10 @@ export function waitMs(text: string | undefined, longest: number): number {
   return Math.min(ms, longest)
 }
 
-/** Waits like `waitForObject`, until the client hangs up at the latest. Then authenticates again, because policies may have changed. */
+/**
+ * Waits until `done` returns true, the time is up or the client disconnects. Then authenticates the caller again,
+ * because the AccessPolicies may have changed in the meantime.
+ */
 export async function longPoll<T>(
   { deps, sessions, closing }: RouteDeps,
   { raw, request }: FastifyReply,

@@ -1,6 +1,7 @@
 /**
- * What an OIDC issuer publishes: its endpoints and keys. They are fetched when first needed, again after five minutes, and
- * when a token fits no known key. Anybody can send such a token, so all fetches share one small budget.
+ * Fetches and caches the endpoints and signing keys that an OIDC issuer publishes. They are fetched when first needed,
+ * again after five minutes, and when a token fits no known key. Anybody can send such a token, so the fetches are
+ * rate-limited.
  */
 import { createLocalJWKSet, type JSONWebKeySet } from 'jose'
 import { LRUCache } from 'lru-cache'
@@ -14,9 +15,9 @@ import { environmentProxy, RequestError, request, shownUrl } from '../../../net/
 import type { HttpDeps } from '../../deps.ts'
 import { issuerUnavailable } from '../refusal.ts'
 
-/** How long a key that the issuer has withdrawn is still accepted. */
+/** How long a fetched document is used before it is fetched again. A key that the issuer withdraws is accepted for this long. */
 const FRESH_MS = 300_000
-/** How long the last answer is used while the issuer does not answer. */
+/** How long the last fetched document remains in use while the issuer does not answer. */
 const STALE_MS = 12 * 3_600_000
 const FETCHES = { perSecond: 0.1, burst: 3, maxKeys: 1 }
 const TIMEOUT_MS = 5_000
@@ -27,10 +28,10 @@ type Deps = Pick<HttpDeps, 'clock' | 'log'>
 type Json = Readonly<Record<string, unknown>>
 export type KeySet = ReturnType<typeof createLocalJWKSet>
 
-/** Both methods throw `ApiError` `issuer_unavailable`. */
+/** A cached document of an issuer. Both methods throw `ApiError` `issuer_unavailable` if the document cannot be read. */
 export interface Published<T> {
   get(): Promise<T>
-  /** Fetches again if the budget allows it. */
+  /** Fetches the document again if the rate limit allows it, and otherwise repeats the result of the last fetch. */
   refresh(): Promise<T>
 }
 
@@ -80,7 +81,8 @@ function createPublished<T>({ clock, log }: Deps, issuer: string, load: () => Pr
       const fresh = within(FRESH_MS)
       if (fresh !== undefined) return fresh
       start()
-      // An issuer that is known to hang must not delay the callers whose keys are known.
+      // After a failed fetch, a usable cached value is returned without waiting, so that an issuer that hangs does not
+      // delay every request.
       if (failure === undefined || within(STALE_MS) === undefined) await running
       return within(STALE_MS) ?? fail()
     },
@@ -102,7 +104,7 @@ export async function loadKeys(oidc: OidcAuth): Promise<KeySet> {
 
 const wellKnown = ({ issuer }: OidcAuth, name: string): string => `${issuer.replace(/\/$/, '')}/.well-known/${name}`
 
-/** Undefined if the issuer has no discovery document. */
+/** Fetches the issuer's discovery document. Returns undefined if the issuer has none. */
 async function discover(oidc: OidcAuth): Promise<Json | undefined> {
   const { status, json } = await askIssuer(oidc, wellKnown(oidc, 'openid-configuration'))
   if (status === 404) return undefined
@@ -115,7 +117,10 @@ function noDiscovery(): never {
   throw new Error('it has no discovery document')
 }
 
-/** With `form`, the request is a POST. The message of an error holds nothing that the issuer sent but an address. */
+/**
+ * Sends a GET request to the issuer, or a POST if `form` is given, and returns the status and JSON of the response.
+ * Error messages may contain a URL that the issuer has published, but nothing else that it sent.
+ */
 export async function askIssuer(oidc: OidcAuth, url: string, form?: URLSearchParams) {
   if (!isPrivateChannel(url)) throw new Error(`${shownUrl(url).slice(0, 200)} is not an https URL`)
   try {

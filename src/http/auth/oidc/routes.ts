@@ -1,6 +1,7 @@
 /**
- * How people log in. Command lines talk to the issuer themselves. The web page may connect only to Kobe, and many issuers refuse
- * cross-origin requests, so Kobe relays its token requests. Kobe keeps nothing of them.
+ * Serves the routes with which people log in through OIDC. Command-line clients only ask for the issuer here and then
+ * talk to it directly. The web page may connect only to Kobe, and many issuers refuse cross-origin requests, so Kobe
+ * relays the page's token requests. Kobe stores none of the tokens.
  */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
@@ -19,7 +20,7 @@ import { askIssuer, createIssuers, type Issuers } from './issuer.ts'
 import { whyUnusable } from './verifier.ts'
 
 const DEFAULT_SCOPES = ['openid', 'profile', 'email', 'offline_access']
-/** For all callers together, because behind an ingress they share one address. */
+/** The rate limit on requests that are relayed to the issuer. All callers share it, because behind an ingress they have one address. */
 const RELAYS = { perSecond: 10, burst: 100, maxKeys: 1 }
 
 const LOGIN_FIELDS = {
@@ -99,7 +100,7 @@ export function oidcRoutes(app: FastifyInstance, deps: HttpDeps): void {
 
 type Login = OidcAuth & { readonly clientId: string }
 
-/** The first usable policy with a client ID. */
+/** Returns the OIDC settings with which people log in: those of the first usable AccessPolicy that has a client ID. */
 function loginOf(deps: HttpDeps): Login {
   const missing = deps.notReady?.()
   if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
@@ -110,7 +111,11 @@ function loginOf(deps: HttpDeps): Login {
   return login
 }
 
-/** Keycloak renews an ordinary session without `offline_access`. With it, a tab would hold a token that outlasts it by 30 days. */
+/**
+ * Matches the URL of a Keycloak issuer, from which the web page does not request `offline_access` by default. Keycloak
+ * renews an ordinary session without that scope. With it, a browser tab would get a token that outlasts the session by
+ * 30 days.
+ */
 const KEYCLOAK_ISSUER = /\/realms\/[^/]+\/?$/
 
 function pageLoginOf(deps: HttpDeps): Login {
@@ -120,7 +125,10 @@ function pageLoginOf(deps: HttpDeps): Login {
   return { ...login, clientId: pageClientId, scopes: pageScopes ?? needed }
 }
 
-/** Clients send `audience` on as a resource indicator, which issuers reject unless they know it. */
+/**
+ * Returns the login settings for clients. `audience` is left out if the client ID is an accepted audience, because
+ * clients send it on as a resource indicator, and issuers reject an indicator that they do not know.
+ */
 function viewOf({ issuer, clientId, audience, scopes = DEFAULT_SCOPES }: Login) {
   const [other] = audience.includes(clientId) ? [] : audience
   return { issuer, clientId, scopes, ...(other !== undefined && { audience: other }) }

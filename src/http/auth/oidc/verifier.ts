@@ -1,6 +1,7 @@
 /**
- * `auth.oidc`: a JSON Web Token of an issuer that a policy names. The token only selects among those policies, so it can never
- * make Kobe fetch from another address. The signature is checked before any claim.
+ * Implements `auth.oidc` of an AccessPolicy: the caller sends a JSON Web Token from the issuer that the policy names.
+ * The token's `iss` claim only selects among the policies, so a token can never make Kobe fetch keys from another
+ * address. The signature is checked before any other claim.
  */
 import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify } from 'jose'
 import type { AccessPolicy, OidcAuth } from '../../../api/v1alpha1/access-policy.ts'
@@ -25,7 +26,7 @@ export function createOidcVerifier(issuers: Issuers, clock: Pick<Clock, 'now'>):
         if (!(claims instanceof ApiError)) return { policy, method: 'oidc', claims }
         refusals.push(claims)
       }
-      // A policy whose keys cannot be read might have accepted the token.
+      // An error other than a 401 takes precedence, because a policy whose keys could not be fetched might have accepted the token.
       if (refusals.length > 0) throw refusals.find(({ status }) => status !== 401) ?? refusals[0]
       return undefined
     },
@@ -69,17 +70,21 @@ async function claimsOf(token: string, oidc: OidcAuth, keys: Published<KeySet>, 
   const claims = await verifyWith(token, keys.get, options).catch((error: unknown) => {
     if (error instanceof errors.JWKSNoMatchingKey) return verifyWith(token, keys.refresh, options)
     if (!(error instanceof errors.JWSSignatureVerificationFailed)) throw error
-    // An issuer may replace a key and keep its ID. While it does not answer, the known key's verdict stands.
+    // An issuer may replace a key and keep its ID, so a wrong signature is checked again with freshly fetched keys. If
+    // they cannot be fetched, the token is refused for its signature.
     return verifyWith(token, () => keys.refresh().catch(() => Promise.reject(error)), options)
   })
   requireOneOf(oidc.audience, claims, 'aud')
   requireOneOf(oidc.authorizedParties, claims, 'azp')
-  // At many issuers anybody can enter any address.
+  // An email address that is marked as unverified is dropped from the claims, because many issuers let anybody enter any address.
   const { email: _, ...others } = claims
   return String(claims['email_verified']) === 'false' ? others : claims
 }
 
-/** The keys are asked for only after the algorithm has been accepted. A token without a key ID may fit several of them. */
+/**
+ * Verifies a token and returns its claims. `keys` is called only after the token's algorithm has been accepted. If
+ * several keys fit, as they may for a token without a key ID, each of them is tried.
+ */
 async function verifyWith(token: string, keys: () => Promise<KeySet>, options: JWTVerifyOptions): Promise<JWTPayload> {
   try {
     return (await jwtVerify(token, async (header) => (await keys())(header), options)).payload
@@ -113,6 +118,6 @@ function asRefusal(error: unknown): ApiError {
   if (error instanceof errors.JWTExpired) return refuse('token_expired', 'Get a new token, or log in again.')
   if (error instanceof errors.JWTClaimValidationFailed && error.claim === 'nbf' && error.reason === 'check_failed')
     return refuse('token_not_yet_valid', 'Compare the clocks of the issuer and of Kobe.')
-  // Everything else that jose throws is about the token or a published key, such as an RSA key that is too short.
+  // Every other error of the jose library is about the token or a published key, such as an RSA key that is too short.
   return refuse('token_malformed', `It cannot be verified: ${String(error).slice(0, 120)}`)
 }

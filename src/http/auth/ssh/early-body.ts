@@ -1,4 +1,7 @@
-/** A signature covers the body, so that body is read before the caller is authenticated, and handed to the parser afterwards. */
+/**
+ * Reads the body of an SSH-signed request before the caller is authenticated, because the signature covers the body.
+ * Fastify's parser gets the same bytes afterwards.
+ */
 import { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { HttpLimits } from '../../deps.ts'
@@ -14,7 +17,10 @@ export function installEarlyBodies(app: FastifyInstance): void {
   })
 }
 
-/** The returned function applies the same limits as the parser does. */
+/**
+ * Returns a function that reads a request's body before authentication. It limits the size, the reading time and the
+ * number of open bodies, as for any other request.
+ */
 export function createBodyReader(limits: HttpLimits): (request: FastifyRequest) => Promise<Buffer> {
   const shares = createShares(limits.bodiesInFlight)
   return async (request) => {
@@ -29,7 +35,10 @@ export function createBodyReader(limits: HttpLimits): (request: FastifyRequest) 
   }
 }
 
-/** After a failure the rest of the body is discarded, so that the response still reaches the caller. */
+/**
+ * Reads a body within the size and time limits. After a failure the stream stays open and the rest of the body is
+ * discarded, so that the error response still reaches the caller.
+ */
 function read(stream: Readable, { bodyBytes, bodyTimeoutMs }: HttpLimits): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []

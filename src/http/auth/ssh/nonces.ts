@@ -1,6 +1,7 @@
 /**
- * The nonces that a key has used, in one ConfigMap per key that all replicas replace under its resourceVersion. Of two replicas
- * that get the same signature, only one can write it. Requests that arrive during a write share the next one.
+ * Prevents the replay of SSH signatures by recording the nonces that each key has used. There is one ConfigMap per key,
+ * which all replicas update with a resourceVersion precondition, so if two replicas get the same signature, only one
+ * can record it. Requests that arrive during a write are recorded together in the next write.
  */
 
 import { hash } from 'node:crypto'
@@ -14,7 +15,7 @@ import { isKubeError } from '../../../kube/errors.ts'
 import type { HttpDeps } from '../../deps.ts'
 import { ApiError } from '../../errors.ts'
 
-/** Twice as long as a signature is fresh, which allows for the clocks of other replicas. */
+/** How long a nonce is remembered. This is twice as long as a signature is accepted, because the clocks of replicas may differ. */
 const KEPT_SECONDS = 60
 const MAX_NONCES = 4_096
 const ATTEMPTS = 8
@@ -27,7 +28,7 @@ interface NonceUse {
   readonly nonce: string
   /** The time of the signature, in epoch seconds. */
   readonly signedAt: number
-  /** The record is deleted with the last of these. */
+  /** The AccessPolicies that list the key. They own the key's ConfigMap, which is garbage-collected when the last of them is deleted. */
   readonly owners: readonly AccessPolicy[]
 }
 
@@ -36,7 +37,10 @@ interface Batch {
   readonly outcomes: Promise<readonly Outcome[]>
 }
 
-/** The returned function resolves false if the nonce was used before. It throws `ApiError` `server_busy`, or a `KubeError`. */
+/**
+ * Returns a function that records a nonce and resolves to false if the nonce was used before. That function throws
+ * `ApiError` `server_busy` if the key signs too many requests, or a `KubeError` if the API server fails.
+ */
 export function createNonces(deps: Deps): (use: NonceUse) => Promise<boolean> {
   const waiting = new Map<string, Batch>()
   const writes = createKeyedQueue()
@@ -69,20 +73,24 @@ async function record({ client, clock, namespace }: Deps, fingerprint: string, u
     const metadata = { ...ref, labels: { [Label.managedBy]: OPERATOR_NAME }, ...stored?.metadata, ownerReferences }
     const write = client[stored === undefined ? 'create' : 'replace'](CONFIG_MAPS, { metadata, data })
     if (await write.catch(ignore('Conflict', 'AlreadyExists', 'NotFound'))) return outcomes
-    // Without a pause, a busy replica could win every round.
+    // The retry waits for a random time, because otherwise a busy replica could win every write conflict.
     await clock.after(Math.random() * 5 * 2 ** attempt)
   }
   return uses.map((): Outcome => 'busy')
 }
 
-/** The data maps the digest of each nonce to the time of its signature. */
+/**
+ * Returns the ConfigMap's data with expired nonces removed and new ones added, and the outcome of each use. The data
+ * maps the digest of each nonce to the time of its signature.
+ */
 function withUses(stored: ConfigMap | undefined, uses: readonly NonceUse[], nowSeconds: number) {
   const isKept = (signedAt: number) => signedAt + KEPT_SECONDS > nowSeconds
   const live = new Map(Object.entries(stored?.data ?? {}).filter(([, signedAt]) => isKept(Number(signedAt))))
   const outcomes = uses.map(({ nonce, signedAt }): Outcome => {
     const digest = hash('sha256', nonce).slice(0, 20)
     if (live.has(digest)) return 'used'
-    // After a long wait for the API server, an earlier use may already be forgotten.
+    // A signature that has grown too old while Kobe waited for the API server is refused, because an earlier use of its
+    // nonce may already have expired from the ConfigMap.
     if (live.size >= MAX_NONCES || !isKept(signedAt)) return 'busy'
     live.set(digest, String(signedAt))
     return 'taken'

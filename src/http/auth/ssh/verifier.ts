@@ -1,6 +1,8 @@
 /**
- * `auth.ssh`: each request is signed. The checks run in this order: the key, the time, the signature, the nonce. So only the
- * holder of an authorized key can make Kobe write. A wait or a stream is authenticated again later; then only the key is checked.
+ * Implements `auth.ssh` of an AccessPolicy: the caller signs each request with an SSH key. Kobe checks the key, the
+ * time and the signature before it records the nonce, so only the holder of an authorized key can cause a write to the
+ * API server. When a waiting request or an event stream is authenticated again later, its time, signature and nonce are
+ * not checked again.
  */
 import type { FastifyRequest } from 'fastify'
 import type { AccessPolicy } from '../../../api/v1alpha1/access-policy.ts'
@@ -16,14 +18,14 @@ import { createNonces } from './nonces.ts'
 
 const OLDEST_SECONDS = 30
 const AHEAD_SECONDS = 5
-/** The published client signs these two as if they had no body. */
+/** The routes whose body may be unsigned, because the published client signs these two requests as if they had no body. */
 const UNSIGNED_BODIES: ReadonlySet<string> = new Set(['POST /v1/leases', 'PATCH /v1/leases/:id'])
 
-/** The audience of signatures is the operator's namespace. */
+/** Creates the verifier for SSH-signed requests. A signature must name the operator's namespace as its audience. */
 export function createSshVerifier(deps: HttpDeps, allPolicies: () => readonly AccessPolicy[]): CredentialVerifier {
   const readBody = createBodyReader({ ...DEFAULT_LIMITS, ...deps.limits })
   const takeNonce = createNonces(deps)
-  /** Whether the body is covered, for each request that has passed. */
+  /** The requests whose signature has been accepted. The value is false if the request has a body that the signature does not cover. */
   const passed = new WeakMap<FastifyRequest, boolean>()
 
   const check = async (request: FastifyRequest, header: SignatureHeader, { key }: AuthorizedKey): Promise<boolean> => {
@@ -92,7 +94,7 @@ export function sshNotes({ spec: { auth, identity } }: AccessPolicy): PolicyNote
 const keyIn = ({ spec: { auth } }: AccessPolicy, fingerprint: string): AuthorizedKey | undefined =>
   auth.ssh && keysOf(auth.ssh).authorized.get(fingerprint)
 
-/** A key that one policy revokes is refused by all. */
+/** Returns the first policy that lists the fingerprint, with the key. A key that any policy revokes is refused for all policies. */
 function authorize(fingerprint: string, policies: readonly AccessPolicy[], all: readonly AccessPolicy[]) {
   if (all.some(({ spec: { auth } }) => auth.ssh && keysOf(auth.ssh).revoked.has(fingerprint)))
     throw refuse('signature_key_revoked', `An AccessPolicy revokes ${fingerprint}. Use another key.`)

@@ -1,4 +1,4 @@
-/** `/v1/clusters/{name}`: one cluster, its nodes, its stored settings and rollout previews. */
+/** Serves the routes under `/v1/clusters/{name}` that show a cluster, preview a rollout, store settings and replace the kubeconfig. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'

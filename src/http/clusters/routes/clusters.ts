@@ -1,4 +1,4 @@
-/** `/v1/clusters`: lists and registers managed clusters. */
+/** Serves `/v1/clusters`, which lists and registers managed clusters. */
 import type { FastifyInstance } from 'fastify'
 import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'

@@ -1,4 +1,4 @@
-/** `DELETE /v1/clusters/{name}`. */
+/** Serves `DELETE /v1/clusters/{name}`, which unregisters a cluster. */
 import type { FastifyInstance } from 'fastify'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
@@ -40,7 +40,10 @@ export function unregisterRoute(app: FastifyInstance, services: ClusterServices)
   )
 }
 
-/** Fenced, because an operation that claims the cluster in between could never release its nodes. */
+/**
+ * Deletes a ManagedCluster unless an operation has locked it. The deletion has a UID and resourceVersion precondition,
+ * because an operation that started after the check could never uncordon its nodes.
+ */
 async function unregister({ deps, clusters }: ClusterServices, name: string): Promise<ManagedCluster> {
   const cluster = await clusters.read(name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'name' })

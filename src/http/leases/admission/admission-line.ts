@@ -1,12 +1,15 @@
 /**
- * A replica's view of one principal's admissions. A decision uses one of two readings:
+ * Keeps this replica's state for admitting one caller's leases under its quota. The caller's admission record is a
+ * ConfigMap that lists the leases that were admitted but may not exist yet. A decision uses one of two readings:
  *
- * - known: the record this replica last wrote, plus cached leases. If another replica has admitted since, the replace fails.
- * The cache has caught up with the initial list, so a lease it lacks is in the record or deleted.
- * - fresh: the record and then the leases, read from the API server (see admission-record.ts).
+ * - `known` uses the record that this replica last wrote, and the cached leases. If another replica has admitted a
+ *   lease since, the next write of the record fails. The cache must have caught up with the last list of leases, so
+ *   that a lease that it lacks is either in the record or deleted.
+ * - `fresh` reads the record and then the leases from the API server.
  *
- * An entry leaves the record once its lease was seen, rejected or deleted; the cache proves deletion once it passes the
- * lease's creation version. A known reading can overcount but never undercount, so it can admit but not reject.
+ * An entry leaves the record once its lease has been seen, rejected or deleted. A lease counts as deleted if the cache
+ * lacks it after passing the resourceVersion of its creation. A `known` reading can count too many leases but never too
+ * few, so it may admit a request but not reject one.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -14,48 +17,54 @@ import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
 import { compareResourceVersions } from '../../../kube/cache/resource-version.ts'
 import { type AdmissionRecord, ENTRY_TTL_MS } from './admission-record.ts'
 
-/** How the creation of an admitted lease ended. */
+/** The outcome of creating an admitted lease. */
 interface CreationResult {
-  /** Epoch milliseconds. */
+  /** The time at which the attempt ended, in epoch milliseconds. */
   readonly at: number
   /** The lease's resourceVersion at creation. Absent if the API server refused to create it. */
   readonly version?: string | undefined
 }
 
-/** The record and the leases that a batch is decided from. */
+/** The admission record and the leases from which a batch of lease requests is decided. */
 export interface AdmissionReading {
   readonly record: AdmissionRecord
-  /** All leases of the principal, ended ones included. */
+  /** All leases of the caller, including those that have ended. */
   readonly leases: readonly ClusterLease[]
-  /** Entries of the record that may stand for a lease that `leases` does not show. */
+  /** The entries of the record whose lease may exist although `leases` does not show it. */
   readonly open: readonly AdmissionEntry[]
-  /** resourceVersion of the initial list of leases. */
+  /** The resourceVersion of the last list of leases that was read from the API server. */
   readonly listedAt: string
 }
 
 export interface AdmissionLine {
-  /** A reading from this replica's own record; undefined if a fresh one is needed. */
+  /** Returns a reading from the record that this replica last wrote and the cached leases, or undefined if the API server must be read. */
   known(
     cached: { readonly leases: readonly ClusterLease[]; readonly upTo: string },
     now: number,
   ): AdmissionReading | undefined
-  /** A reading from the API server. `settledBefore` is `settledNow()` from before the list. */
+  /**
+   * Returns a reading from a record and a list that were just read from the API server. `settledBefore` must be the
+   * result of `settledNow()` from before the list was requested.
+   */
   fresh(
     record: AdmissionRecord,
     list: { readonly items: readonly ClusterLease[]; readonly resourceVersion: string },
     moment: { readonly settledBefore: ReadonlySet<string>; readonly now: number },
   ): AdmissionReading
-  /** The record was written after this reading. */
+  /** Remembers the record that this replica has just written on the basis of `reading`. */
   wrote(record: AdmissionRecord, reading: AdmissionReading): void
-  /** Another replica won the write. */
+  /** Forgets this replica's copy of the record, after another replica has written the record first. */
   lost(): void
   settle(entry: string, settled: CreationResult): void
   settledNow(): ReadonlySet<string>
-  /** Whether this state can be discarded. */
+  /** Reports whether this state can be discarded, because every creation that it remembers is older than `ENTRY_TTL_MS`. */
   isSpent(now: number): boolean
 }
 
-/** `wasDeleted` ends the entries of other replicas and earlier processes, whose leases no list may ever show. */
+/**
+ * Creates the admission state of one caller. `wasDeleted` reports whether the lease of an entry has been deleted. That
+ * closes the entries of other replicas and earlier processes, whose short-lived leases may never appear in a list.
+ */
 export function createAdmissionLine(wasDeleted: (entry: string) => boolean): AdmissionLine {
   const settled = new Map<string, CreationResult>()
   let mine: { readonly record: AdmissionRecord; readonly listedAt: string } | undefined
@@ -66,7 +75,8 @@ export function createAdmissionLine(wasDeleted: (entry: string) => boolean): Adm
         const end = settled.get(id)
         return wasDeleted(id) || (end !== undefined && (end.version === undefined || isPast(upTo, end.version)))
       }
-      // An own write may expire before the cache shows the lease, so keep its entry until then.
+      // The cache also contains this replica's own recent writes, which may expire from it before the watch delivers
+      // them. An entry therefore stays open until the watch itself has reached the entry's lease.
       const shown = leases.filter(({ metadata }) => isPast(upTo, metadata.resourceVersion))
       return { ...mine, leases, open: openEntries(mine.record, shown, { now, isOver }) }
     },
@@ -76,7 +86,7 @@ export function createAdmissionLine(wasDeleted: (entry: string) => boolean): Adm
     },
     wrote(record, { listedAt }) {
       mine = { record, listedAt }
-      // Entries that left the record are never looked up again, whichever replica removed them.
+      // The outcomes of entries that have left the record are dropped. They are never looked up again, whichever replica removed them.
       const kept = new Set(record.entries.map(({ id }) => id))
       for (const id of settled.keys()) if (!kept.has(id)) settled.delete(id)
     },

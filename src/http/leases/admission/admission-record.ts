@@ -1,14 +1,17 @@
 /**
- * The admission record of a principal: a ConfigMap that lists the leases that were admitted and may not exist yet. Every
- * admission without a spare slot (`spare-slots.ts`) replaces it under its resourceVersion, so of two replicas that both saw the last free place only one gets it.
+ * Reads and writes a caller's admission record: a ConfigMap that lists the leases that were admitted but may not exist
+ * yet. Every admission that does not use a slot reserved earlier (`spare-slots.ts`) replaces the record with a
+ * resourceVersion precondition. So if two replicas both see room for one more lease in the caller's quota, only one of
+ * them admits it.
  *
- * Why that is exact: a replica reads the record, then lists the leases, then replaces the record. Nothing else was admitted
- * in between, or the replace fails. A lease admitted earlier is in the record until somebody has seen it in a list that was
- * read after the record; from then on every later list shows it, or it is gone and holds no place any more.
+ * The count is exact. A replica reads the record, lists the leases, and then replaces the record, which fails if
+ * anything else was admitted in between. A lease that was admitted earlier stays in the record until a replica has seen
+ * it in a list that it read after the record. From then on every list shows the lease, or it is deleted and does not
+ * count.
  *
- * Most admissions need neither the read nor the list. The record that this replica wrote last is as good as one that is read:
- * if another replica has written since, the replace fails. And while it does not fail nobody else has admitted anything, so
- * a cache that has caught up with the last list shows every lease that is not in the record. See `admission-line.ts`.
+ * Most admissions need neither the read nor the list (`admission-line.ts`). A replica can use the record that it last
+ * wrote, because the replacement fails if another replica has written since. If it succeeds, no other replica has
+ * admitted anything, so a cache that has caught up with the last list shows every lease that is not in the record.
  */
 
 import { hash } from 'node:crypto'
@@ -22,7 +25,7 @@ import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../../../core/lease/adm
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 
-/** `object` is absent if there is no record yet. */
+/** A caller's admitted leases that may not exist yet. `object` is the ConfigMap that stores them, and is absent before the first write. */
 export interface AdmissionRecord {
   readonly object?: ConfigMap
   readonly entries: readonly AdmissionEntry[]
@@ -30,7 +33,7 @@ export interface AdmissionRecord {
 
 export interface AdmissionRecords {
   read(principalKey: string): Promise<AdmissionRecord>
-  /** The record as it is now; undefined when another replica wrote in between. */
+  /** Replaces the entries of `record` and returns the new record, or undefined if another replica has written it in the meantime. */
   write(
     principalKey: string,
     record: AdmissionRecord,
@@ -38,12 +41,12 @@ export interface AdmissionRecords {
   ): Promise<AdmissionRecord | undefined>
 }
 
-/** `CREATE_TIMEOUT_MS` plus clock skew; older entries are ignored. */
+/** How long an entry of the record counts against the quota. This covers `CREATE_TIMEOUT_MS` and clock skew between replicas. */
 export const ENTRY_TTL_MS = 60_000
 /** How long the API server may take for the creation of an admitted lease. */
 export const CREATE_TIMEOUT_MS = 15_000
 
-/** A record is owned by the principal's policy, and is deleted with it. */
+/** Creates the store of admission records. Each record is owned by the caller's AccessPolicy, and is deleted with it. */
 export function createAdmissionRecords(
   client: KubeClient,
   namespace: string,

@@ -1,6 +1,7 @@
 /**
- * Admits new leases, with exact quotas across replicas. Concurrent requests of one principal are batched: a burst costs one
- * write of the admission record plus one per lease, and rejections cost none. A steady stream of requests uses spare slots.
+ * Admits new leases under each caller's quota, which is exact across replicas. Concurrent requests of one caller are
+ * batched: a burst costs one write of the caller's admission record plus one write per lease, and rejected requests
+ * cost no write. A steady stream of requests uses quota that was reserved in advance (spare slots).
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -22,14 +23,14 @@ import { SPARE_SLOT_MS, SpareSlots } from './spare-slots.ts'
 
 export interface Admitted {
   readonly lease: ClusterLease
-  /** False if an earlier request with the same idempotency key created it. */
+  /** False if the lease was created by an earlier request with the same idempotency key. */
   readonly created: boolean
 }
 
 export interface Admission {
-  /** Rejects with `ApiError`. */
+  /** Checks a request against the pool and the caller's quota, and creates its lease. @throws ApiError if the request is refused. */
   admit(request: LeaseRequest, pool: ClusterPool | undefined): Promise<Admitted>
-  /** Returns the unused spare slots, and waits at most a second for that. */
+  /** Gives back the quota that this replica has reserved but not used, and waits at most a second for those writes. */
   close(): Promise<void>
 }
 
@@ -43,7 +44,7 @@ interface Line {
   waiting: QueuedRequest[]
   readonly memory: AdmissionLine
   readonly spares: SpareSlots
-  /** The record lists spare slots that this replica has given up. */
+  /** True if the admission record still lists reserved quota slots that this replica has given up, and so must be rewritten. */
   hasSlotsToReturn: boolean
   cancelReturn?: () => void
   running: boolean
@@ -55,7 +56,7 @@ type Deps = Pick<
 > & {
   readonly store: LeaseStore
   readonly findPolicy?: PolicyFinder
-  /** For suggesting a name when the requested pool does not exist. */
+  /** Returns the pools that a caller may use, so that one can be suggested when the requested pool does not exist. */
   readonly poolsOf?: (principal: LeaseRequest['principal']) => readonly ClusterPool[]
 }
 
@@ -67,7 +68,7 @@ interface Round {
   readonly line: Line
 }
 
-/** Above this many principals, idle ones are evicted. */
+/** The number of callers in memory above which the state of idle callers is evicted. */
 const MAX_IDLE_PRINCIPALS = 1_000
 
 function sweep(lines: Map<string, Line>, now: number): void {
@@ -136,7 +137,11 @@ function inBackground({ log }: Deps, work: Promise<void>): void {
   work.catch((err: unknown) => log.error({ err }, 'admission stopped'))
 }
 
-/** Returns false for a request that needs more than a quota check, such as one with an alias or a repeated one. */
+/**
+ * Admits a request with a quota slot that was reserved earlier, and reports whether it did. It does not if no slot is
+ * left, or if the request needs more than a quota check, for example because it has an alias or repeats an earlier
+ * request.
+ */
 function admitToSpareSlot(round: Round, { candidate, resolve, reject }: QueuedRequest): boolean {
   const { deps, line } = round
   const { request } = candidate
@@ -149,7 +154,10 @@ function admitToSpareSlot(round: Round, { candidate, resolve, reject }: QueuedRe
   return slot !== undefined
 }
 
-/** The slots stop counting here at once, and on other replicas after the next write of the record. */
+/**
+ * Gives up this replica's unused quota slots. They stop counting here at once, and on other replicas after the next
+ * write of the admission record.
+ */
 function releaseSpareSlots({ deps, line }: Round): void {
   line.cancelReturn?.()
   for (const { id } of line.spares.release()) {
@@ -177,7 +185,10 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
   }
 }
 
-/** Eventually settles every request in the batch, or throws before settling any. Does not wait for the leases. */
+/**
+ * Decides a batch of requests and starts creating their leases, without waiting for that. Either every request's
+ * promise settles eventually, or this function throws before settling any.
+ */
 async function admitBatch(round: Round, batch: readonly QueuedRequest[]): Promise<void> {
   const decisions = await reserve(
     round,
@@ -213,8 +224,9 @@ async function outcomeOf(round: Round, candidate: Candidate, decision: Decision)
 }
 
 /**
- * The replica that admitted this request is dead or slow. The slot is reserved for this name, so creating the lease here is
- * safe: if both do, the API server keeps one and both return it.
+ * Creates a lease that another replica has admitted but not created, because it is dead or slow. This is safe because
+ * the quota is already reserved under the lease's name: if both replicas create it, the API server keeps one and both
+ * return that.
  */
 async function takeOver(
   round: Round,

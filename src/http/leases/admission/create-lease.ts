@@ -1,4 +1,7 @@
-/** Creates the ClusterLease of an admitted request. The API server's AlreadyExists is the arbiter of idempotency. */
+/**
+ * Creates the ClusterLease of an admitted request. A repeated request has the same lease name, so the API server's
+ * AlreadyExists error prevents a duplicate.
+ */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -11,14 +14,14 @@ import { ApiError, toApiError } from '../../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
 import { CREATE_TIMEOUT_MS } from './admission-record.ts'
 
-/** `certain` is false after a lost response, when the lease may or may not exist. */
+/** The outcome of creating a lease. `certain` is false if the response was lost, in which case the lease may or may not exist. */
 type CreateOutcome =
   | { readonly kind: 'there'; readonly lease: ClusterLease; readonly created: boolean; readonly certain: true }
   | { readonly kind: 'failed'; readonly error: ApiError; readonly certain: boolean }
 
 export interface LeaseWriter {
   create(lease: NewLease): Promise<CreateOutcome>
-  /** Waits for a lease that a concurrent request with the same key is creating; undefined on timeout. */
+  /** Waits for the lease that a concurrent request with the same idempotency key is creating. Returns undefined after about a second. */
   waitFor(name: string, request: LeaseRequest): Promise<ClusterLease | undefined>
 }
 
@@ -36,7 +39,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
     async create(lease) {
       const signal = AbortSignal.timeout(CREATE_TIMEOUT_MS)
       try {
-        // The API server applies the defaults and returns a complete ClusterLease.
+        // The cast is safe because the API server applies the defaults and returns a complete ClusterLease.
         const created = await client.create(CLUSTER_LEASES, newLease(lease) as ClusterLease, { signal, slim: true })
         store.wrote(created)
         return { kind: 'there', lease: created, created: true, certain: true }
@@ -60,7 +63,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
 async function existing(store: LeaseStore, { name, request }: NewLease): Promise<CreateOutcome> {
   const lease = await store.read(name)
   if (lease === undefined || request.idempotency === undefined) {
-    // The lease was deleted between two calls, or a random name collided (1 in 2^48). The next attempt succeeds.
+    // The lease was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client's retry will succeed.
     return { kind: 'failed', certain: true, error: new ApiError('admission_busy', { retryAfterSeconds: 1 }) }
   }
   const decision = compareReplay(request, lease)

@@ -1,4 +1,4 @@
-/** Decides a batch of one principal's requests, and reserves their quota in the admission record. */
+/** Decides a batch of one caller's lease requests, and reserves their quota in the caller's admission record. */
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
@@ -14,15 +14,18 @@ import { mayBeReturned, SPARE_SLOT_MS, type SpareSlots } from './spare-slots.ts'
 interface Reserving {
   readonly deps: Pick<HttpDeps, 'client' | 'clock' | 'namespace' | 'random'> & { readonly store: LeaseStore }
   readonly records: AdmissionRecords
-  /** The principal's `ownerKey`. */
+  /** The `ownerKey` of the caller whose requests are being decided. */
   readonly key: string
   readonly line: { readonly memory: AdmissionLine; readonly spares: SpareSlots; readonly hasSlotsToReturn: boolean }
 }
 
-/** Write conflicts to tolerate before asking the client to retry. */
+/** The number of write conflicts after which the client is asked to retry. */
 const CONTENTION_LIMIT = 8
 
-/** Decides and writes the record, retrying on conflicts with other replicas. */
+/**
+ * Decides each request of a batch and writes the admission record, retrying on conflicts with other replicas. Returns
+ * undefined after too many conflicts.
+ */
 export async function reserve(round: Reserving, batch: readonly Candidate[]): Promise<Decision[] | undefined> {
   const { deps, key, line } = round
   const { store, clock } = deps
@@ -34,7 +37,8 @@ export async function reserve(round: Reserving, batch: readonly Candidate[]): Pr
   for (let conflicts = 0; conflicts < CONTENTION_LIMIT; ) {
     const reading = await read(round)
     const exact = decideFrom(round, reading, batch)
-    // The spare slots of another replica are about to be used or returned. Only then is it known whether the quota is full.
+    // The quota looks full, but it includes slots that another replica has reserved and is about to use or give back.
+    // Wait for that before refusing the request.
     if (exact.some(isOverQuota) && reading.open.some((entry) => mayBeReturned(entry, clock.now())))
       await clock.after(SPARE_SLOT_MS / 8)
     else if (await record(round, reading, batch, exact)) return exact
@@ -46,14 +50,20 @@ export async function reserve(round: Reserving, batch: readonly Candidate[]): Pr
 const isOverQuota = (decision: Decision): boolean =>
   decision.kind === 'refused' && decision.refusal.reason === 'quota_exhausted'
 
-/** Any other decision may rest on an ended lease or a stale entry. */
+/**
+ * Reports whether a decision may be made from cached state. Any other decision, such as a refusal, might rest on a
+ * lease that has already ended or on a stale entry of the admission record.
+ */
 const needsNoReading = ({ kind }: Decision): boolean => kind === 'admitted' || kind === 'existing'
 
 function decideFrom({ deps }: Reserving, { leases, open }: AdmissionReading, batch: readonly Candidate[]): Decision[] {
   return decide(batch, { leases, pending: open, now: deps.clock.now() })
 }
 
-/** Records the admissions and reserves spare slots. Returns false on a conflict with another replica. */
+/**
+ * Writes the admitted leases to the admission record, with spare quota slots for later requests. Returns false if
+ * another replica wrote first.
+ */
 async function record(
   round: Reserving,
   reading: AdmissionReading,
@@ -79,7 +89,8 @@ async function record(
 
 async function read({ deps, records, key, line }: Reserving): Promise<AdmissionReading> {
   const settledBefore = line.memory.settledNow()
-  // IMPORTANT: the record before the list; the proof in admission-record.ts rests on this order.
+  // IMPORTANT: read the record before listing the leases. In the other order, a lease could be created and leave the
+  // record between the two reads, and so not be counted.
   const found = await records.read(key)
   const list = await leasesOf(deps, key)
   return line.memory.fresh(found, list, { settledBefore, now: deps.clock.now() })
@@ -93,7 +104,7 @@ async function leasesOf(deps: Reserving['deps'], key: string) {
     namespace: deps.namespace,
     labelSelector,
   })
-  // Leases created with kubectl under a policy's name count too, and lack the label.
+  // Leases that were created with kubectl in this caller's name count too. They lack the label, so they are taken from the cache.
   const others = deps.store.ofRequester(key).filter(({ metadata }) => metadata.labels?.[Label.requesterHash] !== hash)
   return { items: [...items.filter((lease) => ownerOf(lease) === key), ...others], resourceVersion }
 }

@@ -1,4 +1,7 @@
-/** `/v1/leases/{id}/diagnostics`: the bundle that was made when the lease ended. It outlives the lease, until it is pruned. */
+/**
+ * Serves `/v1/leases/{id}/diagnostics`, the bundle that was captured when the lease ended. The bundle stays available
+ * after the lease is deleted, until it expires.
+ */
 
 import { json } from 'node:stream/consumers'
 import type { Static } from '@sinclair/typebox'

@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}/events`: the lease after each of its changes, as server-sent events. */
+/** Serves `/v1/leases/{id}/events`, which sends the lease as a server-sent event after each of its changes. */
 
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'

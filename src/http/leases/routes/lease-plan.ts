@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}/plan` and `/explain`. */
+/** Serves `/v1/leases/{id}/plan` and `/v1/leases/{id}/explain`, which preview a lease's next reconcile and explain its state. */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { LeaseObserved } from '../../../core/lease/observed.ts'
@@ -37,7 +37,10 @@ export function leasePlanRoutes(app: FastifyInstance, services: LeaseServices): 
   })
 }
 
-/** Only the caller's own leases. A new one may not be cached yet, in which case the caller retries. */
+/**
+ * Returns what a reconcile would observe for one of the caller's own leases. If a new lease is not cached yet, the
+ * caller is asked to retry.
+ */
 async function observe(
   { deps, sessions, store }: LeaseServices,
   request: FastifyRequest<{ Params: Params }>,

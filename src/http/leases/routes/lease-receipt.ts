@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}/receipt`: read and acknowledge the proof of a verified cleanup. */
+/** Serves `/v1/leases/{id}/receipt`, where a holder reads and acknowledges the evidence that its cluster was destroyed. */
 
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
@@ -56,7 +56,8 @@ export function leaseReceiptRoutes(app: FastifyInstance, services: LeaseServices
     '/v1/leases/:id/receipt/acknowledge',
     { onRequest: sessions.require, schema: ACKNOWLEDGE_SCHEMA },
     async (request, reply) => {
-      // A live read: the caller may have got the receipt from a replica whose cache is ahead.
+      // The lease is read from the API server, because the caller may have got the receipt from a replica whose cache
+      // is ahead of this one's.
       const lease = await ownLease({ ...store, find: store.read }, sessions.principalOf(request), request.params.id)
       const { receipt, state, message, acknowledged } = receiptView(services, lease)
       if (!isFinal(receipt)) throw new ApiError('receipt_not_final', { detail: message })

@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}`: get, wait, extend, heartbeat, release. */
+/** Serves `/v1/leases/{id}`, where a caller gets, waits for, extends, keeps and releases a lease, and sends heartbeats. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'

@@ -1,4 +1,4 @@
-/** `/v1/leases`: create and list. */
+/** Serves `/v1/leases`, which creates and lists leases. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
@@ -97,7 +97,10 @@ async function readRequest(
   return parseLeaseRequest(principal, request.body, request.headers['idempotency-key'], source)
 }
 
-/** An older CRD drops `spec.from`, and the caller would get an empty cluster. */
+/**
+ * Releases a new fork and refuses the request if the API server has dropped `spec.from`, as it does under an outdated
+ * CRD. The caller would otherwise get an empty cluster instead of a copy.
+ */
 async function requireStoredSource({ writes }: LeaseServices, lease: ClusterLease): Promise<void> {
   if (lease.spec.from !== undefined) return
   await writes.release(lease)
@@ -140,7 +143,7 @@ export function leasesRoutes(app: FastifyInstance, services: LeaseServices): voi
         .sort(byAge)
         .map((lease) => ({
           ...leaseSummary(lease, waitingView(services, lease)),
-          // Metadata is free text, and may hold its owner's secrets.
+          // Only a lease's owner sees its metadata, which is free text and may contain secrets.
           metadata: isOwn(lease, principal) ? lease.spec.metadata : undefined,
           requester: lease.spec.requester.identity,
           policy: splitType(lease.spec.requester.type).policyName,

@@ -1,4 +1,4 @@
-/** `/v1/operations/{name}/events`: an operation's changes and notes, as server-sent events. */
+/** Serves `/v1/operations/{name}/events`, which sends an operation's changes and Kubernetes Events as server-sent events. */
 
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'

@@ -1,4 +1,4 @@
-/** `/v1/operations/{name}`: get, wait, explain, cancel. */
+/** Serves `/v1/operations/{name}`, where a caller gets, waits for or cancels an operation, and reads its explanation and report. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'

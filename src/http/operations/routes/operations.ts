@@ -1,4 +1,4 @@
-/** `/v1/operations`: create and list. */
+/** Serves `/v1/operations`, which creates and lists node operations. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'

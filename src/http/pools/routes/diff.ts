@@ -1,4 +1,7 @@
-/** `POST /v1/pool-diff`. It stores, downloads and runs nothing. */
+/**
+ * Serves `POST /v1/pool-diff`, which previews whether applying manifests would replace a pool's members. It stores,
+ * downloads and runs nothing.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { FastifyInstance } from 'fastify'
 import { appliedSpec } from '../../../api/last-applied.ts'
@@ -97,15 +100,19 @@ async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifes
 }
 
 /**
- * Leaves out the addons that members of the pool have installed exactly as they are. Helm accepts a few texts that Kobe's parser
- * refuses, such as a bracketed list whose items are not indented, and values that work must not fail every later diff.
+ * Returns the addons whose syntax must be checked, which excludes those that members of the pool have already installed
+ * unchanged. Helm accepts some YAML that Kobe's parser refuses, such as a bracketed list whose items are not indented,
+ * and values that work must not fail every later diff.
  */
 function unprovenAddons(live: ClusterPool | undefined, { spec }: ClusterPool): PoolSpec['addons'] {
   if (live === undefined || !hasWorked(live)) return spec.addons
   return spec.addons.filter((addon) => !live.spec.addons.some((proven) => isDeepStrictEqual(proven, addon)))
 }
 
-/** Under a pin, the status describes the pinned template, and not the one in the spec. */
+/**
+ * Reports whether the template in the pool's spec has produced a working member. A pool that is pinned to an earlier
+ * revision does not count, because its status describes the pinned template.
+ */
 function hasWorked({ metadata, status }: ClusterPool): boolean {
   if (status?.workingSpecHash === undefined || status.pin !== undefined) return false
   return status.observedGeneration === metadata.generation && status.workingSpecHash === status.currentSpecHash
@@ -130,12 +137,12 @@ async function keptInPool(edit: Edit, live: ClusterPool | undefined, pool: Clust
   if (live === undefined || object === undefined) return []
   const wanted = applied({ ...live, spec: {} }, withDefaultsOfPoolFile(live, object))
   const replaced = await editedPool(deps, pool.metadata.name, live, wanted).catch((error: unknown) => {
-    // The API server would refuse `kubectl replace` too, so nothing would be removed.
+    // The manifest alone is invalid, so the API server would refuse `kubectl replace` too, and no field would be removed.
     if (error instanceof ApiError) return undefined
     throw error
   })
   if (replaced === undefined) return []
-  // Without its status the pool has no pin, whose hash would stand in for that of the spec.
+  // The status is dropped so that the spec itself is hashed. With `status.pin`, the pinned revision's hash would be used instead.
   const { status: _status, ...unpinned } = pool
   return rollingFields(pool.spec, replaced.spec, (spec) => {
     const { specHash } = deps.observeEdit({ ...unpinned, spec }, configs)
@@ -143,7 +150,10 @@ async function keptInPool(edit: Edit, live: ClusterPool | undefined, pool: Clust
   })
 }
 
-/** Returns the same for the pool's BootstrapConfigs, whose whole spec is part of the spec hash. */
+/**
+ * Returns the fields that the pool's BootstrapConfigs keep although their manifests lack them. Every such field
+ * matters, because a BootstrapConfig's whole spec is part of the spec hash.
+ */
 function keptInConfigs(edit: Edit, { spec }: ClusterPool): string[] {
   return [...new Set(spec.bootstraps.map(({ name }) => name))].flatMap((name) => {
     const config = named(edit.configs, name)
@@ -155,7 +165,7 @@ function keptInConfigs(edit: Edit, { spec }: ClusterPool): string[] {
   })
 }
 
-/** If the request has an object twice, the last one counts. */
+/** Returns the request's manifest for an object. If the request contains the object twice, the last manifest counts. */
 function manifestOf({ deps, objects }: Edit, kind: string, name: string): Manifest | undefined {
   return objects.findLast((object) => object['kind'] === kind && nameOf(object, deps.namespace) === name)
 }
@@ -185,7 +195,11 @@ function validated<K extends 'ClusterPool' | 'BootstrapConfig'>(kind: K, name: s
   throw invalid(`${kind} ${name}: ${someOf(parsed.errors.map(({ field, message }) => `${field} ${message}`))}`)
 }
 
-/** The API server has the last word on defaults and validation. The operator may not create pools, so it cannot ask about a new one. */
+/**
+ * Returns the pool as it would be stored. An edit of an existing pool is sent as a dry run, so that the API server
+ * applies its defaults and validation. A new pool is only validated locally, because the operator has no permission to
+ * create pools.
+ */
 async function editedPool(
   { client, namespace }: HttpDeps,
   name: string,
@@ -203,7 +217,7 @@ async function editedPool(
     })
 }
 
-/** `kobe up --pool-file` adds the backend and its storage to the file. */
+/** Adds the backend and storage that `kobe up --pool-file` fills in, if the live pool came from such a file. */
 function withDefaultsOfPoolFile(live: ClusterPool | undefined, object: Manifest): Manifest {
   if (live?.metadata.annotations?.[Annotation.selfContained] !== 'true') return object
   const { type, embedded: { storage } = {} } = live.spec.backend

@@ -1,4 +1,4 @@
-/** The `/v1/pools` routes. */
+/** Serves `/v1/pools`, which lists pools and shows each pool's state, plan, usage and leases. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
@@ -112,7 +112,10 @@ export function poolRoutes(app: FastifyInstance, services: LeaseServices): void 
   })
 }
 
-/** A recreated pool does not own its predecessor's members. */
+/**
+ * Returns the members of a pool. UIDs are compared because a pool that was recreated under the same name does not own
+ * the earlier pool's members.
+ */
 const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly ClusterInstance[] =>
   deps.caches.instances
     .list()
@@ -121,7 +124,7 @@ const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly Clu
       ({ spec: { poolRef } }) => poolRef?.name === metadata.name && (poolRef?.uid ?? metadata.uid) === metadata.uid,
     )
 
-/** A new pool may not be cached yet, in which case the caller retries. */
+/** Returns what a reconcile of the pool would observe. If a new pool is not cached yet, the caller is asked to retry. */
 export function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): PoolObserved {
   const observed = deps.observePool(name)
   if (observed !== undefined) return observed
@@ -129,7 +132,10 @@ export function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool
   throw new ApiError('starting', { detail, retryAfterSeconds: 1 })
 }
 
-/** Checks permission first, so that callers cannot probe which pools exist. */
+/**
+ * Returns the pool that the request names, if the caller may use it. Permission is checked first, so that callers
+ * cannot probe which pools exist.
+ */
 export async function usablePool(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest<{ Params: Params }>,

@@ -1,4 +1,4 @@
-/** `/v1/quarantine`: list, retry and release members whose cleanup could not be proven. */
+/** Serves `/v1/quarantine`, which lists, retries and releases the members whose cleanup could not be proven. */
 
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
@@ -102,11 +102,17 @@ function requireVerb({ rule }: Principal, verb: QuarantineVerb): void {
   throw new ApiError('quarantine_forbidden', { detail, field: 'authorization' })
 }
 
-/** A member without a pool needs a rule for all pools. */
+/**
+ * Reports whether an instance is quarantined and in a pool that the caller may use. An instance without a pool requires
+ * access to all pools.
+ */
 const isVisible = ({ rule }: Principal, { spec, status }: ClusterInstance): boolean =>
   status?.phase === InstancePhase.Quarantined && mayUsePool(rule, spec.poolRef?.name ?? '*')
 
-/** A live read, so that every replica shows a request as pending as soon as it is made. */
+/**
+ * Returns the quarantined member that the request names. It is read from the API server, so that every replica shows a
+ * retry or release as pending as soon as it is requested.
+ */
 async function findMember(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest<MemberRoute>,

@@ -1,4 +1,7 @@
-/** The routes that show and change a pool's upgrade. None of them writes a template. */
+/**
+ * Serves the routes that show a pool's upgrade and pause, resume, restart or undo it. They write only the pool's
+ * status, never its spec.
+ */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { UpgradeVerb } from '../../../api/v1alpha1/access-policy.ts'
 import { UPGRADE_VERBS } from '../../../api/v1alpha1/access-policy.ts'
@@ -47,7 +50,10 @@ const SUMMARIES: Readonly<Record<UpgradeVerb, string>> = {
   undo: 'Pin a pool to an earlier revision, or end the pin',
 }
 
-/** A preview has a route of its own, because an older replica would ignore a parameter, and carry the command out. */
+/**
+ * The OpenAPI operation IDs of the previews. A preview is a route of its own and not a query parameter, because an
+ * older replica would ignore the parameter and carry out the command.
+ */
 const PREVIEWS = { pause: 'previewPoolPause', resume: 'previewPoolResume', undo: 'previewPoolUndo' } as const
 
 const needs = (verb: UpgradeVerb): string => `Needs \`${verb}\` under \`upgrades\` in the caller's rule.`
@@ -97,7 +103,7 @@ function previewRoute(app: FastifyInstance, services: RouteDeps, verb: keyof typ
   })
 }
 
-/** The caches may lack an edit that the caller has just applied, so the pool and its BootstrapConfigs come from the API server. */
+/** Reads a pool from the API server, because the cache may lack an edit that the caller has just applied. */
 async function readPool({ client, namespace }: HttpDeps, name: string): Promise<ClusterPool> {
   const pool = await readObject(client, CLUSTER_POOLS, { namespace, name })
   if (pool === undefined) throw toApiError(poolNotFound(name, [], 'name'))
@@ -141,7 +147,7 @@ async function command(services: RouteDeps, request: FastifyRequest<Route>, verb
   const { status } = await updateWithRetry({ read, notFound: 'pool_not_found' }, await read(), async (pool) => {
     const observed = await observeLive(deps, pool)
     const accepted = accept(observed, omitUndefined({ verb, to, clear }), deps.clock.now())
-    // The write is fenced by the version that is checked here, so each attempt checks again.
+    // The digest is checked in every attempt, because each attempt writes against the resourceVersion that it has just read.
     if (planDigest !== undefined && planDigest !== commandDigest(observed, accepted))
       throw new ApiError('pool_changed', { field: 'planDigest' })
     result = commandResult(name, accepted)
