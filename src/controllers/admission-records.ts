@@ -1,6 +1,7 @@
 /**
- * Deletes the admission records of principals that have stopped leasing. A policy takes its records with it, but it can outlive
- * any number of identities, and the records of earlier releases have no owner.
+ * Deletes the admission records of callers who have stopped leasing. An admission record is a ConfigMap that lists a
+ * caller's recent leases for the quota check. It is garbage-collected with its AccessPolicy, but a policy can outlive
+ * any number of callers, and records written by earlier releases have no owner.
  */
 import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
@@ -12,7 +13,10 @@ import type { ControllerDeps } from './deps.ts'
 
 type Deps = Pick<ControllerDeps, 'client' | 'clock' | 'log'>
 
-/** An entry counts against the quota for one minute, so a record this old holds nothing. Also the time between two passes. */
+/**
+ * The age at which a record is deleted, and also the time between two sweeps. A record's entry counts against the quota
+ * for only one minute, so deleting an older record changes no quota.
+ */
 const IDLE_MS = 600_000
 
 export async function sweepAdmissionRecords(deps: Deps, namespace: string, signal: AbortSignal): Promise<void> {
@@ -33,7 +37,7 @@ async function deleteIdle({ client, clock }: Deps, namespace: string, signal: Ab
   )
   for (const record of idle) {
     if (signal.aborted) return
-    // The fence keeps a record in which a lease has been admitted since.
+    // The UID and resourceVersion preconditions make the deletion fail if a lease was added to the record after the list.
     await ignoreLostRace(() => client.delete(CONFIG_MAPS, refOf(record), fenceOf(record)))
   }
 }

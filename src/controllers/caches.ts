@@ -1,4 +1,4 @@
-/** The operator's informers and their indexes. */
+/** Declares the operator's informers and the names of their indexes. */
 import type { ConfigMap, Secret } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { BootstrapConfig } from '../api/v1alpha1/bootstrap-config.ts'
@@ -9,7 +9,7 @@ import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 
-/** Index of instances by their own name: a backend knows no namespace. */
+/** The index of instances by name alone. A backend reports a changed member by its name, without a namespace. */
 export const BY_NAME = 'name'
 /** Index of instances and leases by the name of their pool. */
 export const BY_POOL = 'pool'
@@ -17,25 +17,25 @@ export const BY_POOL = 'pool'
 export const BY_OWNING_POOL = 'owning-pool'
 /** Index of leases by the name of the instance they are bound to, or about to be. */
 export const BY_INSTANCE = 'instance'
-/** Index of instances by the UID of the lease that they name. */
+/** The index of instances by the UID of the lease that each instance refers to. */
 export const BY_LEASE = 'lease'
 /** Index of operations by the name of their cluster. */
 export const BY_CLUSTER = 'cluster'
 
-/** Shared by the controllers and the HTTP API, so each sees the others' writes at once. */
+/** The informers that the controllers and the HTTP API share, so that each sees the others' writes at once. */
 export interface ControllerCaches {
   readonly pools: Informer<ClusterPool>
-  /** Indexed: `BY_POOL`, `BY_NAME`, `BY_LEASE`. */
+  /** The ClusterInstances, with the indexes `BY_POOL`, `BY_NAME` and `BY_LEASE`. */
   readonly instances: Informer<ClusterInstance>
-  /** Indexed: `BY_POOL`, `BY_INSTANCE`. */
+  /** The ClusterLeases, with the indexes `BY_POOL` and `BY_INSTANCE`. */
   readonly leases: Informer<ClusterLease>
   readonly bootstraps: Informer<BootstrapConfig>
   readonly policies: Informer<AccessPolicy>
-  /** Indexed: `BY_OWNING_POOL`. */
+  /** The Secrets, with the index `BY_OWNING_POOL`. */
   readonly secrets: Informer<Secret>
   readonly clusters: Informer<ManagedCluster>
-  /** Indexed: `BY_CLUSTER`. */
+  /** The NodeOperations, with the index `BY_CLUSTER`. */
   readonly operations: Informer<NodeOperation>
-  /** Rotate and freeze triggers. */
+  /** The ConfigMaps that request a node rotation or a freeze. */
   readonly triggers: Informer<ConfigMap>
 }

@@ -19,16 +19,16 @@ import { objectKey } from '../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../kube/pruned-status.ts'
 
 export interface CrdGuard {
-  /** The missing fields and the upgrade command; undefined while all is well. */
+  /** Returns a message with the missing fields and the command that upgrades the CRD, or undefined if no field has been dropped. */
   problem(): string | undefined
-  /** Like `problem`, after checking whether the CRD has been upgraded. */
+  /** Checks whether the CRD has been upgraded, and then returns the same as `problem`. */
   recheck(): Promise<string | undefined>
   report(error: StatusPrunedError): void
-  /** For a reconciler whose planner observes `problem` and decides what may continue. */
+  /** Wraps a reconciler that keeps running while a CRD is outdated. Its planner reads `problem` and decides which work may continue. */
   monitor(reconcile: Reconcile): Reconcile
-  /** For a reconciler that must not run at all meanwhile. The affected object gets the condition. */
+  /** Wraps a reconciler that must not run while a CRD is outdated. An object whose status lost fields gets a Stalled condition. */
   suspend(reconcile: Reconcile): Reconcile
-  /** Returns the function that unsubscribes. */
+  /** Calls the listener when a CRD is first found to be outdated. Returns a function that unsubscribes. */
   onProblem(listener: () => void): () => void
 }
 
@@ -41,7 +41,7 @@ interface CrdGuardDeps {
 
 interface PrunedWrite {
   readonly error: StatusPrunedError
-  /** The object after our last write: the fence for restoring the fields. */
+  /** The object as stored by our last write. Its resourceVersion is the precondition of the write that restores the dropped fields. */
   stored: KubeObject
 }
 
@@ -106,7 +106,10 @@ class PrunedWrites implements CrdGuard {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Only objects that have lost the fields already: a write to any other would erase what is still stored of it. */
+  /**
+   * Sets the Stalled condition on an object whose status has already lost fields. Other objects are not written,
+   * because any write would prune the fields that are still stored in them.
+   */
   async #markStalled(key: string): Promise<void> {
     for (const write of this.#writes.values()) {
       if (objectKey(write.stored) !== key) continue
@@ -114,15 +117,19 @@ class PrunedWrites implements CrdGuard {
       const { type, message } = write.error
       const current: StatusPrunedError['stored'] | undefined = await getIfPresent(client, type, refOf(write.stored))
       if (current === undefined || current.metadata.uid !== write.stored.metadata.uid) continue
-      // A pass that was already running may have written since. The object still has to say why nothing happens, but the fence
-      // for restoring the fields must not move past that write.
+      // A reconcile that was already running may have written the object since. The condition is still added, but
+      // `write.stored` then keeps the older resourceVersion, so that restoring the fields cannot overwrite that newer
+      // status.
       const isLatest = current.metadata.resourceVersion === write.stored.metadata.resourceVersion
       const target = isLatest ? write : { ...write, stored: current }
       await this.#patch(target, withCrdOutdated(current, current.status ?? {}, message, clock.now()))
     }
   }
 
-  /** False while the fields are still dropped, or while that cannot be checked. */
+  /**
+   * Repeats a pruned status write if a dry run shows that the CRD now keeps its fields. Returns false if they are still
+   * dropped, or the dry run fails.
+   */
   async #restore(write: PrunedWrite): Promise<boolean> {
     const { type, stored, status } = write.error
     try {
@@ -132,7 +139,8 @@ class PrunedWrites implements CrdGuard {
       await this.#patch(write, status)
       return true
     } catch (error) {
-      // This object can no longer serve as a probe. If the CRD is still outdated, the next write finds out.
+      // This object is gone or its status is rejected, so it cannot test the CRD. If the CRD is still outdated, the
+      // next status write detects that.
       if (isKubeError(error, 'NotFound', 'Invalid')) return true
       if (!isKubeError(error)) throw error
       this.#deps.log.warn({ err: error }, 'cannot check whether the CRDs have been upgraded')
@@ -143,7 +151,7 @@ class PrunedWrites implements CrdGuard {
   async #patch(write: PrunedWrite, status: object): Promise<void> {
     const patch = fencedStatusPatch(write.stored, status)
     if (patch === undefined) return
-    // A later write wins; the planner repairs the rest.
+    // If the object was written in the meantime, that write stands. The next reconcile fills in whatever is missing.
     await ignoreLostRace(async () => {
       write.stored = await this.#deps.client.patch(write.error.type, refOf(write.stored), patch, {
         subresource: 'status',

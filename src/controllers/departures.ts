@@ -1,17 +1,20 @@
 /**
- * Orders the two writes that take a member out of Ready: its reservation for a lease, and its recycle for drift. Each is
- * fenced only on its own member. If they overlapped, the reservation could be stored first, and the recycle would then take
- * Ready below the floor.
+ * Orders the two writes that take a pool member out of Ready: reserving it for a lease, and recycling it because it is
+ * outdated. Each write has a precondition only on its own member. If they overlapped, one member's reservation could be
+ * stored first, and another's recycle would then leave fewer Ready members than `minReadyDuringUpgrade`.
  */
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 
 export class Departures {
   /** The UIDs of the members whose reservation is being written. */
   readonly #reserving = new Set<string>()
-  /** By pool name. A pool recycles one member after another. */
+  /** The recycle write that is in flight, by pool name. A pool has at most one, because it recycles members one after another. */
   readonly #recycling = new Map<string | undefined, Promise<unknown>>()
 
-  /** Waits for at most one write, because the next recycle already counts this member as taken. */
+  /**
+   * Writes a member's reservation once the pool's recycle write in flight, if any, has ended. Later recycles need not
+   * be awaited, because they already count this member as taken.
+   */
   async reserve({ metadata, spec }: ClusterInstance, write: () => Promise<unknown>): Promise<void> {
     this.#reserving.add(metadata.uid)
     try {

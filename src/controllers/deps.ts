@@ -1,4 +1,4 @@
-/** Dependencies shared by all controllers, built once by the composition root. */
+/** The dependencies that all controllers share. They are built once, in `src/operator/`. */
 
 import type { Backend } from '../backends/backend.ts'
 import type { LastProbe } from '../core/lease/queue-view.ts'
@@ -23,33 +23,36 @@ import type { UsageLog } from './pool/usage-log.ts'
 
 export { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from './caches.ts'
 
-/** The operator configuration that affects members. It is source 2 of the spec hash, and is recorded in `createdWith`. */
+/**
+ * The operator settings that affect how members are built. They are an input of a pool's spec hash, and are recorded in
+ * each member's `status.createdWith`.
+ */
 export interface OperatorFacts {
   readonly version: string
-  /** `KOBE_SYNC_IMAGE`; vkobe pools only. */
+  /** The syncer image from `KOBE_SYNC_IMAGE`. Only vkobe pools use it. */
   readonly syncImage?: string
 }
 
 export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly client: KubeClient
   readonly caches: ControllerCaches
-  /** The latest probes from any controller, by instance UID. */
+  /** The result of each member's latest health probe, whichever controller ran it, by instance UID. */
   readonly probes: Map<string, LastProbe>
   readonly activity: LeaseActivity
   readonly usage: UsageLog
   readonly departures: Departures
   /** The backends that create clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>
-  /** Guards pools, instances and leases. */
+  /** Pauses the pool, instance and lease controllers while one of their CRDs is outdated. */
   readonly crdGuard: CrdGuard
-  /** Guards managed clusters and node operations, which pause independently of pools. */
+  /** Pauses the controllers of managed clusters and node operations while one of their CRDs is outdated, independently of pools. */
   readonly nodeCrdGuard: CrdGuard
   /** Why the API server last refused to create a member, by pool key. */
   readonly createRefusals: Map<string, string>
-  /** When a template that the API server refused to store is tried again, by pool key and digest. */
+  /** The time at which to try again to store a template that the API server has refused, by pool key and template digest. */
   readonly storeRefusals: Map<string, Map<string, number>>
   readonly specInputs: SpecInputs
-  /** Without it, no chart is installed. */
+  /** The settings for running Helm. If they are undefined, chart addons cannot be installed. */
   readonly charts?: ChartSettings | undefined
   /** Stores the diagnostics of leases. Without it, none are collected. */
   readonly diagnostics?: DiagnosticsStore
@@ -62,13 +65,13 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly sessions: Sessions
   /** The providers that run machines, by type. */
   readonly providers: ReadonlyMap<string, Provider>
-  /** Every call to a provider goes through these. */
+  /** The connection to each managed cluster's provider, with its caches and backoff. Every provider call goes through one. */
   readonly providerLinks: ProviderLinks
   /** Runs the health checks of the managed clusters. */
   readonly health: HealthMonitor
   readonly timelines: Timelines
   readonly meter: NodeMeter
-  /** The Node that this process runs on; it is rolled last. */
+  /** The name of the Node that this process runs on. A rollout changes that node last. */
   readonly ownNode?: string
   /** Returns the HTTP proxy for notifications to this URL, if any. */
   readonly proxyFor: (url: URL) => URL | undefined

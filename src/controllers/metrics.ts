@@ -1,4 +1,4 @@
-/** The operator's metrics. Their names are part of the public contract. The series of a pool are removed with the pool. */
+/** Defines the operator's metrics. Their names are public and must stay stable. The series of a pool are removed with the pool. */
 
 import type { Registry } from 'prom-client'
 import { initSeries } from '../base/init-series.ts'
@@ -62,7 +62,7 @@ export function createOperatorMetrics(registry: Registry) {
   return {
     ...pool,
     ...processMetrics({ counter, gauge, histogram }),
-    /** For a replica that has stopped leading and no longer knows the values. Counters stay. */
+    /** Resets the pool gauges when this replica stops leading, because it cannot keep them current. Counters are kept. */
     clearPoolGauges(): void {
       for (const metric of gauges) metric.reset()
     },

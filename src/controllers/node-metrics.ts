@@ -1,6 +1,7 @@
 /**
- * Metrics of managed clusters. Labels are names of ManagedClusters, their groups and checks, and closed sets; never a node. The
- * series of a cluster are removed with it. Gauges are reset when this replica stops leading, because it no longer knows the values.
+ * Defines the metrics of managed clusters. Label values are names of ManagedClusters, node groups, health checks and
+ * receivers, or come from fixed sets; a node's name is never a label. The series of a cluster are removed with it.
+ * Gauges are reset when this replica stops leading, because it cannot keep them current.
  */
 import type { Registry } from 'prom-client'
 import { OPERATION_OUTCOMES, OPERATION_TYPES } from '../api/v1alpha1/node-phases.ts'
@@ -12,12 +13,15 @@ const CHECK_BUCKETS = [0.001, 0.005, 0.025, 0.1, 0.5, 1, 2.5, 5, 10, 60, 300]
 
 const CLUSTER = ['cluster', 'managed_cluster'] as const
 
-/** The name is given twice, because collectors such as Google's put the name of the host into `cluster`. */
+/**
+ * Returns the labels that name a ManagedCluster. `managed_cluster` repeats the name, because some collectors, such as
+ * Google's, overwrite `cluster` with the name of the host cluster.
+ */
 export const named = (cluster: string) => ({ cluster, managed_cluster: cluster })
 
 export type NodeMetrics = ReturnType<typeof createNodeMetrics>
 
-/** `onScrape` is called before metrics that grow with time are read. */
+/** Registers the metrics of managed clusters. `onScrape` is called before a scrape reads the metrics that grow with time. */
 export function createNodeMetrics(registry: Registry, onScrape: () => void = () => undefined) {
   const makers = metricMakers(registry)
   const gauges = clusterGauges(makers, onScrape)

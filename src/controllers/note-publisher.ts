@@ -1,5 +1,6 @@
 /**
- * Publishes plan notes as log lines and Events. Each is published once, when it was absent from the previous reconcile.
+ * Publishes a plan's notes, which explain its decisions, as log lines and Events. A note is published only if the
+ * object's previous reconcile did not have it.
  */
 import type { KubeObject } from '../api/resource.ts'
 import { Reason } from '../api/v1alpha1/reasons.ts'
@@ -9,13 +10,16 @@ import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 
 export interface NotePublisher {
-  /** `resolve` finds the object that a note is about when it is not the planned one. Returns the notes that are new. */
+  /**
+   * Publishes the notes that are new since the last call for this object, and returns them. If a note is about another
+   * object, `resolve` finds that object for the Event.
+   */
   publish(
     object: KubeObject,
     notes: readonly Note[],
     resolve?: (about: NonNullable<Note['about']>) => KubeObject | undefined,
   ): readonly Note[]
-  /** The object is gone. */
+  /** Drops the notes remembered for a deleted object. */
   forget(key: string): void
 }
 
@@ -65,7 +69,7 @@ function write(log: Log, object: KubeObject, note: Note): void {
   const fields = {
     [kind]: objectKey(object),
     reason: note.reason,
-    // `cluster` is the documented field of the upgrade lines: the member that the line is about.
+    // The documented log lines of a pool upgrade name the affected member in the field `cluster`.
     ...(note.about?.kind === 'ClusterInstance' ? { cluster: note.about.name } : {}),
   }
   if (note.level === 'Debug') log.debug(fields, note.message)

@@ -1,10 +1,10 @@
-/** Estimates the heap that the caches of one managed cluster take, from the objects that pass on their way into them. */
+/** Estimates how much heap the informer caches of one managed cluster use, by measuring objects as they are listed and watched. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 
-/** Sizes in V8 on a 64-bit machine. `entry` covers an object's key and its places in the indexes. */
+/** Object sizes in V8 on a 64-bit machine. `entry` is the overhead of one cached object: its key and its index entries. */
 const BYTES = { header: 24, slot: 8, entry: 350 }
-/** The parser shares strings up to this length. */
+/** V8's JSON parser shares equal strings up to this length, so the estimate counts them as free. */
 const MAX_SHARED_STRING_LENGTH = 10
 
 function sizeOf(value: unknown, isCounted: (part: object) => boolean): number {
@@ -24,10 +24,16 @@ interface Tally {
 class KindSize {
   cached: Tally = { count: 0, bytes: 0 }
   listing: Tally | undefined
-  /** A new object has no status yet, so it counts as no smaller than the average of the last list. */
+  /**
+   * The average object size in the last list. A newly created object counts as at least this large, because it has no
+   * status yet and will grow.
+   */
   #listedAverage = 0
 
-  /** Replicas share parts, and follow each other in a list. */
+  /**
+   * Adds one page of a list to the estimate. A part that several objects of the page share is counted once. The
+   * replicas of a workload share parts, and are usually on the same page because their names are adjacent.
+   */
   addPage(items: readonly KubeObject[], isFirst: boolean, isLast: boolean): void {
     const seen = new Set<object>()
     const isCounted = (part: object): boolean => seen.size === seen.add(part).size
@@ -40,7 +46,7 @@ class KindSize {
     this.#listedAverage = tally.bytes / Math.max(tally.count, 1)
   }
 
-  /** A part that is frozen belongs to a cached object already. */
+  /** Updates the estimate for a watch event. Frozen parts of the object are not counted, because a cached object already has them. */
   addEvent(type: WatchEvent<unknown>['type'], object: KubeObject): void {
     const { count, bytes } = this.cached
     if (type === 'ADDED')
@@ -53,9 +59,9 @@ class KindSize {
 }
 
 export interface Reduction<K> {
-  /** Returns what counts for the size. */
+  /** Removes the fields that Kobe does not need. The size estimate is based on the result. */
   readonly trim: (object: K) => K
-  /** Returns what the cache gets of that, if anything. */
+  /** Returns the part of a trimmed object that is cached, or undefined to keep the object out of the cache. */
   readonly keep: (trimmed: K) => K | undefined
 }
 
@@ -75,7 +81,10 @@ export class CacheSize {
     return this.#kinds.some(({ listing }) => listing !== undefined)
   }
 
-  /** A client for the informer of one kind. It trims page by page, so the full objects of a list never pile up. */
+  /**
+   * Wraps a client for the informer of one kind, so that it trims and measures the objects that it lists and watches.
+   * Each page is trimmed on arrival, so the untrimmed objects of a whole list are never in memory together.
+   */
   clientFor<K extends KubeObject>(client: KubeClient, { trim, keep }: Reduction<K>): KubeClient {
     const size = new KindSize()
     const onGrowth = this.#onGrowth

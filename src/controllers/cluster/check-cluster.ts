@@ -17,7 +17,10 @@ import { groupMembers } from './members.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimNode } from './trim.ts'
 
-/** @throws KubeError if the nodes, pods, budgets or DaemonSets cannot be listed */
+/**
+ * Lists a cluster's objects and reports what would block a rolling restart of the given node groups.
+ * @throws KubeError if the nodes, pods, PodDisruptionBudgets or DaemonSets cannot be listed
+ */
 export async function checkWorkers(
   client: KubeClient,
   clock: Clock,
@@ -36,12 +39,13 @@ export async function checkWorkers(
     metadata: { name: 'check', uid: 'check' },
     spec: {
       connection: { inCluster: true },
-      // The check does not know how the nodes would be restarted, so it must not judge the default command.
+      // A placeholder command avoids findings about the default reboot command. The check does not know how the user
+      // would restart the nodes.
       provider: { type: 'reboot', reboot: { command: ['reboot'] } },
       nodeGroups: NODE_GROUPS.filter(({ name }) => groups.includes(name)),
     },
   })
-  // A Node with a role of the control plane overrules its machine.
+  // Every machine is declared a worker here. `groupMembers` corrects the type of a Node that has a control plane role.
   const machines = nodes.map(
     ({ metadata: { name } }): MachineFacts => ({
       id: name,
@@ -74,7 +78,8 @@ export async function checkWorkers(
       capabilities: { restart: false, reboot: true, replace: false, changes: new Set() },
       scheduling: { ...listed, nodes, pods, budgets, daemonSets },
     },
-    // Nodes that have joined after the start of a restart are skipped, and their clock may be ahead.
+    // A restart skips nodes created after its start. The cluster's clock may be ahead of ours, so the simulated restart
+    // starts no earlier than the creation of the newest Node.
     Math.max(now, ...nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? '') || 0)),
     selector,
   )

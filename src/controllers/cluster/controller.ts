@@ -1,4 +1,9 @@
-/** The ManagedCluster controller: updates the counts, and the state while no operation holds the cluster. It changes nodes only to release them before a deletion, and to return them to the load balancers. */
+/**
+ * The ManagedCluster controller updates the node counts in the status, and also the cluster's state while no
+ * NodeOperation is running. It writes to Nodes only to clean up: it removes Kobe's cordons and annotations before the
+ * ManagedCluster is deleted, returns nodes to the load balancers after an operation, and stops treating a node as
+ * broken once somebody has uncordoned it.
+ */
 
 import { isDeleting } from '../../api/resource.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
@@ -27,15 +32,18 @@ import { changeOf, patchNode } from './write-node.ts'
 
 /** Longest time between two reconciles of an idle cluster. */
 const SCAN_MS = 30_000
-/** Debounces bursts of node and pod events. */
+/** The delay between a node or pod event and the reconcile, so that a burst of events causes only one. */
 const DEBOUNCE_MS = 500
-/** A deletion waits for things that send no event. */
+/** The polling interval while a ManagedCluster is being deleted. Its cleanup waits for things that cause no watch event. */
 const DELETION_MS = 1_000
 /** Minimum interval between status writes that change only counts. */
 const STATUS_INTERVAL_MS = 10_000
-/** A health check that has just begun to fail runs again this soon: after a start, its caches may only have been empty. */
+/**
+ * The delay before a health check that has just begun to fail runs again. Right after the operator starts, a check may
+ * fail only because the caches are still empty.
+ */
 const RECHECK_MS = 5_000
-/** How long health check results stay out of the status after an older CRD has dropped them. */
+/** How long the controller omits `status.healthChecks` after the API server has pruned that field because the CRD is outdated. */
 const OLDER_CRD_MS = 60_000
 
 export function createClusterController(deps: ControllerDeps): Controller {
@@ -66,7 +74,10 @@ export function createClusterController(deps: ControllerDeps): Controller {
     }
   }
 
-  /** Returns the time until the write is due, if it was postponed. */
+  /**
+   * Writes the planned status, but postpones a write that changes only counts if the last write was recent. Returns the
+   * time until a postponed write is due.
+   */
   async function writeStatusThrottled(
     key: string,
     cluster: ManagedCluster,
@@ -103,7 +114,10 @@ export function createClusterController(deps: ControllerDeps): Controller {
   })
 }
 
-/** Returns true if it has written the status, which triggers the next reconcile. */
+/**
+ * Cleans up after an operation: returns recovered nodes to the load balancers, and removes recovered workloads from
+ * `status.damage`. Returns true if it wrote the status, which triggers the next reconcile.
+ */
 async function settleAftermath(deps: ControllerDeps, observed: ManagedClusterObserved): Promise<boolean> {
   const { cluster } = observed
   if (isDeleting(cluster) || !hasAftermath(observed)) return false
@@ -131,12 +145,18 @@ const hasJustFailed = (reports: readonly HealthCheckStatus[], now: number): bool
 const OLDER_CRD =
   'the CRD of ManagedCluster has no status.healthChecks, so other replicas cannot preview health checks; run `kubectl apply -k deploy/crds`'
 
-/** No decision depends on that field, so its loss need not pause the controllers. */
+/**
+ * Reports whether the API server pruned only `status.healthChecks` from a status write. No decision depends on that
+ * field, so its loss need not pause the controllers as other pruned fields do.
+ */
 const dropsOnlyHealth = (error: unknown): boolean =>
   error instanceof StatusPrunedError &&
   prunedFields(error.status, error.stored).every((field) => field === 'status.healthChecks')
 
-/** A change of state is confirmed with the provider: a Node that just joined is not in its cached list yet. */
+/**
+ * Plans the cluster's status. If the state would change, it plans again with a fresh read from the provider, because
+ * the cached machine list may lack the machine of a Node that has just joined.
+ */
 async function planCluster(
   deps: ControllerDeps,
   observed: ManagedClusterObserved,
@@ -153,7 +173,10 @@ async function planCluster(
   return planManagedCluster({ ...facts, cluster, operations, healthReports }, deps.clock.now(), deletionWaits)
 }
 
-/** Whether only counts change. No decision depends on them, so their write can wait. */
+/**
+ * Reports whether an operation is running and the new status keeps the same state and error. Such a write mostly
+ * updates counts, on which no decision depends, so it can wait.
+ */
 function onlyCounts({ status }: ManagedCluster, next: ManagedClusterStatus): boolean {
   const isHeld = status?.operation !== undefined && next.operation !== undefined
   return isHeld && status.state === next.state && status.lastError === next.lastError

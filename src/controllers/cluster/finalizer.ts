@@ -1,4 +1,4 @@
-/** Keeps the finalizer of a ManagedCluster, and carries out the cleanup that `unregistration.ts` plans. */
+/** Adds and removes the finalizer of a ManagedCluster, and carries out the cleanup that must precede its deletion. */
 
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -27,7 +27,10 @@ import { marksOf } from './node-mark.ts'
 import type { ObservedCluster } from './observe-cluster.ts'
 import { changeOf, patchNode } from './write-node.ts'
 
-/** The outbox is deleted with its cluster, so receivers get this long to hear how the last operation ended. */
+/**
+ * How long after the last operation's end a deletion waits for unsent notifications. They are stored in a ConfigMap
+ * that is deleted with the cluster.
+ */
 const NOTIFY_MS = 30_000
 
 export async function holdCluster(
@@ -39,7 +42,10 @@ export async function holdCluster(
   return held
 }
 
-/** Returns `changed` after a write of the finalizer, or what a deletion waits for. */
+/**
+ * Adds or removes the finalizer as needed, and runs the cleanup of a cluster that is being deleted. Returns `changed`
+ * if it wrote the finalizer, the obstacle if the deletion has to wait, and otherwise undefined.
+ */
 export async function reconcileFinalizer(
   deps: ControllerDeps,
   observed: ManagedClusterObserved,

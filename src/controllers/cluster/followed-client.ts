@@ -7,32 +7,42 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError, KubeError } from '../../kube/errors.ts'
 import type { Selectors } from '../../kube/list-in-pages.ts'
 
-/** Servers end watches every few minutes; they are opened again at once. */
+/**
+ * How long a watch still counts as open after it has ended normally. API servers end watches every few minutes, and the
+ * informer reconnects at once.
+ */
 const RECONNECT_GRACE_MS = 5_000
 
-/** What a watch delivers this soon after it has replaced a silent one is what the silent one had missed. */
+/**
+ * An informer replaces a watch that has been silent for too long. An event that arrives within this time on the new
+ * watch is taken to be one that the silent watch missed.
+ */
 const REPLAY_MS = 1_000
 
 export interface FollowedClient {
   readonly client: KubeClient
-  /** Whether the kind's watch is open, or ended normally a moment ago. */
+  /** Reports whether the watch for this kind is open, or ended normally a moment ago. */
   isFollowing(type: ResourceType, selectors?: Selectors): boolean
-  /** The monotonic time at which a long list last got a page. */
+  /** Returns the monotonic time at which a paginated list last received a page other than its first. */
   lastPageAt(): number
-  /** When the kind's list or watch last delivered anything. It is wall time, which also passes while the machine is suspended. */
+  /**
+   * Returns the time at which the kind's list or watch last delivered anything. It is wall-clock time, which also
+   * passes while the machine is suspended.
+   */
   heardAt(type: ResourceType): number
-  /** Ends all watches, and makes their caches list anew. */
+  /** Ends all watches and makes their informers list again. */
   relist(): void
   /**
-   * Calls the listener whenever a cache has to list anew. While there is a listener, a lost connection has that effect too, because a
-   * resumed watch does not say when it has caught up, or when its events happened. Returns the unsubscribe function.
+   * Calls the listener whenever an informer has to list again, and returns the unsubscribe function. While there is a
+   * listener, a lost connection also forces a new list, because a resumed watch does not say when it has caught up or
+   * when its events happened.
    */
   onLapse(listener: LapseListener): () => void
 }
 
 type LapseListener = (type: ResourceType, heardAt: number) => void
 
-/** The watches of one cache, one after the other. */
+/** Tracks the successive watches of one informer. */
 class FollowedWatch {
   heardAt = 0
   readonly #type: ResourceType
@@ -81,7 +91,7 @@ class FollowedWatch {
     } finally {
       this.#end(endedWell, options)
     }
-    // A reflector ignores the error of a watch that it has ended itself.
+    // If the informer has aborted this watch itself, it would ignore the error below, so the relist is left for its next watch.
     if (!this.#mustRelist || options.signal?.aborted) return
     this.#mustRelist = false
     this.#isRelisting = true
@@ -89,7 +99,7 @@ class FollowedWatch {
   }
 
   #begin(options: WatchOptions): WatchOptions {
-    // A cache that watches from another position than the last event's has just listed.
+    // If the watch does not start at the last event's resourceVersion, the informer has just listed, so its data is current.
     if (options.resourceVersion !== this.#position) this.heardAt = this.#clock.now()
     this.#position = options.resourceVersion
     this.#ending = new AbortController()
@@ -130,7 +140,7 @@ class FollowedWatch {
 const cacheKey = ({ plural }: ResourceType, { fieldSelector = '' }: Selectors = {}): string =>
   `${plural}?${fieldSelector}`
 
-/** `changed` is called whenever the result of `isFollowing` may have changed. */
+/** Wraps a client to track its watches. `changed` is called whenever the result of `isFollowing` may have changed. */
 export function followClient(inner: KubeClient, clock: Clock, changed: () => void): FollowedClient {
   const watches = new Map<string, FollowedWatch>()
   const listeners = new Set<LapseListener>()

@@ -21,12 +21,12 @@ export async function forgetHistory(
   await remove(deps, endedOf(all.filter((one) => one.metadata.uid !== metadata.uid)))
 }
 
-/** The record of a Destroy outlives its cluster by this long. */
+/** How long a successful Destroy operation is kept after its end, although its cluster is gone. */
 const DESTROY_KEPT_MS = 86_400_000
-/** Long enough to read why an operation failed, which may be that its cluster does not exist. */
+/** How long an unsuccessful operation is kept if its cluster does not exist, so that the user can read why it failed. */
 const FAILURE_KEPT_MS = 300_000
 
-/** Deletes the ended operations of a cluster that is not in the cache. Returns the time until the next one is due. */
+/** Deletes the expired operations of a ManagedCluster that does not exist. Returns the time until the next operation expires. */
 export async function forgetOrphans(
   deps: Pick<ControllerDeps, 'client' | 'clock'>,
   operations: readonly NodeOperation[],
@@ -45,13 +45,19 @@ function keptUntil({ metadata, spec, status }: NodeOperation): number {
   return spec.type === 'Destroy' ? endedAt + DESTROY_KEPT_MS : 0
 }
 
-/** Asks the API server, because the cache may not show a new cluster yet. */
+/**
+ * Reports whether the operation's ManagedCluster does not exist. It asks the API server, because the cache may not show
+ * a new cluster yet.
+ */
 async function isClusterGone({ client }: Pick<ControllerDeps, 'client'>, operation: NodeOperation): Promise<boolean> {
   const ref = { ...refOf(operation), name: operation.spec.clusterRef.name }
   return (await getIfPresent(client, MANAGED_CLUSTERS, ref)) === undefined
 }
 
-/** How many ended operations are kept for each cluster. Refused requests are counted apart, so that typos displace no history. */
+/**
+ * How many ended operations are kept for each cluster. Refused operations have a separate limit of the same size, so
+ * that mistyped requests do not push real operations out of the history.
+ */
 export const HISTORY_LIMIT = 10
 
 /** Returns the operations to delete: those that have ended, have no finalizer, and are beyond the limit. */

@@ -1,4 +1,4 @@
-/** Read-only queries about managed clusters. */
+/** Answers the HTTP API's read-only queries about managed clusters, such as the list of nodes and the preview of a rollout. */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -39,9 +39,9 @@ import { operationsOf } from './operations-of.ts'
 import { type ClusterSession, ifComplete } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
-/** A session that was just opened needs a moment to sync its caches. */
+/** How long queries wait for the caches of a newly connected cluster to sync. */
 const CACHE_SYNC_MS = 5_000
-/** An HTTP request is waiting for the provider's answers. */
+/** The timeout of provider calls. It is short because an HTTP request is waiting for the answer. */
 const PROVIDER_TIMEOUT_MS = 10_000
 
 export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
@@ -65,7 +65,10 @@ export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
   }
 }
 
-/** One deadline per session, so that an unreachable cluster does not delay every request. */
+/**
+ * The monotonic time until which queries wait for each session's caches. The deadline is set once per session, so that
+ * an unreachable cluster does not delay every request.
+ */
 type Deadlines = WeakMap<ClusterSession, number>
 
 /** Resolves when the cluster's caches have synced, or when the session's deadline has passed. */
@@ -93,7 +96,7 @@ interface SyncWait {
   readonly key: string
 }
 
-/** Resolves as soon as the session is current, at the latest after `ms`. */
+/** Resolves as soon as the session's caches are in sync, or after `ms` at the latest. */
 function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -135,7 +138,8 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     ...(await observeObstacles(seen, verdict.nodeGroups, PROVIDER_TIMEOUT_MS)),
     clusterWide: verdict.clusterWide,
   })
-  // Each plan works on a copy of the cluster, so many at once would exhaust the heap.
+  // Plans for one cluster are computed one at a time. Each works on a copy of the cluster's objects, so many at once
+  // would exhaust the heap.
   const found = await planner.queue.run(objectKey(cluster), () =>
     predict(planner, observed, request, ifComplete(seen.session)),
   )
@@ -172,7 +176,7 @@ export async function checkRotation(
   }
   const check = (problems: ProviderProblems, obstacles: ObstacleFacts = {}) =>
     rotationRefusal({ ...observed, ...obstacles, problems }, request, deps.clock.now())
-  // A waiting trigger is checked again and again, so the provider is asked last.
+  // The checks that need no provider call come first, because a rotation request that has to wait is checked again and again.
   const refusal = check(new Map())
   if (refusal !== undefined) return { groups, refusal }
   const verdict = await askProvider(seen, cluster, imageChanges({ image: request.image, groups }))
@@ -210,13 +214,13 @@ async function validateSettings(
 }
 
 interface ProviderVerdict {
-  /** The groups as they would be stored. */
+  /** The node groups as they would be stored with the requested settings. */
   readonly nodeGroups: ManagedCluster['spec']['nodeGroups']
   readonly problems: ProviderProblems
   readonly clusterWide?: Settings
   /** The refusals for keys that name neither a group nor a node type. */
   readonly unknown: readonly Refusal[]
-  /** Set if the provider did not answer. */
+  /** A temporary refusal, which is set if the provider did not answer. */
   readonly refusal?: Refusal
 }
 

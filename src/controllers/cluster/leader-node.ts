@@ -1,4 +1,4 @@
-/** The leader's node is rolled last, so a preview must use the leader's node on every replica. */
+/** Finds the node on which the leader runs. A rollout changes that node last, so every replica needs it to preview the same order. */
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
@@ -7,7 +7,10 @@ import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { ControllerDeps } from '../deps.ts'
 
-/** Returns the dependencies as the leader has them. Without a leader, this replica's are used, as it is as likely as any to lead next. */
+/**
+ * Returns `deps` with `ownNode` set to the leader's node. If there is no leader, this replica's own node stays, because
+ * it is as likely as any to lead next.
+ */
 export async function asLeader(deps: ControllerDeps, namespace: string): Promise<ControllerDeps> {
   if (deps.ownNode === undefined) return deps
   const lease = await getIfPresent(deps.client, LEASES, { namespace, name: OPERATOR_NAME })

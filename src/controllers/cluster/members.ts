@@ -27,9 +27,12 @@ interface Inventory {
   readonly scalingGroups?: readonly ScalingGroupFacts[]
   /** Name of the Node that this process runs on. */
   readonly ownNode?: string
-  /** Whether the Node of this name runs etcd as a static pod. */
+  /** Reports whether the named Node runs etcd as a static pod. */
   readonly runsEtcd?: (node: string) => boolean
-  /** As in the provider's capabilities. It must be false while the machines are unknown. */
+  /**
+   * Whether the cluster may also have Nodes that this provider does not manage. It must be false while the machines are
+   * unknown, because every Node would then look like one of those.
+   */
   readonly sharesCluster?: boolean
   readonly now: number
 }
@@ -39,7 +42,8 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
   const unpaired = new Map(nodes.map((node) => [node.metadata.name, node]))
   const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID, node.metadata.name]))
   byProviderId.delete(undefined)
-  // A machine of the batch keeps its name when its Node is deleted; otherwise it would be taken for gone and left stopped.
+  // A machine in the current batch keeps its Node's name after that Node is deleted. Otherwise, the operation would
+  // conclude that the machine is gone and leave it stopped.
   const claimed = new Map(lockOf(cluster)?.batch?.nodes.map(({ machineId, name }) => [machineId, name]))
   const pair = (name: string, type: NodeType, node?: Node, machine?: MachineFacts): UngroupedNode =>
     omitUndefined({
@@ -74,8 +78,9 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
 }
 
 /**
- * Whether a Node without a machine runs on somebody else's: its kubelet reports, and Kobe has not worked on it. A silent Node may be
- * what is left of one of the cluster's own machines, so it stays in its group.
+ * Reports whether a Node without a known machine is managed by somebody else: its kubelet is reporting, and Kobe has
+ * not worked on it. A Node whose kubelet is silent may be left over from one of the provider's own machines, so it
+ * stays in its node group.
  */
 function isOutsider({ metadata, status }: Node, cluster: ManagedCluster): boolean {
   const { name, labels, annotations } = metadata
@@ -87,13 +92,17 @@ function isOutsider({ metadata, status }: Node, cluster: ManagedCluster): boolea
 }
 
 /**
- * A Node can register before it or its machine has a provider ID. The name alone does not prove that they are a pair, so until then
- * the machine stands for both, and nothing is done to the Node.
+ * Reports whether a Node has the name of a machine that is being created, while one of the two still lacks a provider
+ * ID. The name alone does not prove that they are a pair, so only the machine is listed until both have an ID, and the
+ * Node is left alone.
  */
 const isJoiningAs = ({ name, machine }: UngroupedNode, { metadata, spec }: Node): boolean =>
   machine?.state === 'Creating' && name === metadata.name && !(machine.providerID && spec?.providerID)
 
-/** A node belongs to its scaling group, else to the first matching group of its type. One in the batch stays in its group even if its labels change. */
+/**
+ * Assigns each node to the node group named after its scaling group, or else to the first group of its type whose
+ * selector matches. A node in the current batch stays in the batch's group even if its labels change.
+ */
 function assignGroups(
   cluster: ManagedCluster,
   candidates: readonly UngroupedNode[],
@@ -122,7 +131,11 @@ function assignGroups(
   }
 }
 
-/** A replacement is in its predecessor's group until its Node registers, and then counts as having the labels that it is about to inherit. */
+/**
+ * Returns the first node group of the node's type whose selector matches. A replacement machine is in its predecessor's
+ * group until its Node registers. After that, it is matched as if it already had the labels that it is about to
+ * inherit.
+ */
 function groupBySelector(
   { spec }: ManagedCluster,
   member: UngroupedNode,
@@ -139,18 +152,27 @@ function groupBySelector(
 const reportedGroup = ({ spec }: ManagedCluster, member: UngroupedNode): NodeGroup | undefined =>
   spec.nodeGroups.find(({ name, type }) => name === member.machine?.group && type === member.type)
 
-/** A machine has no labels until its Node registers. Until then, the group that its provider reports stands in for them. */
+/**
+ * Returns the node group of a machine whose Node has not registered yet. There are no labels to match, so the group
+ * that the provider reports is used.
+ */
 function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedNode): string | undefined {
   if (member.node !== undefined) return undefined
   const group = reportedGroup(cluster, member)
   return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
 }
 
-/** The Node overrules its provider, because a worker goes down without a quorum check. */
+/**
+ * Reports whether a Node has no control plane role and does not run etcd. This overrides the type that the provider
+ * reports, because a worker is taken down without a check of etcd's quorum.
+ */
 const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 
-/** The facts of a node that nobody works on, as nearly all of a large cluster are. */
+/**
+ * Returns the facts of a Node without those about cordons and operations. That is all there is to know about most nodes
+ * of a large cluster, so the result is memoized.
+ */
 export const idleFacts = memoize((node: Node): NodeFacts => {
   const { metadata, status } = node
   const { nodeInfo = {} } = status ?? {}
@@ -196,7 +218,7 @@ function ownership(
 ): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun' | 'markRestartId'> {
   const annotations = foreignOwnerOf(node, cluster, now) === undefined ? node.metadata.annotations : undefined
   const cordonedBy = annotations?.[marksOf(cluster).cordon] === undefined ? 'foreign' : 'ours'
-  // Our annotation on a schedulable node means nothing: someone uncordoned it.
+  // Kobe's cordon annotation is ignored on a schedulable node, because somebody has uncordoned that node since.
   const cordon = node.spec?.unschedulable ? cordonedBy : 'none'
   const mark = annotations?.[marksOf(cluster).mark]
   if (mark === undefined) return { cordon }

@@ -1,44 +1,65 @@
-/** Shares the operator's heap among the caches of its managed clusters, so that one of them cannot end the process. */
+/**
+ * Shares the operator's heap among the caches of its managed clusters, so that one large cluster cannot make the
+ * process run out of memory.
+ */
 
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { CacheSize } from './cache-size.ts'
 
 const MIB = 2 ** 20
-/** The rest is for pools, plans and garbage. */
+/** The share of the heap that the caches of all managed clusters may use. The rest is for pools, plans and garbage. */
 const HEAP_SHARE = 0.45
-/** With more of the heap in use, the process spends its time collecting garbage, and a new list could end it. */
+/**
+ * The share of the heap that live objects may use. Beyond it, the process spends its time collecting garbage, and a
+ * relist could make it run out of memory.
+ */
 const MAX_LIVE_SHARE = 0.7
-/** A measurement pauses the process, so the estimate has to change by this share of the heap before the next one. */
+/**
+ * The share of the heap by which the caches' estimated size must change before the real heap is measured again.
+ * Measuring is rationed because it forces a garbage collection, which pauses the process.
+ */
 const MEASURE_EVERY_SHARE = 0.02
-/** A refused cluster needs this much spare room to be accepted again, or it would come and go with its pods. */
+/**
+ * The factor by which a refused cluster's size is overestimated when it is considered again. Without it, a cluster near
+ * the limit would be accepted and refused in turn as its pod count varies.
+ */
 const MARGIN = 1.1
 
 export interface Allotment {
   readonly size: CacheSize
-  /** Whether the cluster would fit beside those that are accepted. */
+  /** Reports whether this cluster's caches would fit in the heap together with those of the accepted clusters. */
   fits(): boolean
-  /** What the cluster needs, and how to provide it. */
+  /** Returns a message that says how much memory the cluster needs, and how to give the operator that much. */
   describe(): string
   release(): void
 }
 
 interface Holder {
-  /** Whether the cluster has been in sync, or has a running operation. The estimate alone refuses only other clusters. */
+  /**
+   * Reports whether the cluster's caches have been in sync, or it has a running operation. Such a cluster is refused
+   * only if the measured heap is nearly full, never on the size estimate alone.
+   */
   isEstablished(): boolean
-  /** Must stop the caches from growing. */
+  /** Called when the cluster does not fit in memory. It must stop the cluster's caches from growing. */
   refuse(): void
 }
 
 const roundUp = (bytes: number, stepMiB: number): number => Math.ceil(bytes / MIB / stepMiB) * stepMiB
 
-/** V8's own figure includes up to 192 MiB for new objects, which matters once a flag has made the rest small. */
+/**
+ * Returns the heap limit in bytes. It prefers `--max-old-space-size` to V8's `heap_size_limit`, which adds up to 192
+ * MiB for new objects and so overstates a small limit.
+ */
 export function heapLimit(nodeOptions = ''): number {
   const flags = [...`${nodeOptions} ${process.execArgv.join(' ')}`.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)]
   return Number(flags.at(-1)?.[1]) * MIB || getHeapStatistics().heap_size_limit
 }
 
-/** V8's figure includes garbage, so a high one is read again after a collection. */
+/**
+ * Reports whether live objects use more than `bytes` of the heap. V8's figure includes garbage, so a figure above the
+ * limit is read again after a forced collection.
+ */
 function isLiveHeapAbove(bytes: number): boolean {
   if (getHeapStatistics().used_heap_size <= bytes) return false
   setFlagsFromString('--expose-gc')
@@ -61,7 +82,10 @@ export class MemoryBudget {
     return [...this.#accepted.keys()].reduce((sum, { bytes }) => sum + bytes, 0)
   }
 
-  /** Without a holder, the cluster is only measured. */
+  /**
+   * Starts tracking the size of one cluster's caches. Without a holder, the cluster is only measured and does not count
+   * against the budget.
+   */
   allot(holder: Holder | undefined): Allotment {
     const size = new CacheSize(() => this.#enforce())
     if (holder !== undefined) this.#accepted.set(size, holder)
@@ -70,7 +94,7 @@ export class MemoryBudget {
       size,
       fits: () => !size.isListing && wanted() <= this.#heapBytes * HEAP_SHARE,
       describe() {
-        // The figures are coarse, so that the status does not change with every pod.
+        // The figures are rounded up coarsely, so that this status message does not change with every new pod.
         const heapMiB = roundUp(wanted() / HEAP_SHARE, 128)
         return `the cluster does not fit in the operator's memory, where its objects would take about ${roundUp(size.bytes, 10)} MiB: give the operator ${2 * heapMiB} MiB and NODE_OPTIONS=--max-old-space-size=${heapMiB}`
       },

@@ -1,6 +1,7 @@
 /**
- * Managed cluster metrics: status from the caches, time per node step from the plans (status updates are throttled),
- * and drain and health check results.
+ * Updates the metrics of managed clusters. Gauges follow the cached objects, and drains and health checks report their
+ * own results. The duration of node steps comes from each planned status, because status writes are throttled and may
+ * skip a step.
  */
 import type { Registry } from 'prom-client'
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -23,11 +24,11 @@ import type { CheckResult } from './health/monitor.ts'
 import { createStopwatches, type Stopwatches } from './stopwatches.ts'
 
 export interface NodeMeter {
-  /** Keeps the gauges in step with the caches while this replica leads. Returns the function that stops it. */
+  /** Updates the gauges from informer events while this replica leads. Returns a function that stops the updates and clears the gauges. */
   follow(caches: ControllerCaches): () => void
-  /** Records the node steps of a planned status. */
+  /** Updates the metrics of node steps from the status that was planned for an operation. */
   planned(operation: NodeOperation, status: NodeOperationStatus): void
-  /** `cluster` is the name of the ManagedCluster. */
+  /** Counts the result of one eviction request. `cluster` is the name of the ManagedCluster. */
   evicted(cluster: string, answer: EvictionAnswer['answer']): void
   checked(result: CheckResult): void
   notified(cluster: string, receiver: string, result: SendResult['state']): void
@@ -51,7 +52,7 @@ class Meter implements NodeMeter {
   readonly #batches: Stopwatches<string>
   /** The monotonic time up to which each frozen cluster's time has been counted. */
   readonly #frozen = new Map<string, number>()
-  /** Since when each cluster has had waiting nodes, in epoch milliseconds. */
+  /** The time since which each cluster has had nodes that wait for automatic mode, in epoch milliseconds. */
   readonly #waitingSince = new Map<string, number | undefined>()
 
   constructor({ registry, clock, log }: NodeMeterOptions) {
@@ -156,7 +157,7 @@ class Meter implements NodeMeter {
       this.#metrics.waitingSeconds.set(named(cluster), (now - since) / 1000)
   }
 
-  /** Removes the series of groups and checks that the cluster no longer has. */
+  /** Removes the metric series of node groups and health checks that were removed from the cluster. */
   #removeStaleSeries(old: ManagedCluster, { metadata: { name: cluster }, spec, status }: ManagedCluster): void {
     const groups = new Set(status?.groups?.map(({ name }) => name))
     const checks = new Set(spec.healthChecks.map(({ name }) => name))
@@ -169,7 +170,7 @@ class Meter implements NodeMeter {
       if (!checks.has(check)) checkPassing.remove({ ...named(cluster), check })
   }
 
-  /** A batch ends when it leaves the status, or when the operation fails in it. */
+  /** Records the duration of a batch once it has ended, that is, when it disappears from the status or the operation gets an outcome. */
   #batch({ metadata: { uid }, status }: ManagedCluster): void {
     const { batch, outcome: end } = status?.operation ?? {}
     const open = batch === undefined || end !== undefined ? [] : [batch.startedAt]

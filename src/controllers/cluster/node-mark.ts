@@ -1,4 +1,7 @@
-/** The mark that an operation puts on a Node before it cordons it, and the annotation that names the mark's owner. */
+/**
+ * Builds and reads a Node's mark: the annotation in which an operation records the node's boot ID before it cordons the
+ * node. A second annotation names the cluster and operation that own the mark.
+ */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -23,7 +26,10 @@ interface MarkOwner {
   readonly restartId?: string | undefined
 }
 
-/** The annotations that record a mark and a cordon, and the key of the ManagedCluster that owns them. */
+/**
+ * The names of the annotations that record a node's boot ID (`mark`) and Kobe's cordon, and the key of the
+ * ManagedCluster that owns them.
+ */
 export type Marks = Readonly<Record<'mark' | 'cordon' | 'owner', string>>
 
 export const RUN_MARKS = {
@@ -49,13 +55,16 @@ export function renderMark(observed: NodesObserved, bootId: string): Record<stri
     uid: cluster.metadata.uid,
     operation: operation.metadata.name,
     until,
-    // A reboot does not prove that a command has run.
+    // `kobe node maintain` records no restart ID, because a reboot does not prove that its command has run.
     restartId: runsCommands(cluster) ? undefined : restartIdOf({ observed }),
   }
   return { [marksOf(cluster).mark]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
 }
 
-/** Returns undefined if there is no mark, or its owner cannot be read. Such a mark counts as this cluster's own. */
+/**
+ * Returns the cluster and operation that marked a Node, or undefined if the owner annotation is missing or malformed.
+ * Every ManagedCluster treats a mark without an owner as its own.
+ */
 export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
   const text = metadata.annotations?.[Annotation.rolloutOwner]
   if (text === undefined) return undefined
@@ -68,10 +77,10 @@ export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
   }
 }
 
-/** The owner, if another ManagedCluster still holds the node. */
+/** Returns the owner of a Node's mark if that is another ManagedCluster whose deadline has not passed. */
 export function foreignOwnerOf(node: Node, cluster: ManagedCluster, now: number): MarkOwner | undefined {
   const owner = markOwnerOf(node)
-  // Such runs exclude each other by a Lease, so the mark is that of the run which this one resumes.
+  // A Lease allows only one `kobe node maintain` at a time, so a mark from that command belongs to the run that this one resumes.
   if (owner !== undefined && runsCommands(cluster) && isMaintenanceOwner(owner)) return undefined
   return owner?.uid !== cluster.metadata.uid && now < momentOf(owner?.until, 0) ? owner : undefined
 }

@@ -1,4 +1,4 @@
-/** The nodes of a cluster as rows for display. */
+/** Lists the nodes of a managed cluster as rows for display. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ClusterNode } from '../../core/nodes/model.ts'
@@ -9,7 +9,7 @@ import { requestedRestart } from '../../core/nodes/state/restart.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { type ObserveOptions, observeMembers } from './observe-cluster.ts'
 
-/** In the order of the groups, then by name. */
+/** Returns one row for each node, sorted by the order of `spec.nodeGroups` and then by name. */
 export async function nodeRows(
   deps: ControllerDeps,
   cluster: ManagedCluster,

@@ -1,4 +1,7 @@
-/** Observes a managed cluster: machines, nodes, etcd and API servers. What does not answer is reported as unknown, with the cause. */
+/**
+ * Observes the machines, nodes, etcd and API servers of a managed cluster. A source that does not answer is reported as
+ * unknown, with the cause.
+ */
 
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -32,7 +35,7 @@ import { trimNode } from './trim.ts'
 
 export interface ObservedCluster {
   readonly facts: ClusterFacts
-  /** Undefined while the cluster's API is unreachable or its caches are not in sync. */
+  /** The client and caches of the cluster. Undefined while its API server is unreachable or the caches are not in sync. */
   readonly session: ClusterSession | undefined
   readonly link: ProviderLink | undefined
   readonly target: ClusterTarget
@@ -43,16 +46,16 @@ const NO_CAPABILITIES: Capabilities = { restart: false, replace: false, changes:
 export const capabilitiesOf = ({ link, target }: Pick<ObservedCluster, 'link' | 'target'>): Capabilities =>
   link?.provider.capabilities(target.config) ?? NO_CAPABILITIES
 
-/** Each field set bypasses a cache. */
+/** The options of an observation. Each `fresh` option reads from the source instead of a cache. */
 export interface ObserveOptions {
   readonly freshNodes?: boolean
   readonly freshMachines?: boolean
-  /** etcd and the API servers; also the volumes, while an operation terminates machines. */
+  /** Bypasses the cache for the health of etcd and the API servers. While an operation terminates machines, it also does so for volumes. */
   readonly freshControlPlane?: boolean
   readonly freshVolumes?: boolean
   /** How long to wait for each fresh read from the provider. */
   readonly timeoutMs?: number
-  /** For callers that move no pods. */
+  /** Skips the data that predicts where evicted pods can be scheduled. Callers that move no pods do not need it. */
   readonly withoutScheduling?: boolean
 }
 
@@ -81,7 +84,10 @@ export async function observeCluster(
   return { ...seen, facts: { ...facts, health } }
 }
 
-/** During a batch, when passes are frequent, only its own nodes matter. */
+/**
+ * Returns the nodes with a summary of the pods on each. During a batch, reconciles are frequent, so only the batch's
+ * nodes get a summary.
+ */
 function withWorkloads(
   cluster: ManagedCluster,
   { facts, session }: ObservedNodes,
@@ -104,7 +110,10 @@ function withWorkloads(
 const idleWorkloads = new WeakMap<readonly TrimmedPod[], { readonly rules: string; readonly workload: WorkloadFacts }>()
 const rulesOf = memoize(({ spec }: ManagedCluster) => JSON.stringify([spec.order, spec.drain]))
 
-/** Kept until the node's pods or the rules change. A pod's protection also ends with time, so such a result is not kept. */
+/**
+ * Returns the summary of a node's pods, cached until the pods, `spec.order` or `spec.drain` change. A summary with
+ * protected pods is not cached, because their protection can expire with time.
+ */
 function idleWorkload(cluster: ManagedCluster, pods: readonly TrimmedPod[], now: number): WorkloadFacts {
   const known = idleWorkloads.get(pods)
   const rules = rulesOf(cluster)
@@ -130,7 +139,7 @@ export async function observeMembers(
   const { session, error } = await sessionOf(deps, cluster)
   const target = omitUndefined<ClusterTarget>({ ...targetOf(cluster), api: session })
   const freshWithinMs = options.freshMachines ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
-  // The provider may be slow: nodes are read after it, so that they are current.
+  // The provider may be slow, so the Nodes are read after its answer. Otherwise they could be stale by then.
   const listed = await link?.machines(target, requestScope(cluster), freshWithinMs)
   const scalingGroups = link?.scalingGroups
   const { nodes, error: nodesError = error } = await readNodes(session, options)
@@ -179,7 +188,7 @@ function targetOf({ metadata, spec, status }: ManagedCluster): ClusterTarget {
   }
 }
 
-/** What stands in the way of replacing the machines of these groups. */
+/** Asks the provider what would prevent it from replacing the machines of these groups. */
 export async function observeObstacles(
   { link, target, facts }: ObservedCluster,
   groups: readonly WantedGroup[],
@@ -206,7 +215,7 @@ async function sessionOf(
     return session.isCurrent() ? { session } : { error: session.lastError() }
   } catch (error) {
     deps.log.warn({ ManagedCluster: cluster.metadata.name, err: error }, 'the API of the cluster cannot be reached')
-    // A parser's message may quote the kubeconfig, which must not reach a status.
+    // Only a KubeError's message is passed on. A parser's message may quote the kubeconfig, which must not appear in a status.
     return { error: isKubeError(error) ? error.message : "its kubeconfig is unusable; the operator's log says why" }
   }
 }
@@ -240,7 +249,8 @@ async function readScheduling(
     operation.spec.type !== 'Scale' &&
     !isRetirement(cluster) &&
     !isReplace({ operation, capabilities: capabilitiesOf(seen) })
-  // A lagging watch must not hide a volume from a termination. A restart loses no data, so it spares the API server the list.
+  // Before machines are terminated, volumes are listed afresh, because a lagging watch could hide a volume whose data
+  // would be lost. A restart loses no data, so it uses the cache.
   const fresh = freshVolumes ?? (freshControlPlane === true && lock !== undefined && !keepsMachines)
   const ownerKinds = [...(lock?.workloads ?? []), ...(cluster.status?.damage ?? [])].flatMap(({ owner }) => owner ?? [])
   return { ...(await session.scheduling({ fresh, isHeld: lock !== undefined, ownerKinds })), nodes }
@@ -254,7 +264,10 @@ async function readEtcd(
   return await link.etcd(target, () => isEtcdReady(session.client), freshWithinMs)
 }
 
-/** An API server without this check has no etcd to ask: then its own readiness counts. */
+/**
+ * Reports whether the API server considers its etcd ready. An API server without `/readyz/etcd` has no etcd, so its
+ * `/readyz` is used instead.
+ */
 async function isEtcdReady(client: KubeClient, path = '/readyz/etcd'): Promise<boolean> {
   try {
     await client.raw('GET', path)

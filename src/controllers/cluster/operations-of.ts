@@ -10,7 +10,7 @@ export function operationsOf(
   return caches.operations.byIndex(BY_CLUSTER, name).filter(({ metadata }) => metadata.namespace === namespace)
 }
 
-/** The queue key of the operation's cluster. */
+/** Returns the work queue key of the operation's ManagedCluster. */
 export const clusterKeys = ({ metadata, spec }: NodeOperation): string[] => [
   keyOf(metadata.namespace, spec.clusterRef.name),
 ]

@@ -1,6 +1,7 @@
 /**
- * The objects beside pods and nodes that decide where pods can run, and how many should. None of them is required for a session: a kind whose watch
- * is not open, for example under a role that may only list it, is listed on demand, and one that cannot be listed is named.
+ * Reads the objects other than pods and nodes that decide where pods can run and how many should run. None of these
+ * kinds is required. A kind that cannot be watched, for example because the role may only list it, is listed on demand.
+ * A kind that cannot be listed either is reported in `unreadable`.
  */
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'
@@ -43,7 +44,7 @@ import {
   trimWorkload,
 } from './trim.ts'
 
-/** How long a list stands in for a watch. */
+/** How long the list of a kind that is not watched is reused. */
 const MAX_AGE_MS = 15_000
 
 export type ListedFacts = Omit<SchedulingFacts, 'nodes' | 'pods' | 'budgets' | 'daemonSets'>
@@ -51,7 +52,7 @@ export type ListedFacts = Omit<SchedulingFacts, 'nodes' | 'pods' | 'budgets' | '
 interface Sources {
   readonly client: KubeClient
   readonly clock: Clock
-  /** Starts a cache. The function returns its objects, or undefined while it is not in sync. */
+  /** Starts an informer. Returns a function that gives the cached objects, or undefined while the cache is not in sync. */
   watch<T extends KubeObject>(
     type: ResourceType<T>,
     trim: (object: T) => T,
@@ -65,17 +66,20 @@ interface Reading<T> {
 }
 
 interface Need {
-  /** Asked only if the kind has to be listed. */
+  /** Reports whether the caller needs this kind. It is called only if the kind is not cached and would have to be listed. */
   readonly isNeeded?: () => boolean
   readonly fresh?: boolean
 }
 
 export interface SchedulingOptions {
-  /** Reads the volumes and their claims from the API server. */
+  /** Whether to read the volumes and their claims from the API server instead of the cache. */
   readonly fresh: boolean
-  /** An operation holds the cluster. Until a call says otherwise, pods that it may wait for trigger a reconcile. */
+  /**
+   * Whether an operation is running on the cluster. If so, changes to pods that it may wait for trigger a reconcile,
+   * until a later call passes false.
+   */
   readonly isHeld: boolean
-  /** The kinds of the owners that operations have recorded. They may have no pod at the moment. */
+  /** The kinds of the pod owners that operations have recorded. They are passed in because such an owner may have no pod at the moment. */
   readonly ownerKinds?: readonly OwnerKind[]
 }
 
@@ -125,7 +129,8 @@ export function createSchedulingReader(sources: Sources): SchedulingReader {
     }
   }
   const all: SchedulingReader['all'] = async (pods, { fresh, isHeld, ownerKinds = [] }) => {
-    // Only drains and their plans need admission rules and owners, and an older role would be refused them all day.
+    // Admission rules and pod owners are listed only for an operation or its preview. Otherwise, an older role without
+    // access to them would get Forbidden errors all day.
     const isNeeded = (): boolean => isHeld || fresh
     const [volumes, apps, quotas, accounts, ...hooks] = await Promise.all([
       read.volumes({ fresh }),
@@ -189,7 +194,10 @@ function problemOf(resource: string, error: unknown): Unreadable {
   return { resource, forbidden: error.code === 'Forbidden', message: truncate(error.message) }
 }
 
-/** Owners can be of any kind, so they are not watched. A short age, because a new generation clears what is owed. */
+/**
+ * How long a list of pod owners is reused. Owners can be of any kind, so they are listed, not watched. The time is
+ * short because an operation stops waiting for an owner's missing pods once that owner has a new generation.
+ */
 const MAX_OWNERS_AGE_MS = 5_000
 
 function createOwnersReader({ client, clock }: Sources) {

@@ -1,4 +1,4 @@
-/** The watch caches of one managed cluster, and which of their events are worth a reconcile. */
+/** Starts the informers of one managed cluster, and decides which of their events trigger a reconcile. */
 
 import { DAEMON_SETS, type DaemonSet } from '../../api/builtin/apps.ts'
 import { NODES, type Node } from '../../api/builtin/node.ts'
@@ -31,7 +31,10 @@ const POD_INDEXES: InformerOptions<TrimmedPod>['indexes'] = {
   [BY_CONTROLLER]: (pod) => [controllerKey(pod)],
 }
 
-/** All pods, for a planner, which then need not group them. */
+/**
+ * Returns all cached pods. It also hands the informer's index by controller to `podsByController`, so that the planner
+ * need not group the pods again.
+ */
 export function podsToPlanWith(cache: SessionCaches['pods']): readonly TrimmedPod[] {
   const pods = cache.snapshot()
   podsByController.supply(pods, cache.groups(BY_CONTROLLER))
@@ -40,25 +43,31 @@ export function podsToPlanWith(cache: SessionCaches['pods']): readonly TrimmedPo
 
 export interface SessionCaches extends Pick<FollowedClient, 'heardAt' | 'relist' | 'onLapse'> {
   readonly nodes: Informer<Node>
-  /** Indexed by `BY_NODE`. */
+  /** The pods, with the index `BY_NODE`. */
   readonly pods: Informer<TrimmedPod>
   readonly budgets: Informer<DisruptionBudget>
   readonly daemonSets: Informer<DaemonSet>
-  /** What decides where pods can run, except for the nodes. What cannot be read is named in the result. */
+  /**
+   * Returns the objects other than nodes that decide where pods can run. Kinds that cannot be read are listed in the
+   * result's `unreadable`.
+   */
   scheduling(options: SchedulingOptions): Promise<Omit<SchedulingFacts, 'nodes'>>
   readonly workloads: SchedulingReader['workloads']
-  /** The caches have synced and their watches are open. */
+  /** Reports whether the caches of nodes, pods, budgets and DaemonSets have synced and their watches are open. */
   isCurrent(): boolean
-  /** The last list or watch error of a cache that is not in sync, or that a long list is under way. */
+  /** Returns why the caches are not in sync: the last list or watch error, or a message that a paginated list is still running. */
   lastError(): string | undefined
 }
 
 interface CachesOptions {
   readonly followed: FollowedClient
-  /** Plurals of the kinds that are cached whole. */
+  /** The plural names of the kinds whose objects are cached with all of their fields. */
   readonly untrimmed: readonly string[]
   readonly size: CacheSize
-  /** Only nodes and the pods that providers read are cached, which is enough to bring nodes back. The rest is only measured. */
+  /**
+   * Whether the cluster is too large for the operator's memory. If so, only nodes and the pods that providers read are
+   * cached, which is enough to bring nodes back up. Other objects are measured and dropped.
+   */
   readonly isRefused: boolean
   readonly notify: () => void
   readonly clock: Clock
@@ -142,7 +151,10 @@ export function startSessionCaches(cachesOptions: CachesOptions): SessionCaches 
   }
 }
 
-/** Such a cache gives up once it is refused, and logs nothing: the reader lists the kind instead, and reports that error. */
+/**
+ * Starts the informers of the kinds that a session can do without. Such an informer stops silently on Forbidden or
+ * NotFound. The scheduling reader then lists the kind instead, and reports any error.
+ */
 function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
   const { followed, clock } = options
   const started: StartedCache[] = []
@@ -160,7 +172,10 @@ function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
   return { read, started }
 }
 
-/** A large cluster never stops changing. Heartbeats, and pods that no operation waits for, trigger no reconcile. */
+/**
+ * Calls `notify` for the events that need a reconcile. It ignores node heartbeats and pods that no operation waits for,
+ * because a large cluster never stops changing.
+ */
 function subscribe(
   { nodes, pods, budgets }: Pick<SessionCaches, 'nodes' | 'pods' | 'budgets'>,
   notify: () => void,
@@ -178,7 +193,10 @@ function subscribe(
   })
 }
 
-/** An operation waits for pods to get a node and to become Ready, and records when a Service loses one. */
+/**
+ * Reports whether a pod event matters to a running operation, which waits for pods to be scheduled and become Ready,
+ * and records when a Service loses a Ready pod.
+ */
 function isAwaited({ type, object, old = object }: Change<TrimmedPod>): boolean {
   if (!old.spec?.nodeName || isEndpoint(object) !== isEndpoint(old)) return true
   return isEndpoint(old) && (type === 'DELETED' || !sameStatus(object.metadata.labels, old.metadata.labels))

@@ -1,7 +1,7 @@
 /**
- * Connections to managed clusters, each with its watch caches. A session opens on first use and closes when the cluster is
- * deleted or its connection or kubeconfig changes. One whose watches stay down is reopened, and so is one that no longer fits
- * in memory, or fits again.
+ * Keeps a session for each managed cluster: a client and its informers. A session opens on first use, and closes when
+ * the cluster is deleted or its connection or kubeconfig changes. It is reopened if its watches stay down, if the
+ * cluster outgrows the operator's memory, or if the cluster fits again.
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -23,10 +23,13 @@ const FLUSH_MS = 1_000
 
 export interface ClusterSession extends SessionCaches {
   readonly client: KubeClient
-  /** Records Events in that cluster. */
+  /** Records Events in the managed cluster. */
   readonly recorder: EventRecorder
   readonly clientAt?: ClientAt | undefined
-  /** Set if the cluster does not fit in memory, and returns why. The caches then lack its pods and workloads. */
+  /**
+   * Present only if the cluster does not fit in the operator's memory, in which case the caches lack its pods and
+   * workloads. Returns a message that says how much memory it needs.
+   */
   readonly tooLarge?: (() => string) | undefined
 }
 
@@ -40,9 +43,12 @@ export interface ClosableClient extends KubeClient {
 }
 
 interface SessionsOptions {
-  /** @throws when the kubeconfig is missing or unusable. */
+  /**
+   * Creates a client for the cluster.
+   * @throws if the kubeconfig is missing or unusable
+   */
   readonly connect: (cluster: ManagedCluster) => Promise<ClosableClient>
-  /** The kubeconfig as the cache has it. It is only compared, to notice a change. */
+  /** Returns the cluster's kubeconfig from the cache. The value is used only to notice that the kubeconfig has changed. */
   readonly kubeconfigOf: (cluster: ManagedCluster) => string | undefined
   readonly recorderOf: (client: KubeClient) => EventRecorder
   readonly memory: MemoryBudget
@@ -51,13 +57,16 @@ interface SessionsOptions {
 }
 
 export interface Sessions {
-  /** Returns the cluster's session, and opens it if needed. @throws if the cluster cannot be reached at all */
+  /**
+   * Returns the cluster's session, and opens it if needed.
+   * @throws if no client can be created for the cluster
+   */
   of(cluster: ManagedCluster): Promise<ClusterSession>
   /** Calls the listener with a cluster's key whenever one of its nodes or pods has changed, or `notify` was called. */
   on(listener: (cluster: string) => void): () => void
-  /** Reports another change that concerns the cluster. */
+  /** Calls the listeners for a change that the informers do not see, such as a late answer from the provider. */
   notify(cluster: string): void
-  /** Keys of other open sessions that reach the same Kubernetes cluster. */
+  /** Returns the keys of other ManagedClusters whose open sessions reach the same Kubernetes cluster. */
   sameClusterAs(cluster: string): string[]
   forget(cluster: string): Promise<void>
   close(): Promise<void>
@@ -66,20 +75,20 @@ export interface Sessions {
 interface OpenSession {
   readonly connection: string
   readonly session: ClusterSession
-  /** When it was opened, or seen to be current; monotonic. */
+  /** The monotonic time at which the session was opened, or its caches were last seen to be in sync. */
   currentAt: number
   wasCurrent: boolean
-  /** The latest version that a caller has passed. */
+  /** The latest version of the ManagedCluster that a caller has passed. */
   cluster: ManagedCluster
   readonly lastPageAt: () => number
-  /** Whether the cluster has to be refused now. */
+  /** Reports whether the cluster is currently too large to be cached in full. */
   isTooLarge(): boolean
   close(): Promise<void>
 }
 
 /**
- * How long a session may be out of sync, and get no page, before it is reopened, in case its credentials were rotated. The first sync of a large
- * cluster gets longer.
+ * How long a session may be out of sync, without progress in a list, before it is reopened in case its credentials were
+ * rotated. The first sync gets longer, because a large cluster takes time to list.
  */
 const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
 
@@ -128,7 +137,10 @@ export function createSessions(options: SessionsOptions): Sessions {
 const fingerprint = ({ kubeconfigOf }: SessionsOptions, cluster: ManagedCluster): string =>
   JSON.stringify([cluster.metadata.uid, cluster.spec.connection, kubeconfigOf(cluster), untrimmedKinds(cluster)])
 
-/** Addresses and credentials of one cluster may differ; the UIDs of its Nodes do not. */
+/**
+ * Returns the keys of the other sessions that see the same Nodes. It compares the UIDs of a few Nodes, because one
+ * cluster can be reached with different addresses and credentials.
+ */
 function sharingNodes(held: ReadonlyMap<string, OpenSession>, key: string): string[] {
   const sample = held.get(key)?.session.nodes.list().slice(0, 3) ?? []
   const shares = ({ session }: OpenSession): boolean =>
@@ -147,7 +159,10 @@ function isUsable(held: OpenSession, now: number): boolean {
   )
 }
 
-/** Reading a large cluster is costly, so a refusal lasts at least this long. */
+/**
+ * The minimum time before a cluster that did not fit in memory is accepted again. Accepting it means listing all of its
+ * objects again, which is costly.
+ */
 const MIN_REFUSAL_MS = 60_000
 
 async function open(

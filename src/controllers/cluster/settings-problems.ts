@@ -1,9 +1,13 @@
-/** Problems that a cluster's provider finds in its group settings. */
+/** Asks a cluster's provider to validate the settings of the node groups. */
 import type { NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { ProviderProblems } from '../../core/nodes/provider-facts.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
 
-/** By group name. Groups without settings are skipped. @throws ProviderError */
+/**
+ * Returns the problems that the provider finds in each group's settings, by group name. Groups without settings are
+ * skipped.
+ * @throws ProviderError if the provider cannot answer
+ */
 export async function settingsProblems(
   provider: Provider | undefined,
   target: ClusterTarget,

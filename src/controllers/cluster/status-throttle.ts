@@ -9,7 +9,7 @@ export interface StatusThrottle {
 }
 
 export function createStatusThrottle(clock: Pick<Clock, 'monotonic'>, intervalMs: number): StatusThrottle {
-  /** When the status was last written, by key. Milliseconds of the monotonic clock. */
+  /** The monotonic time in milliseconds at which each object's status was last written, by the object's key. */
   const writtenAt = new Map<string, number>()
   return {
     waitMs: (key) => intervalMs - (clock.monotonic() - (writtenAt.get(key) ?? Number.NEGATIVE_INFINITY)),

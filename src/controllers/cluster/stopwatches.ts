@@ -4,7 +4,7 @@ import type { Clock } from '../../kube/clock.ts'
 interface TimedState<T> {
   readonly name: string
   readonly state: T
-  /** When the state began according to an object, in epoch milliseconds. Default: now. */
+  /** The time at which the state began according to an object's status, in epoch milliseconds. If undefined, the state begins now. */
   readonly since: number | undefined
 }
 
@@ -16,7 +16,10 @@ interface FinishedState<T> {
 }
 
 export interface Stopwatches<T> {
-  /** Records the current states of an owner and returns those that have ended. */
+  /**
+   * Records the current states of an owner, such as the step of each node in one operation. Returns the states that
+   * have ended since the last call, with their durations.
+   */
   update(owner: string, present: readonly TimedState<T>[]): readonly FinishedState<T>[]
   clear(): void
 }
@@ -26,7 +29,10 @@ const PRECISION_MS = 2_000
 
 export function createStopwatches<T>(clock: Pick<Clock, 'now' | 'monotonic'>): Stopwatches<T> {
   const owners = new Map<string, ReadonlyMap<string, { readonly state: T; readonly since: number }>>()
-  /** Converts a timestamp to the monotonic clock. The state may have begun under another leader. */
+  /**
+   * Converts the timestamp at which a state began to the monotonic clock. It may be well in the past if the state began
+   * under another leader.
+   */
   const begun = (since: number | undefined, now: number): number => {
     const ago = since === undefined ? 0 : clock.now() - since
     return ago < PRECISION_MS ? now : now - ago

@@ -19,7 +19,7 @@ import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
 
-/** `true` keeps a field whole. A list is trimmed item by item. */
+/** A tree of the fields to keep. `true` keeps a field with all of its content. An array is trimmed item by item. */
 interface Fields {
   readonly [field: string]: true | Fields
 }
@@ -72,7 +72,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     priority: true,
     preemptionPolicy: true,
     resourceClaims: {},
-    // For quotas and Pod Security.
+    // These fields are needed to evaluate ResourceQuotas and Pod Security admission.
     ...each(['serviceAccountName', 'activeDeadlineSeconds', 'securityContext', 'os']),
     ...each(['hostNetwork', 'hostPID', 'hostIPC', 'hostUsers']),
   },
@@ -84,13 +84,16 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
   },
 }
 
-/** A pod without a node also keeps why it waits. */
+/** The fields kept of an unscheduled pod. They include the condition messages, which say why it cannot be scheduled. */
 const PENDING_POD_FIELDS: typeof POD_FIELDS = {
   ...POD_FIELDS,
   status: { phase: true, nominatedNodeName: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 
-/** A start time differs in each pod and cannot be shared, so only daemons and pods that have restarted keep it. */
+/**
+ * The status fields kept of DaemonSet pods and of pods with a restarted container. Other pods drop the container start
+ * times, which differ in each pod and so keep pods from sharing one status object.
+ */
 const RESTARTED_STATUS_FIELDS: Fields = {
   ...POD_FIELDS.status,
   containerStatuses: {
@@ -101,7 +104,7 @@ const RESTARTED_STATUS_FIELDS: Fields = {
   },
 }
 
-/** A pod that is not Ready also keeps since when. */
+/** The condition fields kept of a pod that is not Ready. They include the time at which it stopped being Ready. */
 const UNREADY_CONDITIONS: Fields = { conditions: each(['type', 'status', 'reason', 'lastTransitionTime']) }
 
 const NODE_FIELDS: Fields = {
@@ -212,7 +215,7 @@ const workloadFields = (ofTemplate: Fields): Fields => ({
 
 const WORKLOAD_FIELDS = workloadFields({})
 
-/** Without a pod, only the template shows where a workload could run. */
+/** The fields kept of a workload that is scaled to zero. It has no pods, so only its template shows where it could run. */
 const IDLE_WORKLOAD_FIELDS = workloadFields({
   ...each(['nodeSelector', 'tolerations']),
   affinity: each(['nodeAffinity']),
@@ -227,7 +230,10 @@ export function trimWorkload<T>(workload: T): T {
 
 const MAX_SHARED = 20_000
 
-/** Replicas have equal labels, owners, tolerations and requests. Cached objects are frozen, so they can share one copy. */
+/**
+ * Returns a function that deduplicates equal values. Replicas have equal labels, owners, tolerations and requests, and
+ * can safely share one copy because cached objects are frozen.
+ */
 function createSharing(): Share {
   const shared = new LRUCache<string, object>({ max: MAX_SHARED })
   return (value) => {
@@ -239,7 +245,7 @@ function createSharing(): Share {
   }
 }
 
-/** Providers read these in full: see `ClusterApi`. */
+/** Reports whether a pod is Kobe's own or part of the control plane. Providers read these pods from the cache, so they are not trimmed. */
 export const isReadByProviders = ({ metadata: { labels = {} } }: TrimmedPod): boolean =>
   labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane'
 
@@ -270,7 +276,10 @@ function statusFieldsOf(pod: TrimmedPod): Fields {
   return isFinished(pod) || hasReadyCondition(pod) ? fields : { ...fields, ...UNREADY_CONDITIONS }
 }
 
-/** The spec without what nearly every pod has and nothing reads. Strings, and values that differ in each pod, cannot be shared. */
+/**
+ * Returns a pod's spec without the default values and the parts that Kobe never reads, such as token volumes. This
+ * saves memory, because strings and values that differ in each pod cannot be shared among pods.
+ */
 function withoutRoutine(pod: TrimmedPod): object {
   const { volumes, schedulerName, preemptionPolicy, affinity, nodeName, restartPolicy, serviceAccountName } =
     pod.spec ?? {}
@@ -288,6 +297,6 @@ function withoutRoutine(pod: TrimmedPod): object {
   }
 }
 
-/** A CEL health check may read any field of the kinds it names, so those are cached whole. */
+/** Returns the kinds that are cached with all of their fields, because a CEL health check names them and may read any field. */
 export const untrimmedKinds = ({ spec }: ManagedCluster): string[] =>
   ['nodes', 'pods'].filter((kind) => spec.healthChecks.some(({ cel }) => cel?.expression.includes(kind)))

@@ -16,7 +16,7 @@ export interface NodeChange {
   readonly spec?: object
 }
 
-/** The merge patch of an action. */
+/** Returns the labels, annotations and spec fields that an action writes to a Node, as the content of a merge patch. */
 export function changeOf(marks: Marks, action: NodeWrite, now: number): NodeChange {
   switch (action.kind) {
     case 'GuardNode':
@@ -59,11 +59,17 @@ function released(marks: Marks, action: Extract<NodeAction, { kind: 'ReleaseNode
   }
 }
 
-/** Admission policies answer with 422 by default, webhooks with 400, and either may choose 403. */
+/**
+ * Reports whether RBAC or admission has rejected a write. Admission policies answer with 422 by default and webhooks
+ * with 400, and either may choose 403.
+ */
 export const isRefusal = (error: unknown): error is KubeError =>
   isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest')
 
-/** On a conflict the next reconcile plans again. */
+/**
+ * Patches a Node and updates the cache. It throws a Conflict if the Node has changed since it was observed, and the
+ * next reconcile then plans again.
+ */
 export async function patchNode(
   { client, nodes }: Pick<ClusterSession, 'client'> & Partial<ClusterSession>,
   { node, uid, resourceVersion }: Pick<NodeWrite, 'node' | 'uid' | 'resourceVersion'>,

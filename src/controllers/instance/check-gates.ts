@@ -40,8 +40,9 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
 }
 
 /**
- * A member is prepared only from the template that it is stamped with. Otherwise it would hold objects of another template, or lack its
- * own, when that template is restored or falls back; and so would every member that is restored from its snapshot.
+ * Returns why a member cannot be set up from its pool's current template, or undefined if it can. A member is set up
+ * only from the template that matches its spec hash. Otherwise it would have the wrong objects when the pool returns to
+ * that template, and so would every member restored from its snapshot.
  */
 function whyOutdated({ deps, observed: { instance, pool, template } }: InstancePass): string | undefined {
   if (pool.state !== 'found' || template !== undefined) return undefined
@@ -54,7 +55,7 @@ export async function checkWorkloads(
   { deps, setup }: InstancePass,
   { target, backend }: ServedMember,
 ): Promise<WorkloadsEvidence> {
-  // Nothing can start in a member that only has an API.
+  // A backend without the DeploymentReady gate runs only an API server. No pod can start there, so there is nothing to wait for.
   if (!backend.capabilities(target.backend).gates.has('DeploymentReady'))
     return { result: { notStarted: [] }, at: deps.clock.now() }
   const result = await setup.workloads(target.uid, () => backend.kubeconfig(target))

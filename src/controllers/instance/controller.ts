@@ -19,7 +19,10 @@ import { createChartInstaller } from './setup/charts/installer.ts'
 import { createMemberSetup, type MemberSetup } from './setup/member-setup.ts'
 import { createSetupWarnings, type SetupWarnings } from './setup-warnings.ts'
 
-/** More than the number of stages that a member can pass without waiting. */
+/**
+ * The maximum number of plan-and-execute passes in one reconcile. It exceeds the number of stages that a member can go
+ * through without waiting.
+ */
 const MAX_PASSES = 12
 
 export function createInstanceController(deps: ControllerDeps): Controller {
@@ -74,7 +77,10 @@ async function reconcile(parts: InstanceParts, subject: ClusterInstance): Promis
   return { requeueAfterMs: 1_000 }
 }
 
-/** An instance is reconciled when it, its lease, its pool or, as its backend says, its cluster changes. */
+/**
+ * Subscribes to the events that reconcile an instance: changes to the instance, its lease or its pool, the deletion of
+ * a Secret that it owns, and notifications from its backend.
+ */
 function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
   const { caches, backends } = parts.deps
   return [
@@ -105,7 +111,10 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
   ]
 }
 
-/** The rest of a pool's status changes constantly and does not affect its members. */
+/**
+ * Returns the parts of a pool that affect its members, for comparison. The rest of a pool's status changes constantly
+ * and must not reconcile every member.
+ */
 const memberInputs = ({ metadata, status }: ClusterPool): string =>
   [
     metadata.generation,
@@ -115,7 +124,10 @@ const memberInputs = ({ metadata, status }: ClusterPool): string =>
     status?.excusedWorkloads,
   ].join()
 
-/** Whether a member made of host objects was just leased. Its backend must be called again to protect those objects. */
+/**
+ * Reports whether a member that consists of objects on the host cluster has just been leased. Its backend must then be
+ * called again to protect those objects.
+ */
 const needsProtection = ({ status }: ClusterInstance, old: ClusterInstance | undefined): boolean =>
   status?.creationManifest !== undefined && status.phase === InstancePhase.Leased && old?.status?.phase !== status.phase
 

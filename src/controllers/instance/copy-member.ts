@@ -1,4 +1,4 @@
-/** The calls to a backend that save, restore, fork and remove copies of a cluster. */
+/** Calls a backend to save, restore and remove snapshots, and to fork a cluster. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { CopyState, DestroyState } from '../../backends/backend.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -8,7 +8,10 @@ import type { InstancePass } from './observe.ts'
 
 export type CopyAction = Extract<InstanceAction, { kind: 'SaveSnapshot' | 'RestoreSnapshot' | 'ForkMember' }>
 
-/** An error becomes evidence, and the call is repeated until its time is up. */
+/**
+ * Asks the backend to save, restore or fork a member, and returns the progress. An error is returned as state Copying
+ * with its message, so the call is repeated until the copy times out.
+ */
 export async function copyMember(pass: InstancePass, member: ServedMember, action: CopyAction): Promise<CopyState> {
   const { type } = member.backend
   try {
@@ -38,7 +41,10 @@ function snapshotOf({ metadata: { namespace = '', name, uid }, status }: Cluster
   return status?.golden && { namespace, name, uid, settings: status.golden.settings }
 }
 
-/** The snapshot of a golden member goes after its cluster, so that no save can still be writing it. */
+/**
+ * Destroys a member's cluster, and then the snapshot that was saved from it, if any. In this order, no save can still
+ * be writing the snapshot.
+ */
 export async function destroyWithSnapshot(
   instance: ClusterInstance,
   { backend, target }: ServedMember,

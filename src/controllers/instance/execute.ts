@@ -1,6 +1,6 @@
 /**
- * Executes an instance plan: first the side effects, whose results become evidence, then one fenced status write. Returns whether there is
- * new evidence to plan from.
+ * Executes the plan for a ClusterInstance. It first runs the actions and keeps their results in memory as evidence for
+ * the next plan. It then writes the status once, unless the instance has changed since it was observed.
  */
 
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -33,7 +33,12 @@ import { memberOf, type ServedMember } from './member-target.ts'
 import type { InstancePass } from './observe.ts'
 import { publishedKubeconfig, publishKubeconfig } from './publish-kubeconfig.ts'
 
-/** `gone`: the object was deleted. `again`: plan at once, there is new evidence. `done`: wait for an event or the requeue. */
+/**
+ * What to do after a pass.
+ * - `gone`: nothing, because the instance was deleted.
+ * - `again`: plan again at once, because an action ran or the status changed.
+ * - `done`: wait for an event or the requeue.
+ */
 type PassResult = 'gone' | 'again' | 'done'
 
 export async function executeInstance(
@@ -45,8 +50,9 @@ export async function executeInstance(
     pass.memory.released = true
     return 'gone'
   }
-  // IMPORTANT: the write is fenced with the object that was planned from, not with a newer one. A lease may have taken the member
-  // while it was being probed, and this status would hand it out a second time.
+  // IMPORTANT: the write uses the resourceVersion of the instance that was planned from, never a newer one. A lease may
+  // have taken the member while it was being probed, and overwriting that with this status would hand the member out a
+  // second time.
   const {
     deps,
     observed: { instance },
@@ -104,7 +110,7 @@ async function deleteInstance(
 ): Promise<void> {
   const ref = refOf(observed.instance)
   const answer = await ignoreNotFound(deps.client.delete(CLUSTER_INSTANCES, ref, { uid, resourceVersion }))
-  // Its finalizer keeps the object, now with a deletionTimestamp.
+  // Kobe's finalizer keeps the instance after the delete call, so the cache is given the version with the deletionTimestamp.
   const held = isHeld(answer, uid) ? answer : await getIfPresent(deps.client, CLUSTER_INSTANCES, ref)
   if (held !== undefined) deps.caches.instances.record(held)
 }
@@ -120,7 +126,7 @@ function note(pass: InstancePass, evidence: Partial<InstanceMemory['evidence']>)
   pass.memory.evidence = { ...pass.memory.evidence, ...evidence }
 }
 
-/** A missing backend is reported as a failure of the member. */
+/** Returns the member and its backend, or a message that says which is missing. Callers report that message as a failure of the member. */
 function withBackend(pass: InstancePass): ServedMember | { readonly missing: string } {
   const member = memberOf(pass.deps, pass.observed.instance)
   if (member === undefined) return { missing: 'status.createdWith is missing' }
@@ -134,13 +140,17 @@ async function ensureMember(pass: InstancePass): Promise<void> {
   if ('missing' in member) return note(pass, { member: { state: 'Failed', message: member.missing, at } })
   const before = pass.memory.changes
   const state = await tryEnsure(pass, member)
-  // The member changed during the call, so the result may be stale and no further notification would follow.
+  // The backend reported a change during the call, so the result may be stale. It is dropped, because no further
+  // notification would correct it.
   if (pass.memory.changes !== before) return
   note(pass, { member: { ...state, at: pass.deps.clock.now() } })
   if (state.state === 'Running' && state.kubeconfigChanged) note(pass, { kubeconfigPublished: false })
 }
 
-/** A failure becomes evidence, so that it is shown on the instance and its pool instead of only in the log. */
+/**
+ * Calls the backend's `ensure`. An error is returned as a state with a message, so that it is shown on the instance and
+ * its pool instead of only in the log.
+ */
 async function tryEnsure({ deps, observed }: InstancePass, { backend, target }: ServedMember): Promise<MemberState> {
   const { instance } = observed
   const { addons, bootstraps } = installsOf(observed)
@@ -189,7 +199,7 @@ async function copy(pass: InstancePass, action: CopyAction): Promise<void> {
   const field = action.kind === 'ForkMember' ? 'fork' : 'copy'
   const last = pass.memory.evidence[field]
   const at = pass.deps.clock.now()
-  // Each step of a copy has its own message, and is a wait of its own.
+  // A new message means that the copy has reached its next step. `since` is then reset, so that the new step is polled quickly at first.
   const since = last?.message === state.message ? (last.since ?? at) : at
   note(pass, { [field]: { ...state, at, since } })
 }
@@ -216,7 +226,7 @@ async function probe(pass: InstancePass): Promise<void> {
 async function destroy(pass: InstancePass): Promise<void> {
   const member = memberOf(pass.deps, pass.observed.instance)
   const at = pass.deps.clock.now()
-  // The member was never stamped, so the backend has created nothing for it.
+  // No backend was ever recorded for this instance, so nothing was created that needs destroying.
   if (member === undefined) return note(pass, { destroy: { gone: true, remaining: [], at } })
   if (member.backend === undefined) {
     const error = `this operator has no backend ${member.target.backend.type}: it cannot destroy the cluster`
@@ -230,7 +240,7 @@ async function destroy(pass: InstancePass): Promise<void> {
   note(pass, { destroy: { ...state, at: pass.deps.clock.now() } })
 }
 
-/** A failed destroy becomes evidence: it is shown on the object and retried indefinitely. */
+/** Runs a destroy call and returns an error as a result, so that it is shown on the instance and the call is retried indefinitely. */
 async function tryDestroy(attempt: () => Promise<DestroyState>): Promise<Omit<DestroyEvidence, 'at'>> {
   try {
     return await attempt()
@@ -257,7 +267,10 @@ async function inspect(pass: InstancePass): Promise<void> {
   note(pass, { inspection: { subjects, requests: requestsOf(observed.instance), at: deps.clock.now() } })
 }
 
-/** The audit line comes first: a crash may repeat it, but cannot lose it. */
+/**
+ * Records the receipt that proves a member's cleanup, in the audit log and on the lease. The audit line is written
+ * first, so a crash may repeat it but cannot lose it.
+ */
 async function issueReceipt(
   { deps }: InstancePass,
   { receipt, lease }: Extract<InstanceAction, { kind: 'IssueReceipt' }>,

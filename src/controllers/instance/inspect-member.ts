@@ -1,4 +1,7 @@
-/** Inspects a member: the backend's parts, and the objects that the operator created for it. All reads are live. */
+/**
+ * Checks which parts of a member still exist: those of the backend, and the objects that the operator created for it.
+ * No read uses a cache.
+ */
 import { JOBS } from '../../api/builtin/batch.ts'
 import { SECRETS } from '../../api/builtin/core.ts'
 import { PODS } from '../../api/builtin/pod.ts'
@@ -17,7 +20,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { memberOf } from './member-target.ts'
 import { fitLabel } from './setup/bootstraps/run-job.ts'
 
-/** Never throws: a failure is a subject in state `unknown`. */
+/** Returns the state of each part of a member. It never throws: a part that cannot be looked up has the state `unknown`. */
 export async function inspectMember(
   deps: ControllerDeps,
   instance: ClusterInstance,
@@ -83,7 +86,10 @@ async function lookUp(client: KubeClient, subject: string, entry: ManifestEntry)
   }
 }
 
-/** The garbage collector would delete these only after the instance, which is too late for the proof. */
+/**
+ * Deletes the Secrets, Jobs and pods that the operator created for a member. The garbage collector would delete them
+ * only after the instance, which is too late for the receipt that proves they are gone.
+ */
 export async function deleteOperatorObjects(client: KubeClient, inspection: Inspection): Promise<void> {
   for (const { entry, state } of inspection) {
     if (entry?.subject !== undefined && state === 'present') await deleteExact(client, ...locate(entry), entry.uid)

@@ -1,17 +1,20 @@
-/** Backend results cached by instance UID, and rebuilt after a restart. */
+/** Keeps the results of backend calls in memory, by instance UID. After an operator restart, the calls are made again. */
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { CopyEvidence, Evidence } from '../../core/instance/observed.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface InstanceMemory {
   evidence: Evidence
-  /** How often the backend said that the member may have changed. */
+  /** The number of times that the backend has reported a possible change of the member. */
   changes: number
-  /** Kobe's finalizer was removed, so the object is about to leave the cache. */
+  /** Whether Kobe's finalizer was removed, in which case the instance is about to leave the cache. */
   released: boolean
-  /** UID of a lease that was read and found gone: it never comes back. */
+  /**
+   * The UID of the member's lease, once the API server has confirmed that it is deleted. It need not be read again,
+   * because a UID never returns.
+   */
   goneLease: string | undefined
-  /** Epoch milliseconds. */
+  /** The time at which this process first saw the instance, in epoch milliseconds. */
   readonly watchingSince: number
 }
 

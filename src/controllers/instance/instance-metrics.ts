@@ -1,4 +1,4 @@
-/** Counts the transitions of instances. Called after the status was written, so a lost write is not counted. */
+/** Counts the phase transitions of instances. It is called after the status write, so a transition whose write failed is not counted. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'

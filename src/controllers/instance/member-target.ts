@@ -1,4 +1,4 @@
-/** Identifies a member to its backend by the instance's creation settings, never the pool's current spec. */
+/** Describes a member to its backend. It uses the settings that the member was created with, never the pool's current spec. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend, MemberTarget } from '../../backends/backend.ts'
@@ -16,14 +16,20 @@ export interface Member {
   readonly backend: Backend | undefined
 }
 
-/** Returns undefined if the settings are not recorded yet, in which case nothing was created. */
+/**
+ * Returns the backend and cluster settings that a member was created with. Returns undefined if they are not recorded
+ * yet, in which case nothing was created.
+ */
 export function madeWith({ spec, status }: ClusterInstance): Pick<MemberTarget, 'backend' | 'cluster'> | undefined {
   const backend = status?.createdWith?.backend ?? spec.backend
   const cluster = status?.createdWith?.cluster ?? spec.cluster
   return backend === undefined || cluster === undefined ? undefined : { backend, cluster }
 }
 
-/** Returns undefined if no backend is recorded, in which case nothing was created. */
+/**
+ * Returns an instance's backend and the description of the member that backend calls take. Returns undefined if no
+ * backend is recorded, in which case nothing was created.
+ */
 export function memberOf(deps: ControllerDeps, instance: ClusterInstance): Member | undefined {
   const made = madeWith(instance)
   if (made === undefined) return undefined

@@ -105,7 +105,7 @@ async function namedLease(
   return { state: 'absent' }
 }
 
-/** An ended lease never becomes active again, so a cached end can be trusted. */
+/** Reports whether the lease with this UID has ended. A cached answer can be trusted, because an ended lease never becomes active again. */
 const isOver = ({ metadata, status }: ClusterLease, uid: string | undefined): boolean =>
   metadata.uid === uid && (status?.phase === LeasePhase.Released || status?.phase === LeasePhase.Expired)
 

@@ -1,4 +1,7 @@
-/** The Secret with the admin kubeconfig of a member. It never leaves the host: leases get a token of their own. */
+/**
+ * Writes a member's admin kubeconfig to a Secret on the host cluster. The kubeconfig is never handed to users: each
+ * lease gets its own token.
+ */
 
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
@@ -23,7 +26,8 @@ export async function publishKubeconfig(
     await client.create(SECRETS, secret)
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
-    // The Secret is outdated, from an earlier member of the same name, or from before a crash. The operator's role has no `update`.
+    // The existing Secret is outdated, belongs to an earlier member of the same name, or was written before a crash. It
+    // is patched, because the operator's role may not `update`.
     const present = await client.get(SECRETS, refOf(secret))
     const { uid, resourceVersion } = present.metadata
     const body = { ...secret, metadata: { ...secret.metadata, uid, resourceVersion } }

@@ -7,7 +7,10 @@ import type { ControllerDeps } from '../deps.ts'
 
 export type SetupWarnings = (observed: InstanceObserved, message: string) => void
 
-/** Every member repeats the same warnings, which must not use up the pool's Events and hide a failure. */
+/**
+ * The maximum number of different warnings that a pool gets for one template. Every member repeats the same warnings,
+ * and too many Events on the pool would hide a failure.
+ */
 const MAX_WARNINGS_PER_TEMPLATE = 10
 const MAX_TEMPLATES = 1_000
 

@@ -1,9 +1,10 @@
 /**
- * Assigns the free members of each pool to its queue, as kube-scheduler assigns nodes to pods. A pool is assigned in one synchronous
- * step, and each choice is then assumed: the member is offered to no other lease, and the lease counts against its quota. The lease
- * controller makes the fenced writes of all assumed leases concurrently.
+ * Assigns the free members of each pool to its queued leases, as kube-scheduler assigns nodes to pods. A pool is
+ * assigned in one synchronous step, and each choice is then assumed, that is, recorded in memory: the member is offered
+ * to no other lease, and the lease counts against its quota. The lease controller then stores the choices concurrently.
  *
- * An assumption is only a hint. The reservation of a member is a compare-and-swap, so losing or repeating one is safe.
+ * An assumption is only a hint. Reserving a member is a compare-and-swap on the API server, so losing or repeating an
+ * assumption is safe.
  */
 
 import { LRUCache } from 'lru-cache'
@@ -27,14 +28,17 @@ export const PENDING = 'pending'
 /** Index of the leases that count against a quota, by requester. */
 export const ACTIVE = 'active'
 
-/** CI systems can have a new identity for every run. A forgotten requester counts as never served. */
+/**
+ * The maximum number of requesters whose last assignment is remembered, since a CI system can have a new identity for
+ * every run. A forgotten requester counts as never served.
+ */
 const MAX_REQUESTERS = 10_000
 
 type Deps = Pick<ControllerDeps, 'caches' | 'clock' | 'crdGuard' | 'probes'>
 
 interface Assumption {
   readonly member: ClusterInstance
-  /** The choice is being written, so it cannot be withdrawn. */
+  /** Whether the choice of this member is being written to the API server. While it is, the choice cannot be withdrawn. */
   isWriting: boolean
 }
 
@@ -42,7 +46,7 @@ interface Assumption {
 interface Assignment {
   /** The leases that got no member. */
   readonly waiting: QueueView
-  /** When members that failed their probe may be offered again, in epoch milliseconds. */
+  /** The times at which members that failed their health probe may be offered again, in epoch milliseconds. */
   readonly retryAt: readonly number[]
 }
 
@@ -51,12 +55,12 @@ export class Binder {
   readonly lastServed = new LRUCache<string, number>({ maxSize: MAX_REQUESTERS, sizeCalculation: () => 1 })
   /** Called for each lease that is assigned a member. */
   onAssumed: (lease: ClusterLease) => void = () => undefined
-  /** Called for each lease that loses its assumed member. */
+  /** Called for each lease whose assigned member is withdrawn before it was bound. */
   onWithdrawn: (lease: ClusterLease) => void = () => undefined
   readonly #deps: Deps
-  /** By lease UID. */
+  /** The member that has been chosen for each lease but is not bound yet, by lease UID. */
   readonly #assumed = new Map<string, Assumption>()
-  /** By pool name. A pool without an entry is assigned again when it is next needed. */
+  /** The latest assignment of each pool, by pool name. A pool without an entry is assigned again when its queue is next needed. */
   readonly #assignments = new Map<string, Assignment>()
   readonly #free: FreeMembers
 
@@ -68,7 +72,10 @@ export class Binder {
     this.#free = new FreeMembers(instances)
   }
 
-  /** Returns the queue as a Pending lease sees it. Withdraws an assumption that no longer holds, and assigns the pool if needed. */
+  /**
+   * Returns a Pending lease's view of its pool's queue. It first withdraws the member chosen for the lease if that
+   * choice has become invalid, and assigns the pool's free members if needed.
+   */
   queueOf(lease: ClusterLease): QueueView {
     const { namespace, uid } = lease.metadata
     const { poolRef } = lease.spec
@@ -113,17 +120,17 @@ export class Binder {
     return assignment
   }
 
-  /** The pool is assigned again when it is next needed. */
+  /** Drops a pool's cached assignment, so that it is computed again when it is next needed. */
   invalidate(pool: string): void {
     this.#assignments.delete(pool)
   }
 
-  /** Returns the UID of the member that is assumed for the lease. */
+  /** Returns the UID of the member that has been chosen for the lease, if any. */
   assumedFor({ metadata }: ClusterLease): string | undefined {
     return this.#assumed.get(metadata.uid)?.member.metadata.uid
   }
 
-  /** Keeps the choice of a member while `write` stores it. */
+  /** Runs `write`, which stores the choice of a member for a lease, and keeps that choice from being withdrawn meanwhile. */
   async whileWriting<R>({ metadata }: ClusterLease, member: ClusterInstance, write: () => Promise<R>): Promise<R> {
     const assumption = { member, isWriting: true }
     this.#assumed.set(metadata.uid, assumption)
@@ -131,7 +138,7 @@ export class Binder {
       return await write()
     } finally {
       assumption.isWriting = false
-      // No event follows for a lease that was deleted while it was observed.
+      // If the lease was deleted during this reconcile, its DELETED event has already passed, and nothing else would remove this entry.
       if (this.#deps.caches.leases.isGone(metadata.uid)) this.#assumed.delete(metadata.uid)
     }
   }
@@ -145,7 +152,7 @@ export class Binder {
     const grant = this.#grantOf(lease)
     if (grant.kind !== 'granted') return grant.kind === 'refused' ? { refusal: grant.message } : {}
     const { policy, maxConcurrentLeases: cap } = grant
-    // The quota of an assumed lease was checked when it was assigned.
+    // The quota is not checked again for a lease that already has a member chosen, because it was checked at that choice.
     const held = isPending(lease) && !this.assumedFor(lease) ? this.#heldByOthers(lease, cap) : undefined
     return held === undefined ? { policy } : { policy, quota: { held, cap } }
   }
@@ -162,7 +169,7 @@ export class Binder {
     return true
   }
 
-  /** Returns false if the lease has an assumption that must be withdrawn. */
+  /** Reports whether the member chosen for a lease is still valid for it. Returns true if no member has been chosen. */
   #stillHolds(lease: ClusterLease): boolean {
     const { caches, clock, probes } = this.#deps
     const assumption = this.#assumed.get(lease.metadata.uid)
@@ -176,7 +183,10 @@ export class Binder {
     return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#grantOf(lease).kind !== 'refused'
   }
 
-  /** A write in flight for a member that is no longer free will fail, so its lease keeps its place in the queue. */
+  /**
+   * Reports whether a lease is trying to reserve a member that has been taken or deleted meanwhile. That write will
+   * fail, so the lease keeps its position in the queue.
+   */
   #isAboutToLose(lease: ClusterLease): boolean {
     const assumption = this.#assumed.get(lease.metadata.uid)
     if (assumption?.isWriting !== true || !isQueued(lease)) return false
@@ -189,7 +199,10 @@ export class Binder {
     return member?.metadata.uid === metadata.uid ? member : undefined
   }
 
-  /** Leaves out the members that a lease has chosen, has or had. It is lazy, because a queue needs only the first few. */
+  /**
+   * Yields the free members that no lease has chosen, holds or has held. It is a generator, because a queue usually
+   * needs only the first few.
+   */
   *#offered(free: readonly Candidate[], pending: readonly ClusterLease[]): Iterable<Candidate> {
     const assumed = pending.flatMap((lease) => this.assumedFor(lease) ?? [])
     const chosen = new Set([...chosenBy(pending), ...assumed])
@@ -200,20 +213,26 @@ export class Binder {
     return this.#deps.caches.leases.byIndex(BY_INSTANCE, instance.metadata.name).some((lease) => takenBy(lease) === uid)
   }
 
-  /** Whether the lease is bound, or its binding has begun. */
+  /** Reports whether a lease has left the queue: it is not Pending, or a member has been chosen or reserved for it. */
   #holdsMember(lease: ClusterLease): boolean {
     if (!isPending(lease) || lease.status?.binding !== undefined || this.assumedFor(lease)) return true
     return this.#deps.caches.instances.byIndex(BY_LEASE, lease.metadata.uid).some((one) => isReservedFor(one, lease))
   }
 
-  /** Returns undefined if all leases of the requester fit into its quota, as the HTTP API ensures. */
+  /**
+   * Returns how many members the requester's other leases hold. Returns undefined without counting if all of the
+   * requester's active leases fit in its quota, as they do when they come through the HTTP API.
+   */
   #heldByOthers(lease: ClusterLease, cap: number): number | undefined {
     const active = this.#deps.caches.leases.byIndex(ACTIVE, ownerOf(lease))
     if (active.length <= cap) return undefined
     return active.filter((other) => other.metadata.uid !== lease.metadata.uid && this.#holdsMember(other)).length
   }
 
-  /** Returns a function that tells how many more members a requester may hold. It counts once for each requester and quota. */
+  /**
+   * Returns a function that tells how many more members a lease's requester may hold, or undefined if no limit applies.
+   * The count is computed once for each requester and quota.
+   */
   #allowance(): (lease: ClusterLease) => number | undefined {
     const known = new Map<string, number | undefined>()
     return (lease) => {

@@ -21,7 +21,7 @@ export async function createConnectToken(deps: ControllerDeps, lease: ClusterLea
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
     const present = await client.get(SECRETS, tokenRef(lease))
-    // Keep a token that was created before a crash or a lost response.
+    // An existing token of this lease is kept. It was created before a crash, or by a request whose response was lost.
     caches.secrets.record(isTokenOf(present, lease) ? present : await replaceForeign(deps, present, lease))
   }
 }

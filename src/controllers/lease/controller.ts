@@ -21,7 +21,10 @@ import { observeLease } from './observe.ts'
 import { createQueueSources } from './queue-sources.ts'
 import { createQueueStatusThrottle, type QueueStatusThrottle } from './queue-status-throttle.ts'
 
-/** Bounds the immediate retries after lost races. */
+/**
+ * The maximum number of passes in one reconcile. A lease is planned again at once after it has made progress or lost a
+ * race with another writer.
+ */
 const MAX_PASSES = 20
 
 interface LeaseParts {
@@ -50,7 +53,7 @@ export function createLeaseController(deps: ControllerDeps): Controller {
     reconcile: (lease) => reconcile(parts, lease),
     forget: (key) => parts.notes.forget(key),
     sources(controller) {
-      // The API server may have been unreachable while there was no leader.
+      // The idle timers of all leases restart, because the API server may have been unreachable while there was no leader.
       deps.activity.interrupted()
       deps.activity.resumed()
       return [...createQueueSources(deps, parts, controller), ...sources(parts, controller)]
@@ -64,11 +67,11 @@ async function reconcile(parts: LeaseParts, { metadata }: ClusterLease): Promise
     const result = lease === undefined ? {} : await pass(parts, lease)
     if (result !== undefined) return result
   }
-  // Other writers keep winning, so wait for them and for the caches.
+  // Other writers keep changing these objects first. A short delay lets them finish and lets the caches catch up.
   return { requeueAfterMs: 50 }
 }
 
-/** Returns undefined if the lease must be planned again at once. */
+/** Observes, plans and executes once for a lease. Returns undefined if the lease must be planned again at once. */
 async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileResult | undefined> {
   const { deps, notes, throttle, overQuota } = parts
   const observed = await observeLease(deps, parts, cached)
@@ -76,7 +79,8 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
   const now = deps.clock.now()
   const plan = planLease(observed, now)
   if (quota !== undefined && quota.held >= quota.cap) overQuota.add(ownerOf(lease))
-  // After a suspension, a heartbeat races with this end, which is therefore reported only once it is stored.
+  // An idle timeout is reported only after it has been stored. When a suspended machine wakes up, a heartbeat can race
+  // with that write and keep the lease alive.
   const isIdle = plan.notes.some(({ reason }) => reason === Reason.IdleTimeout)
   if (!isIdle) notes.publish(lease, plan.notes)
   const result = await executeLease({ ...parts, observed, now, lease }, plan)
@@ -88,13 +92,16 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
   return {}
 }
 
-/** A lease that still has a finalizer stays, and is reconciled again. */
+/** Removes a deleted lease from the cache. A lease that still has a finalizer stays there and is reconciled again. */
 function recordIfGone(deps: ControllerDeps, lease: ClusterLease, plan: ReturnType<typeof planLease>): void {
   const removed = plan.actions.some(({ kind }) => kind === 'RemoveFinalizer') ? Finalizer.leaseCleanup : undefined
   if ((lease.metadata.finalizers ?? []).every((name) => name === removed)) deps.caches.leases.recordDeletion(lease)
 }
 
-/** A lease is also reconciled when its instance or its token changes. */
+/**
+ * Subscribes to the changes that reconcile a lease: its instance, its token Secret and the end of a diagnostics
+ * capture. Also records the metrics and audit lines of lease transitions.
+ */
 function sources({ deps, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
   const { caches, metrics, clock, log } = deps
   return [
@@ -109,14 +116,15 @@ function sources({ deps, captures, throttle }: LeaseParts, controller: Controlle
     }),
     caches.instances.on(({ object: { metadata, status } }) => {
       for (const lease of caches.leases.byIndex(BY_INSTANCE, metadata.name)) controller.enqueue(objectKey(lease))
-      // A lease names its member only after it has reserved it.
+      // A lease refers to its member only after it has reserved that member, so a Pending lease is found through the
+      // instance's `leaseRef`.
       const reserving = status?.leaseRef && caches.leases.get(metadata.namespace, status.leaseRef.name)
       if (reserving && isPending(reserving)) controller.enqueue(objectKey(reserving))
     }),
     caches.secrets.on(({ type, object: { metadata } }) => {
       const owner = metadata.ownerReferences?.find(({ kind }) => kind === CLUSTER_LEASES.kind)
       const lease = owner && caches.leases.get(metadata.namespace, owner.name)
-      // A new token needs work only if its lease has ended meanwhile.
+      // The creation of a token needs a reconcile only if its lease has ended meanwhile.
       if (lease && !(type === 'ADDED' && isActive(lease))) controller.enqueue(objectKey(lease))
     }),
   ]

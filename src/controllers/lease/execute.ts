@@ -39,11 +39,17 @@ interface LeasePass {
   readonly notes?: NotePublisher
   readonly observed: LeaseObserved
   readonly now: number
-  /** The newest version of the lease, which fences the next write. It starts as the observed one. */
+  /**
+   * The newest known version of the lease, whose resourceVersion is the precondition of the next write. It starts as
+   * the observed version.
+   */
   lease: ClusterLease
 }
 
-/** `lost` means that another writer was faster, and `again` that there is something new to plan from. */
+/**
+ * The result of one pass. `gone`: the lease was deleted. `lost`: another writer was faster. `again`: there is new state
+ * to plan from. `done`: wait for an event or the requeue.
+ */
 type LeasePassResult = 'gone' | 'lost' | 'again' | 'done'
 
 export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, LeaseStatus>): Promise<LeasePassResult> {
@@ -54,7 +60,8 @@ export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, Leas
   const planned = pass.lease
   const written = await writeLeaseStatus(pass, plan.status)
   if (written === undefined) return 'gone'
-  // The watch event of this write starts the first reconcile of the bound lease, and nothing is due before it.
+  // A newly bound lease is not planned again here. The watch event of this write triggers the next reconcile, and
+  // nothing is due before that.
   if (isPending(planned) && written.status?.phase === 'Bound') return 'done'
   return written === planned && plan.actions.length === 0 ? 'done' : 'again'
 }
@@ -81,7 +88,7 @@ function wrote(pass: LeasePass, lease: ClusterLease): void {
   pass.deps.caches.leases.record(lease)
 }
 
-/** Returns false if another writer was faster. */
+/** Executes one action. Returns false if it lost a race with another writer. */
 async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
   const { deps, observed } = pass
   switch (action.kind) {
@@ -144,7 +151,7 @@ async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'
     )
   } catch (error) {
     if (!isKubeError(error, 'Conflict')) throw error
-    // The cache may still show the member as free, and the next pass would choose it again.
+    // The member is read again, because the cache may still show it as free and the next pass would then choose it again.
     const current = await client.get(CLUSTER_INSTANCES, refOf(instance))
     caches.instances.record(current)
     if (!isFree(current) && !isReservedFor(current, lease)) pass.notes?.publish(lease, [bindLostNote(action.name)])
@@ -152,7 +159,10 @@ async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'
   }
 }
 
-/** Returns the member as it was planned from. Checks the assigned and the bound member first, to avoid scanning the pool. */
+/**
+ * Returns the version of the member that the plan was made from. It tries the assigned and the bound member first, to
+ * avoid scanning the pool.
+ */
 function chosenMember(
   observed: LeaseObserved,
   { uid, resourceVersion }: { readonly uid: string; readonly resourceVersion?: string },

@@ -1,4 +1,7 @@
-/** Lists the free members of a pool, best first. Sorting a large pool for every new lease would cost more than binding the lease. */
+/**
+ * Lists the free members of a pool in order of preference. The sorted list is cached, because sorting a large pool for
+ * every new lease would cost more than binding the lease.
+ */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { type Candidate, candidateInputs, compareCandidates, isFree, toCandidate } from '../../core/lease/candidates.ts'
@@ -8,7 +11,7 @@ import type { Informer } from '../../kube/cache/informer.ts'
 const FREE = 'free'
 
 interface Listing {
-  /** What the index returned. */
+  /** The pool's free instances in the order in which the informer's index returned them. */
   readonly indexed: readonly ClusterInstance[]
   readonly sorted: Candidate[]
 }
@@ -23,7 +26,7 @@ export class FreeMembers {
     instances.addIndex(FREE, (one) => (one.spec.poolRef !== undefined && isFree(one) ? [one.spec.poolRef.name] : []))
   }
 
-  /** The result is valid until the next call. */
+  /** Returns a pool's free members in order of preference. The next call may modify the returned array. */
   of(pool: ClusterPool): readonly Candidate[] {
     const indexed = this.#instances.byIndex(FREE, pool.metadata.name)
     const last = this.#listings.get(pool)
@@ -47,7 +50,10 @@ export class FreeMembers {
   }
 }
 
-/** Removes the members that have left the index. Returns undefined if one has joined it or changed. */
+/**
+ * Updates a sorted listing in place by removing the members that are not free any more. Returns undefined if a member
+ * has become free or has changed, in which case the list must be sorted again.
+ */
 function shrink({ indexed, sorted }: Listing, now: readonly ClusterInstance[]): Candidate[] | undefined {
   const left: ClusterInstance[] = []
   for (let at = 0; at < indexed.length; at += 1) {

@@ -1,6 +1,7 @@
 /**
  * Observes a lease without the controller's in-memory state, so that any replica can serve `explain` and `plan`. The
- * fairness order is derived from existing leases; running diagnostics captures are unknown.
+ * time at which each requester was last served is derived from existing leases. Running diagnostics captures are
+ * unknown.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ownerOf } from '../../core/access/owner.ts'
@@ -9,7 +10,7 @@ import { BY_POOL, type ControllerDeps } from '../deps.ts'
 import { Binder } from './binder.ts'
 import { observeLease } from './observe.ts'
 
-/** Returns undefined if the lease is not in the cache. It scans all leases and instances. */
+/** Returns the planner's input for a lease, or undefined if the lease is not in the cache. It scans the pool's leases and instances. */
 export async function inspectLease(
   deps: ControllerDeps,
   ref: { readonly namespace: string; readonly name: string },

@@ -10,16 +10,16 @@ import type { Clock } from '../../kube/clock.ts'
 export interface LeaseActivity {
   /** Records any new activity in `lease`, and returns the last one in epoch milliseconds. Returns undefined without an idle timeout. */
   heardAt(lease: ClusterLease): number | undefined
-  /** Activity may go unrecorded from now on. */
+  /** Records that lease activity may be missed from now on, for example because the API server is unreachable. */
   interrupted(): void
-  /** Activity can be recorded again. Has no effect unless `interrupted` was called. */
+  /** Restarts the idle timers of all leases after an interruption. It has no effect unless `interrupted` was called. */
   resumed(): void
 }
 
 interface ActivityRecord {
   /** The fields whose change counts as activity. */
   readonly fingerprint: string
-  /** Monotonic time, so that setting the clock forward does not make a lease idle. */
+  /** The time of the last activity. It is monotonic, so that setting the clock forward does not make a lease idle. */
   readonly at: number
 }
 

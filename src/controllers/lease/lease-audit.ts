@@ -1,4 +1,4 @@
-/** Audit lines for what happens to a lease, whether it was made through the HTTP API or with kubectl. */
+/** Writes the audit log lines of a lease, whether it was created through the HTTP API or with kubectl. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { TeardownReceipt } from '../../api/v1alpha1/lease-binding.ts'
@@ -10,7 +10,7 @@ import { audit } from '../../kube/audit.ts'
 import type { Log } from '../../kube/log.ts'
 import type { ControllerDeps } from '../deps.ts'
 
-/** `after` is undefined when the object is gone. */
+/** Writes an audit line if a lease has just been bound or has ended. `after` is undefined if the lease was deleted. */
 export function auditTransition(log: Log, before: ClusterLease, after: ClusterLease | undefined): void {
   const was = phaseOf(before)
   if (was !== LeasePhase.Pending && was !== LeasePhase.Bound) return
@@ -24,7 +24,7 @@ export function auditTransition(log: Log, before: ClusterLease, after: ClusterLe
   audit(log, 'lease.ended', { ...fields, reason })
 }
 
-/** Logs the whole receipt, because the stored one is deleted with its lease. */
+/** Writes a cleanup receipt to the audit log in full, because the stored receipt is deleted with its lease. */
 export function auditReceipt(log: Log, receipt: TeardownReceipt, lease: ClusterLease | undefined): void {
   const names = { lease: receipt.lease.name, pool: receipt.pool.name, cluster: receipt.instance.name }
   audit(log, `cleanup.${receiptState(receipt)}`, { ...(lease && leaseAuditFields(lease)), ...names, receipt })

@@ -10,7 +10,10 @@ const secondsSince = (text: string | undefined, now: number): number => {
   return then === undefined ? 0 : Math.max(0, (now - then) / 1000)
 }
 
-/** `after` is undefined when the object is gone. A lease that was still active then was deleted by hand. */
+/**
+ * Updates the metrics for a lease's change of phase. `after` is undefined if the lease was deleted, which counts as a
+ * release if it was still active.
+ */
 export function observeLeaseMetrics(
   metrics: OperatorMetrics,
   before: ClusterLease,

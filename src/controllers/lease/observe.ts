@@ -36,7 +36,7 @@ export async function observeLease(
   const lease = await rereadIfIdle(deps, cached)
   const bound = await boundOf(deps, lease)
   const inspection = wantsProof(lease) ? await inspectChosen(deps, lease, bound) : undefined
-  // No awaits below, so that the observation is consistent.
+  // There is no `await` below this line, so all cache reads see the same state.
   const { namespace, name } = lease.metadata
   const { poolRef } = lease.spec
   const pool = caches.pools.get(namespace, poolRef)
@@ -73,7 +73,10 @@ export async function observeLease(
   }
 }
 
-/** A replica may have stored a use that the cache does not show yet. The release is fenced with what is read here. */
+/**
+ * Reads a lease from the API server if it looks idle, because another replica may have stored activity that the cache
+ * does not show yet. The write that ends the lease uses the resourceVersion read here.
+ */
 async function rereadIfIdle(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease> {
   const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.activity.heardAt(lease) }))
   if (lease.status?.phase !== 'Bound' || idleAt === undefined || deps.clock.now() < idleAt) return lease
@@ -84,7 +87,7 @@ async function rereadIfIdle(deps: ControllerDeps, lease: ClusterLease): Promise<
     deps.caches.leases.record(read)
     return read
   } catch (error) {
-    // The API server is unreachable, so no use could be recorded either.
+    // If the API server is unreachable, no activity can be stored either, so this time must not count as idle.
     deps.activity.interrupted()
     throw error
   }
@@ -115,7 +118,10 @@ async function boundOf(deps: ControllerDeps, lease: ClusterLease): Promise<Bound
     : { state: 'absent' }
 }
 
-/** Finds the instance that names a lease without a binding: the lease has lost it, or has only reserved the instance so far. */
+/**
+ * Finds the instance that refers to a lease whose status has no binding. Either the lease has lost its binding, or it
+ * has only reserved the instance so far.
+ */
 async function boundByName(deps: ControllerDeps, lease: ClusterLease): Promise<BoundInstance> {
   const { metadata, status } = lease
   const naming = deps.caches.instances.byIndex(BY_LEASE, metadata.uid)
@@ -149,7 +155,7 @@ function observeBackend(
   lease: ClusterLease,
   pool: ClusterPool | undefined,
 ): Pick<LeaseObserved, 'servingBackend' | 'supportsVerifiedDestroy' | 'supportsFork'> {
-  // Reading a stored template takes time, and only these leases depend on the backend.
+  // Reading a stored template takes time, so it is done only for forks and VerifiedDestroy leases. No other lease depends on the backend.
   const isNeeded = pool !== undefined && (wantsProof(lease) || lease.spec.from !== undefined)
   const serving = isNeeded ? ((pool.status?.pause && refillTemplate(deps, pool)) ?? withPin(deps, pool).pool) : pool
   const backend = serving?.spec.backend

@@ -1,4 +1,7 @@
-/** The health check just before a member is handed out. It is hedged: a member that hangs must not delay a lease while others are free. */
+/**
+ * Probes a member's health just before it is handed to a lease. If the probe is slow, other free members are probed in
+ * parallel, so that one hanging member does not delay the lease.
+ */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { accepts, candidatesOf } from '../../core/lease/candidates.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
@@ -7,7 +10,10 @@ import { memberOf } from '../instance/member-target.ts'
 import type { Binder } from './binder.ts'
 
 const HEDGE_AFTER_MS = 250
-/** Bounds the extra load when the probes are slow because the host is. */
+/**
+ * The maximum number of other members that are probed. It limits the extra load when all probes are slow because the
+ * host is overloaded.
+ */
 const MAX_HEDGES = 4
 
 interface ProbeContext {
@@ -16,7 +22,10 @@ interface ProbeContext {
   readonly observed: LeaseObserved
 }
 
-/** Resolves when one member has passed, or when the first choice has failed. The results are left in `deps.probes`. */
+/**
+ * Probes the chosen member, and others if it is slow. Resolves when any member has passed, or the chosen one has
+ * failed. The results are stored in `deps.probes`.
+ */
 export async function probeCandidates(context: ProbeContext, first: ClusterInstance): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const pending = new Set<ClusterInstance>()
@@ -27,7 +36,7 @@ export async function probeCandidates(context: ProbeContext, first: ClusterInsta
     pending.add(instance)
     cancelHedge = context.deps.clock.setTimer(HEDGE_AFTER_MS, () => start(others.next().value))
     isHealthy(context.deps, instance).then((healthy) => {
-      // Slower members count as unhealthy until they respond.
+      // Members whose probe started earlier and is still running count as unhealthy until they respond.
       if (healthy && pending.has(instance)) passOverUpTo(instance)
       pending.delete(instance)
       record(context, instance, healthy)

@@ -12,22 +12,25 @@ import { objectKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { ACTIVE, type Binder, PENDING } from './binder.ts'
 
-/** The interval at which queued leases get their position and reason. It grows with the queue, to bound the cost. */
+/**
+ * The delay before the position and wait reason of queued leases are refreshed. It grows with the length of the queue,
+ * to limit the cost.
+ */
 const REFRESH_MS = { least: 100, perLease: 5, most: 5_000 }
 
 interface QueueState {
   readonly binder: Binder
-  /** Requesters with a lease that waits because of their quota, which counts over all pools. */
+  /** The requesters that have a lease waiting because of their quota. A quota counts leases across all pools. */
   readonly overQuota: Set<string>
 }
 
-/** Returns the functions that unsubscribe. */
+/** Subscribes to the changes that affect lease queues. Returns the functions that unsubscribe. */
 export function createQueueSources(
   { caches, clock }: Pick<ControllerDeps, 'caches' | 'clock'>,
   { binder, overQuota }: QueueState,
   controller: Controller,
 ): (() => void)[] {
-  /** Namespaces by pool name. */
+  /** The pools whose free members are about to be assigned, as a map from pool name to namespace. */
   const toAssign = new Map<string, string | undefined>()
   const refreshes = new Map<string, () => void>()
   let immediate: NodeJS.Immediate | undefined
@@ -64,10 +67,13 @@ export function createQueueSources(
     else if (old === undefined) binder.invalidate(object.spec.poolRef)
     else if (phaseOf(old) !== phaseOf(object) || isQueued(old) !== isQueued(object)) moved(object)
   }
-  // A lease that got its member changes no assignment, only the reason why the others wait.
+  // When a lease becomes Bound, no member is freed. The other leases then only need their position and wait reason refreshed.
   const moved = (lease: ClusterLease): void =>
     phaseOf(lease) === 'Bound' ? refreshLater(lease.spec.poolRef) : freed(lease)
-  /** The lease has left the queue or ended. The member that it had chosen and its share of the quota may be free. */
+  /**
+   * Assigns members again after a lease has left the queue or ended, because its chosen member and its share of the
+   * requester's quota may now be free.
+   */
   const freed = (lease: ClusterLease): void => {
     wakePoolOf(lease)
     if (overQuota.delete(ownerOf(lease)))
@@ -99,7 +105,7 @@ export function createQueueSources(
   ]
 }
 
-/** Returns what the queue depends on. The counts of a pool are left out, because they change all the time. */
+/** Returns the parts of a pool that affect its queue, for comparison. The member counts are left out, because they change all the time. */
 function queueInputs(pool: ClusterPool): string {
   const { phase, creating = 0, observedGeneration, nextAttemptAt, conditions } = pool.status ?? {}
   const findings = [ConditionType.CapacityBlocked, ConditionType.Stalled]

@@ -38,7 +38,10 @@ export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): Queu
 const pauseOf = (position: number): number =>
   position <= FIRST ? 0 : Math.min(MAX_DELAY_MS, (position - FIRST) * PER_PLACE_MS)
 
-/** Whether the lease stays queued, with another reason or a better position. A worse position is written at once. */
+/**
+ * Reports whether a lease stays queued at the same or a better position. Only such updates are throttled; a worse
+ * position is written at once.
+ */
 function isMinorUpdate(lease: ClusterLease, planned: LeaseStatus): boolean {
   const waits = isQueued(lease) && planned.phase === 'Pending' && planned.binding === undefined
   return waits && planned.queuePosition <= (lease.status?.queuePosition ?? 0)

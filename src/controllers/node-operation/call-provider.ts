@@ -1,4 +1,4 @@
-/** The provider call behind each action. */
+/** Calls the provider method that carries out an action. */
 
 import { assertNever } from '../../base/assert-never.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

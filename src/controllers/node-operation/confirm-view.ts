@@ -1,4 +1,7 @@
-/** A connection can die without an error, and its watch then looks like that of a quiet cluster. */
+/**
+ * Confirms that cached pods are current before an operation relies on them. A connection can die without an error, and
+ * its watch then looks like that of a quiet cluster.
+ */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { PODS } from '../../api/builtin/pod.ts'
@@ -11,12 +14,16 @@ import type { ClusterSession } from '../cluster/sessions.ts'
 const MAX_AGE_MS = 10_000
 const PARALLEL_READS = 10
 
-/** A read can overtake the event of the same change by about this much. */
+/**
+ * How long to wait for the watch event of a change that a direct read has already shown, before concluding that the
+ * watch has missed it.
+ */
 const EVENT_LAG_MS = 500
 
 /**
- * Returns whether the cached state of the pods is recent. They are read only if the watch has delivered nothing lately. If it turns out
- * to have missed a change, all caches list anew. @throws KubeError
+ * Reports whether the cached state of the given pods is current. The pods are read from the API server only if the pod
+ * watch has delivered nothing lately. If the watch turns out to have missed a change, all informers list again.
+ * @throws KubeError if a pod cannot be read
  */
 export async function confirmView(
   session: ClusterSession,

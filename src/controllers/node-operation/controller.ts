@@ -1,4 +1,4 @@
-/** The NodeOperation controller: what triggers a reconcile, and the reconcile itself. */
+/** The NodeOperation controller: its event sources and its reconcile function. */
 
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
@@ -32,15 +32,15 @@ import { type OperationView, observeOperation, type RunMemory } from './observe.
 import { PodWatch } from './pod-watch.ts'
 import { createPreviews } from './preview.ts'
 
-/** Debounces bursts of node and pod events. */
+/** The delay between a node or pod event and the reconcile, so that a burst of events causes only one. */
 const DEBOUNCE_MS = 50
 
-/** Minimum interval between status writes within a phase, which keeps writes per node low. */
+/** The minimum interval between an operation's status writes within one phase. It limits the number of writes for each node. */
 const STATUS_INTERVAL_MS = 2_000
 
 export function createOperationController(deps: ControllerDeps, statusIntervalMs = STATUS_INTERVAL_MS): Controller {
   const memories = new Map<string, RunMemory>()
-  // The release of the cluster follows the operation's end, and has to know which writes to give up.
+  // Refused Node writes are remembered beyond the operation's end, because the cleanup that follows must know which writes to give up on.
   const refusals = new Map<string, NodeRefusals>()
   const previews = createPreviews(deps)
   const notes = createNotePublisher(deps.recorder, deps.log)
@@ -102,23 +102,32 @@ const createMemory = (deps: ControllerDeps, refusals = new NodeRefusals(deps)): 
   refusals,
 })
 
-/** A pass takes roughly a millisecond for this many pods. */
+/** The approximate number of pods that a reconcile processes in one millisecond. */
 const PODS_PER_MS = 300
 
-/** In a large cluster some pod always changes, so passes would follow each other without leaving any time to leases. */
+/**
+ * Pauses after a reconcile of a large cluster, for about as long as the reconcile took. Some pod is always changing
+ * there, so reconciles would otherwise run back to back and starve the lease controller.
+ */
 async function rest({ clock }: ControllerDeps, { observed }: OperationView, signal: AbortSignal): Promise<void> {
   const ms = (observed.scheduling?.pods.length ?? 0) / PODS_PER_MS
   if (ms > DEBOUNCE_MS) await clock.after(ms, signal)
 }
 
-/** The next leader could not work out the gaps again. */
+/**
+ * Returns the parts of an operation's status whose changes are written without delay. They include the gaps (times when
+ * a workload had no Ready pod), which a new leader could not reconstruct.
+ */
 const urgentPart = ({ phase, gaps }: NodeOperationStatus = {}): object => ({
   phase,
   gaps: gaps?.items,
   forecast: gaps?.forecast,
 })
 
-/** Returns the time until the write is due, if it was postponed. */
+/**
+ * Writes the planned status, but postpones a write that is not urgent if the last one was recent. Returns the time
+ * until a postponed write is due.
+ */
 async function writeStatusThrottled(
   { client, caches }: ControllerDeps,
   throttle: StatusThrottle,
@@ -151,14 +160,17 @@ async function withoutCluster(deps: ControllerDeps, operation: NodeOperation): P
   return {}
 }
 
-/** An operation is reconciled when it, its cluster, a node, or a pod on a cordoned node changes. */
+/**
+ * Subscribes to the changes that reconcile an open operation: its ManagedCluster, any trigger ConfigMap, and the events
+ * of the cluster's session, such as changes to nodes and relevant pods.
+ */
 function sources(deps: ControllerDeps, controller: Controller): (() => void)[] {
   const { clusters, operations, triggers } = deps.caches
   const openOf = (cluster: Parameters<typeof operationsOf>[1]): string[] =>
     operationsOf(deps, cluster).filter(isOpen).map(objectKey)
   return [
     enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata)),
-    // An edit may move a freeze from one cluster to another.
+    // A change to a trigger reconciles the operations of all clusters, because an edit may move a freeze from one cluster to another.
     enqueueOnChange(triggers, controller, () => operations.list().filter(isOpen).map(objectKey)),
     deps.sessions.on((cluster) => {
       for (const key of openOf(splitKey(cluster))) controller.enqueueAfter(key, DEBOUNCE_MS)
@@ -166,6 +178,6 @@ function sources(deps: ControllerDeps, controller: Controller): (() => void)[] {
   ]
 }
 
-/** An operation that has ended stays open until its finalizer is removed. */
+/** Reports whether an operation still needs reconciling: it has not ended, or it still has a finalizer. */
 const isOpen = (operation: NodeOperation): boolean =>
   !hasEnded(operation) || (operation.metadata.finalizers ?? []).length > 0

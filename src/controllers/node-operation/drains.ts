@@ -1,6 +1,7 @@
 /**
- * The drains of one operation. Pods and budgets come from the watch caches; the pods of a node are listed only right before it goes
- * down. An operator that takes over starts with no memory of past evictions, and with the same deadlines.
+ * Runs the drains of one operation. Pods and budgets come from the informer caches, and a node's pods are listed from
+ * the API server only right before it goes down. A new leader keeps the same deadlines, but has no memory of earlier
+ * evictions.
  */
 
 import { hasProgressed } from '../../core/drain/memory.ts'
@@ -28,7 +29,10 @@ type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
 
 interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'> {
   readonly overrides: DrainNode['overrides']
-  /** An operator that takes over cannot know of earlier progress, and counts its own start. */
+  /**
+   * The time at which the drain last made progress. A new leader cannot know of earlier progress, so it starts with the
+   * time at which it took over the drain.
+   */
   readonly progressAt: number
 }
 
@@ -39,9 +43,9 @@ interface DrainContext extends NodesObserved {
 export class Drains {
   readonly #deps: ControllerDeps
   readonly #drains = new Map<string, NodeDrain>()
-  /** From the last observation. */
+  /** The drain plan of each node as of the last call of `observe`, by node name. */
   readonly #plans = new Map<string, DrainPlan>()
-  /** By UID: when the eviction of a pod outside the batch may be tried again, on the monotonic clock. */
+  /** The monotonic time at which the eviction of a pod outside the batch may be tried again, by pod UID. */
   readonly #retries = new Map<string, number>()
   #volumes = new AttachedVolumes()
   #volumesReadAt = 0
@@ -50,18 +54,18 @@ export class Drains {
     this.#deps = deps
   }
 
-  /** Time until a pass over this drain has something to send. */
+  /** Returns the time until this node's drain has another request to send. */
   waitMs(node: string): number | undefined {
     const plan = this.#plans.get(node)
     return plan?.actions.length === 0 ? plan.requeueAfterMs : 0
   }
 
-  /** Time until this pod's eviction may be sent. */
+  /** Returns the time until this pod's eviction may be sent. */
   evictionWaitMs({ uid }: PodRef): number {
     return Math.max(0, (this.#retries.get(uid) ?? 0) - this.#deps.clock.monotonic())
   }
 
-  /** Evicts one pod outside of a drain. After a refusal, the planner asks again for as long as it wants to. */
+  /** Evicts one pod outside of a drain. A refused eviction is not retried here; the planner requests it again if it is still needed. */
   async evict({ cluster, session }: DrainContext, pod: PodRef): Promise<void> {
     const { clock, meter, log } = this.#deps
     this.#retries.set(pod.uid, clock.monotonic() + drainPolicyOf(cluster).retryIntervalMs)
@@ -70,7 +74,11 @@ export class Drains {
     log.info({ Pod: `${pod.namespace}/${pod.name}`, answer, message }, 'asked to evict a pod from a suspect node')
   }
 
-  /** Returns whether the view is recent enough for these drains, and for the proof of the change. @throws KubeError */
+  /**
+   * Reports whether the cache is current for the pods that must stay Ready during these drains, and for the pods that
+   * test a changed node.
+   * @throws KubeError if a pod cannot be read
+   */
   confirm(context: DrainContext, drains: readonly DrainObserved[] = []): Promise<boolean> {
     const { clock } = this.#deps
     return confirmView(context.session, clock, () => {
@@ -86,7 +94,10 @@ export class Drains {
     if (this.#drains.size === 0) this.#volumes = new AttachedVolumes()
   }
 
-  /** The members with the state of their drains. Pods and volumes of the nodes in `fresh` are read from the API server. */
+  /**
+   * Returns the cluster's nodes, each with its drain plan if it is being drained. The pods and volumes of the nodes in
+   * `fresh` are read from the API server.
+   */
   async observe(context: DrainContext, fresh: ReadonlySet<string>): Promise<readonly ClusterNode[]> {
     const batch = batchNodes(context)
     for (const node of this.#drains.keys()) if (!batch.has(node)) this.forget(node)
@@ -107,7 +118,7 @@ export class Drains {
     })
   }
 
-  /** One pass over each of these drains. */
+  /** Starts the drains that are new, and runs one pass of each of the given drains. */
   async run(context: DrainContext, actions: readonly DrainNode[]): Promise<void> {
     const starting = actions.filter(({ node }) => !this.#drains.has(node))
     if (starting.length > 0) await this.#readVolumes(context)
@@ -170,7 +181,10 @@ export class Drains {
     })
   }
 
-  /** Volumes are not watched: they are polled only while a drain waits for one to detach. */
+  /**
+   * Reports whether it is time to list the VolumeAttachments again. They are not watched, and are polled only while a
+   * drain waits for a volume to detach.
+   */
   #awaitsDetach({ cluster }: DrainContext): boolean {
     if (this.#deps.clock.monotonic() - this.#volumesReadAt < drainPolicyOf(cluster).retryIntervalMs) return false
     return [...this.#plans.values()].some(({ blockers }) => blockers.some(({ cause }) => cause === 'VolumeAttached'))

@@ -1,6 +1,7 @@
 /**
- * Executes a plan. Every action but the finalizers is guarded: what it depends on (`freshness.ts`) is read again, the planner runs
- * again, and only actions that are in both plans are executed.
+ * Executes the plan for a NodeOperation. Every action except a finalizer change is guarded against stale caches: the
+ * data that it depends on is read again, the planner runs again, and only actions that are in both plans are executed.
+ * `freshnessFor` says which data each action needs.
  */
 
 import { NODES } from '../../api/builtin/node.ts'
@@ -48,17 +49,23 @@ interface Executor extends RunMemory {
 export interface Execution {
   /** The last plan that was made: its status is the one to write. */
   readonly plan: NodeOperationPlan
-  /** The version that this plan was made from, or the result of adding the finalizer to it. It fences the status write. */
+  /**
+   * The version of the operation that the plan was made from, or the result of adding the finalizer to it. Its
+   * resourceVersion is the precondition of the status write.
+   */
   readonly operation: NodeOperation
-  /** When there will be more to execute; undefined if only the plan knows. */
+  /** The time until there is more to execute. If undefined, only the plan's own requeue time applies. */
   readonly nextInMs: number | undefined
 }
 
 export const AT_ONCE_MS = 10
-/** After the fresh plan differed from the cached one: the caches need a moment to catch up. */
+/** The delay after a plan from fresh reads has confirmed none of the actions planned from the caches. It lets the caches catch up. */
 const CATCH_UP_MS = 500
 
-/** Undefined if the pass has to start again, as when the operation or its cluster is gone. */
+/**
+ * Executes the actions of a plan that are due. Returns undefined if the reconcile has to start again, for example
+ * because the operation or its cluster is gone.
+ */
 export async function executeOperation(
   executor: Executor,
   view: OperationView,
@@ -73,11 +80,11 @@ export async function executeOperation(
   return { plan, operation, nextInMs: earliest(...plan.actions.map((action) => waitMs(executor, view, action))) }
 }
 
-/** An ended status is final, so it is guarded like an action. */
+/** Reports whether the plan ends the operation. An end cannot be undone, so it is confirmed with fresh reads like an action. */
 const isEnding = ({ observed: { operation } }: OperationView, { status }: NodeOperationPlan): boolean =>
   !hasEnded(operation) && hasEnded({ ...operation, status })
 
-/** An action that is backing off costs no reads. */
+/** Returns how long an action must still back off. An action that has to wait is skipped before any fresh read is made for it. */
 function waitMs(
   { drains, refusals }: Executor,
   { link, observed }: OperationView,
@@ -112,7 +119,10 @@ function nameOf(action: NodeAction): string {
   return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
 }
 
-/** The stops of one plan count against the budget together, so one fresh read covers them all. */
+/**
+ * Reads the state afresh, plans again, and executes those due actions that the new plan confirms. One read covers all
+ * nodes that the plan stops, because the planner counts them together against the limit of unavailable nodes.
+ */
 async function guarded(
   executor: Executor,
   subject: OperationSubject,
@@ -133,7 +143,7 @@ async function guarded(
     (action) => planned.has(nameOf(action)) && freshnessFor(action, cluster) <= reread.freshness,
   )
   if (view.session && !(await executor.drains.confirm({ ...view.observed, session: view.session }))) return undefined
-  // The reads may have outlasted the leadership, and provider calls carry no fence.
+  // This replica may have lost the leadership during the reads, and provider calls have no precondition that would reject a former leader.
   executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
   return { plan, operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
@@ -149,14 +159,15 @@ const withPlan = ({ deps }: Executor, view: OperationView): PlannedView => ({
   plan: planNodeOperation(view.observed, deps.clock.now()),
 })
 
-/** Up to this size, another list is a single request. */
+/** The number of nodes that fit in one page of a list. Up to this size, listing the nodes again is cheap enough not to avoid. */
 const MANY_NODES = 500
-/** A read of the nodes may wait this long for one write to the host. */
+/** How long the ManagedCluster's status write may take before the node list that was read ahead of it is too old to use. */
 const BOOKKEEPING_MS = 500
 
 /**
- * Evicted pods often recover while a large cluster's nodes are listed, and the planner stores that first. Unless that write is slow, the
- * same list serves for the stop that follows it.
+ * If the fresh plan only records progress in the cluster's status, writes that status and plans again from the same
+ * node list. This is common in a large cluster, where evicted pods recover while the nodes are listed, and it saves a
+ * second list before a node is stopped. Returns undefined if the write was too slow for the list to be trusted.
  */
 async function afterBookkeeping(executor: Executor, { view, plan }: PlannedView): Promise<PlannedView | undefined> {
   const { deps, signal } = executor
@@ -185,7 +196,7 @@ function rereadFor(actions: readonly NodeAction[], { cluster, operation }: Opera
   }
 }
 
-/** Nodes do not wait for each other. The first error is thrown after all actions have finished. */
+/** Executes actions concurrently, so that nodes do not wait for each other. The first error is thrown after all actions have finished. */
 async function actAll(executor: Executor, view: OperationView, actions: readonly NodeAction[]): Promise<void> {
   const toDrain = actions.filter((action) => action.kind === 'DrainNode')
   const settled = await Promise.allSettled([
@@ -213,7 +224,8 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
     case 'LabelNode':
     case 'CarryOver':
     case 'SuspectNode':
-      // If someone uncordoned the node during the drain, pods that arrived since then must not count as having returned.
+      // Cordoning restarts the node's drain. If someone uncordoned the node meanwhile, pods that arrived since must not
+      // be mistaken for evicted pods that came back.
       if (action.kind === 'CordonNode') executor.drains.forget(action.node)
       return await writeNode(
         executor,
@@ -251,12 +263,13 @@ const writeNode = (
 ): Promise<void> => refusals.send(action, () => patchNode(sessionOf(view), action, change))
 
 async function setCluster({ deps }: Executor, { observed }: OperationView, action: Of<'SetCluster'>): Promise<void> {
-  // IMPORTANT: the finalizer is added before the claim, so that deleting the cluster always releases the nodes that were taken.
+  // IMPORTANT: the cluster gets its finalizer before an operation is recorded in its status, so that deleting the
+  // cluster always cleans up the nodes that the operation has changed.
   const cluster = action.status.operation === undefined ? observed.cluster : await holdCluster(deps, observed.cluster)
   await patchStatus(deps.client, deps.caches.clusters, cluster, action.status)
 }
 
-/** Also deletes its ended operations, except the Destroy, which stays as a record. */
+/** Deletes the ManagedCluster and its ended operations. The Destroy operation stays as a record. */
 async function deleteCluster(
   deps: ControllerDeps,
   { observed }: OperationView,
@@ -270,7 +283,7 @@ async function deleteCluster(
 }
 
 async function deleteNode(view: OperationView, { node, uid, resourceVersion }: Of<'DeleteNode'>): Promise<void> {
-  // A cloud controller manager also deletes the Nodes of terminated machines.
+  // The Node may already be gone, because a cloud controller manager also deletes the Nodes of terminated machines.
   await ignoreNotFound(sessionOf(view).client.delete(NODES, { name: node }, { uid, resourceVersion }))
 }
 

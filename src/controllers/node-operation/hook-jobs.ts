@@ -1,6 +1,6 @@
 /**
- * The Jobs of one operation's hooks. They are listed on each pass, and only for a cluster that has hooks. What the cluster refused is
- * kept in memory: an operator that takes over asks once more.
+ * Creates and observes the Jobs that run `spec.hooks` for one operation. They are listed on each reconcile, but only
+ * for a cluster that has hooks. A refused creation is remembered only in memory, so a new leader tries it once more.
  */
 import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import { jobProgress } from '../../core/node-jobs/job-progress.ts'
@@ -19,7 +19,7 @@ const LIST = 'list'
 
 export class HookJobs {
   readonly #clock: Clock
-  /** By the name of a Job, or `LIST`. Monotonic. */
+  /** The monotonic time since which a request has been failing, by the name of the Job to create, or by `LIST` for the list of Jobs. */
   readonly #failingSince = new Map<string, number>()
   readonly #refused = new Map<string, HookJob>()
 

@@ -1,7 +1,7 @@
 /**
- * Events for a run's nodes. Each outcome is recorded on the Node in its own cluster, for `kubectl describe node`;
- * failures are also recorded on the operation. Individual steps appear only in the status and log, because a run over
- * thousands of nodes would flood the cluster with Events.
+ * Records Events about an operation's nodes. Each outcome is recorded on the Node in its own cluster, for `kubectl
+ * describe node`; failures are also recorded on the operation. Individual steps appear only in the status and log,
+ * because an operation on thousands of nodes would flood the cluster with Events.
  */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -15,7 +15,7 @@ export interface NodeEventTargets {
   readonly operation: NodeOperation
   /** Records Events in the host cluster. */
   readonly recorder: EventRecorder
-  /** Undefined while the cluster is unreachable; its nodes then get no Events. */
+  /** The session of the managed cluster. It is undefined while that cluster is unreachable, and its nodes then get no Events. */
   readonly session: Pick<ClusterSession, 'nodes' | 'recorder'> | undefined
 }
 
@@ -30,7 +30,7 @@ export function recordNodeEvents(targets: NodeEventTargets, notes: readonly Note
   }
 }
 
-/** Skips machines without a Node, such as those of an external etcd. */
+/** Records an Event on a Node. A machine without a Node, such as one of an external etcd, is skipped. */
 function recordAtNode({ operation, session }: NodeEventTargets, name: string, note: Note): void {
   const node = session?.nodes.get(undefined, name)
   if (session === undefined || node === undefined) return

@@ -1,4 +1,7 @@
-/** Reads the Leases of the nodes that an operation relies on. They are not watched, because every node renews one every ten seconds. */
+/**
+ * Reads the heartbeat Leases of the nodes that an operation relies on, to notice a dead node before it turns NotReady.
+ * The Leases are not watched, because every node renews its own every ten seconds.
+ */
 
 import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -24,7 +27,10 @@ const PARALLEL_READS = 10
 /** A Lease that does not exist, or that Kobe may not read, is asked for again after this time. */
 const ABSENT_MS = 60_000
 
-/** A node that has turned NotReady is no longer read, but its last reading dates the gaps of its pods. */
+/**
+ * How long the last Lease reading of a NotReady node is kept. Its Lease is not polled any more, but that reading tells
+ * when its pods stopped serving.
+ */
 const KEPT_MS = 180_000
 
 const readLease = (client: KubeClient, name: string): Promise<CoordinationLease> =>
@@ -33,7 +39,7 @@ const readLease = (client: KubeClient, name: string): Promise<CoordinationLease>
 export class NodeLeases {
   readonly #clock: Clock
   readonly #readings = new Map<string, LeaseReading>()
-  /** By node name: when its Lease turned out to be missing or forbidden. */
+  /** The time at which a node's Lease turned out to be missing or forbidden, by node name. */
   readonly #absentAt = new Map<string, number>()
 
   constructor(clock: Clock) {

@@ -9,7 +9,7 @@ import { isRefusal } from '../cluster/write-node.ts'
 
 const RETRY_MS = 5_000
 
-/** A refusal that has not been repeated for this long belongs to a write that is no longer wanted. */
+/** How long a refused write is remembered. A write that is still wanted would have been retried, and refused again, within this time. */
 const MAX_AGE_MS = 120_000
 
 const keyOf = (action: NodeAction): string => ('node' in action ? `${action.kind} ${action.node}` : '')
@@ -36,7 +36,10 @@ export class NodeRefusals {
     return refusal === undefined ? 0 : Math.max(0, refusal.lastAt + RETRY_MS - this.#clock.now())
   }
 
-  /** Sends the write. @throws KubeError, unless it is a refusal */
+  /**
+   * Sends a write to a Node. If RBAC or admission refuses it, the refusal is recorded instead of thrown.
+   * @throws KubeError if the write fails for another reason
+   */
   async send(action: Extract<NodeAction, { node: string }>, write: () => Promise<void>): Promise<void> {
     try {
       await write()

@@ -1,4 +1,7 @@
-/** Reads what decides whether an upgrade may start: versions, and objects in API versions that the target no longer serves. */
+/**
+ * Reads the data that decides whether an upgrade may start: the current versions, and the objects written through API
+ * versions that the target version removes.
+ */
 
 import { isControlNode } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -59,7 +62,8 @@ async function usesOf(client: KubeClient, { group, version, plural }: RemovedApi
     const writer = writerUsing(object, `${group}/${version}`)
     return writer === undefined ? [] : [`${plural} ${objectKey(object)} (${group}/${version}, by ${writer})`]
   }
-  // Reading through the deprecated version would itself show up as a use in the cluster's metrics, so it is the last resort.
+  // The stable API version is tried first, because a read through the deprecated one would itself appear as a use in
+  // the cluster's metrics.
   for (const served of [version.replace(/beta\d+$/, ''), version]) {
     const type = { group, version: served, plural, kind: plural, namespaced: false }
     const uses = await ignoreNotFound(listInPages(client, type, describe))

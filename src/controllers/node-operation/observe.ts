@@ -1,4 +1,4 @@
-/** Collects the input of `planNodeOperation` for one run. It makes no decisions. */
+/** Collects the input of `planNodeOperation` for one operation. It makes no decisions. */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -47,7 +47,7 @@ export interface OperationSubject {
   readonly cluster: ManagedCluster
 }
 
-/** Reads both from the API server, as every action requires. Returns undefined if either is gone. */
+/** Reads an operation and its ManagedCluster from the API server, which must precede every action. Returns undefined if either is gone. */
 export async function freshSubject(
   { client, caches }: ControllerDeps,
   { operation, cluster }: OperationSubject,
@@ -63,10 +63,10 @@ export async function freshSubject(
   return { operation: freshOperation, cluster: freshCluster }
 }
 
-/** What an observation reads past the caches. */
+/** The data that an observation reads from its source instead of the caches. */
 export interface Reread {
   readonly freshness: Freshness
-  /** Nodes about to go down: their pods and volumes. */
+  /** The names of the nodes that are about to go down. Their pods and volumes are read from the API server. */
   readonly goingDown: ReadonlySet<string>
 }
 
@@ -99,7 +99,8 @@ export async function observeOperation(
   const obstacles = groups && (await observeObstacles(seen, groups, freshControlPlane ? CALL_TIMEOUT_MS : undefined))
   const mayClaim = cluster.status?.operation === undefined && !hasEnded(operation)
   const upgrade = mayClaim ? await observeUpgrade(seen, operation.spec) : {}
-  // Read last and past the cache: a lagging watch must not let another node start.
+  // Freezes are read last, and from the API server before any action. A lagging watch must not let another node go down
+  // after a freeze was created.
   const triggers = await readTriggers(deps, cluster, { fresh: freshness !== Freshness.Cached })
   const freezes = freezesFor(cluster, triggers)
   return {
@@ -139,7 +140,11 @@ async function withDrains(
   }
 }
 
-/** The groups with the operation's settings, if obstacles matter now: before a claim, and between the batches of a rotation. */
+/**
+ * Returns the node groups, with the operation's settings, for which the provider must be asked about obstacles. That is
+ * needed only before an operation that replaces or removes machines starts, and between the batches of a replacement.
+ * At other times it returns undefined.
+ */
 function groupsToCheck(seen: ObservedCluster, { operation, cluster }: OperationSubject): WantedGroup[] | undefined {
   const lock = cluster.status?.operation
   const { nodeGroups } = cluster.spec
@@ -150,7 +155,10 @@ function groupsToCheck(seen: ObservedCluster, { operation, cluster }: OperationS
   return nodeGroups.map((group) => ({ ...group, ...lock.wanted?.find(({ name }) => name === group.name) }))
 }
 
-/** Asks the provider about the stored settings, until the rollout has pinned them. */
+/**
+ * Asks the provider to validate the node groups' settings for a rollout. It stops asking once the rollout has copied
+ * the settings into the cluster's status.
+ */
 async function validateSettings(
   { link, target, facts }: ObservedCluster,
   { operation, cluster }: OperationSubject,

@@ -1,6 +1,7 @@
 /**
- * Follows the pods of a cluster for one operation. A reconcile sees only states, so it would miss a short gap or a preempted pod, and
- * get the times wrong. The record is stored in the operation's status, from which the next leader continues it.
+ * Follows pod events during one operation to record gaps: times in which a workload or Service had no Ready pod. A
+ * reconcile sees only current state, so it would miss a short gap or a preempted pod, and get the times wrong. The
+ * record is stored in the operation's status, from which the next leader continues it.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -25,22 +26,31 @@ import type { Clock } from '../../kube/clock.ts'
 import { podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 
-/** Events pile up only while reconciles fail. Beyond this many, that time counts as unwatched. */
+/**
+ * The maximum number of buffered pod events, which pile up only while reconciles fail. Beyond it, the events are
+ * dropped and that period is recorded as unwatched.
+ */
 const MAX_EVENTS = 100_000
 
-/** Kubernetes gives a preempted pod a grace period, so its preemptor is nominated or bound within this time. */
+/**
+ * How long a preempted pod is remembered. Kubernetes gives it a grace period, so the pod that preempted it is nominated
+ * or bound within this time.
+ */
 const PREEMPTION_MS = 60_000
 
-/** Kobe notices the loss of a node within this time, and then needs the events since the loss. */
+/** How long pod events are kept. Kobe notices the loss of a node within this time, and then needs the events since the loss. */
 const HISTORY_MS = 180_000
 
 export class PodWatch {
   readonly #clock: Clock
   #source: { readonly pods: Informer<TrimmedPod>; readonly stop: () => void } | undefined
-  /** Since the last update of the record. Undefined if some are missing. */
+  /** The pod events since the gap record was last updated. Undefined if some events were missed. */
   #events: PodEvent[] | undefined
   #history: PodEvent[] = []
-  /** When the watch last delivered before it lapsed. The record has taken that silence for a quiet cluster. */
+  /**
+   * The time of the pod watch's last event before the watch was found to be broken. The period since then was wrongly
+   * recorded as quiet, and must be counted as unwatched.
+   */
   #unwatchedSince: number | undefined
   #preempted: { readonly at: number; readonly pod: TrimmedPod }[] = []
   #record: GapRecord | undefined
@@ -55,12 +65,12 @@ export class PodWatch {
     this.#events = undefined
   }
 
-  /** Takes the names of what the plan expects to have a gap. */
+  /** Records the names of the workloads that the preview expects to have no Ready pod for a time. Only the first forecast is kept. */
   expect(forecast: readonly string[] | undefined): void {
     if (forecast && this.#record) this.#record = { forecast: forecast.slice(0, MAX_RECORDED), ...this.#record }
   }
 
-  /** Returns what to add to the observation. */
+  /** Updates the gap record from the buffered pod events, and returns the fields to add to the operation's observation. */
   observe(
     observed: NodesObserved,
     session: ClusterSession | undefined,
@@ -69,7 +79,7 @@ export class PodWatch {
     const lock = lockOf(cluster)
     const now = this.#clock.now()
     if (hasEnded(operation) || WITHOUT_NODES.has(operation.spec.type)) return {}
-    // The caches of a cluster that does not fit in memory must not be kept alive.
+    // If the cluster has outgrown the operator's memory, the reference to its old pod cache is dropped so that the cache can be freed.
     if (observed.tooLarge !== undefined) this.stop()
     this.#follow(session)
     if (lock?.uid !== operation.metadata.uid) {
@@ -79,7 +89,8 @@ export class PodWatch {
     }
     this.#record ??= operation.status?.gaps ?? recordFromTotals(lock)
     if (!session?.isCurrent() || observed.scheduling === undefined) return { gaps: this.#record }
-    // IMPORTANT: the pods and the events must be of the same instant, and the observation has awaited other reads since it listed pods.
+    // IMPORTANT: the pods are taken from the cache again, because they must match the buffered events exactly. The
+    // observation has awaited other reads since it listed them.
     const scheduling = { ...observed.scheduling, pods: podsToPlanWith(session.pods) }
     this.#update(runFacts({ ...observed, scheduling }, lock, now), this.#record)
     this.#preempted = this.#preempted.filter(({ at }) => now - at < PREEMPTION_MS)
@@ -103,7 +114,10 @@ export class PodWatch {
     this.#events = []
   }
 
-  /** A session that is out of sync stays followed, because it may yet report a lapse. */
+  /**
+   * Subscribes to the session's pod events. While there is no usable session, the old subscription stays, because it
+   * may still report that its watch missed events.
+   */
   #follow(session: ClusterSession | undefined): void {
     if (session === undefined) this.#events = undefined
     if (session === undefined || session.pods === this.#source?.pods) return
@@ -133,7 +147,10 @@ export class PodWatch {
   }
 }
 
-/** An operation may claim its cluster before the caches have synced. Its record starts when they have, which is before its first batch. */
+/**
+ * Reports whether an operation has started its first batch. Before that, missing pod events are not recorded as an
+ * unwatched period, because an operation may start before the caches have synced.
+ */
 const hasBegun = ({ batch, batches }: OperationLock): boolean => (batch ?? batches) !== undefined
 
 const hasStoppedItself = ({ type, object }: Change<TrimmedPod>): boolean =>

@@ -30,7 +30,7 @@ import { missingLeaseRight } from './node-leases.ts'
 import type { OperationView } from './observe.ts'
 import { tryRestarts } from './restart-deployment.ts'
 
-/** Limits the notes in a large cluster to the most serious ones. */
+/** The maximum number of drain findings that become notes. Findings that block a drain come first. */
 const MAX_NOTES = 20
 
 interface DrainsPreview {
@@ -42,7 +42,7 @@ interface DrainsPreview {
 interface PreviewSubject {
   readonly facts: RunFacts
   readonly session: ClusterSession
-  /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
+  /** The nodes in the order in which they are drained. Machines that are stopped or have no Node are skipped. */
   readonly members: readonly ClusterNode[]
 }
 
@@ -88,12 +88,12 @@ export const previewRestarts = (facts: RunFacts, { client }: ClusterSession): Pr
 
 interface RunPreview {
   readonly notes: readonly Note[]
-  /** The names of what is expected to have a gap. */
+  /** The names of the workloads that are expected to have no Ready pod for a time. */
   readonly forecast?: readonly string[]
 }
 
 interface Previews {
-  /** Empty once the first batch has started. Computed once per operation. */
+  /** Returns the preview of an operation, which is computed once. It is empty after the first batch has started. */
   of(view: OperationView): Promise<RunPreview>
   forget(operationUid: string): void
 }
@@ -121,7 +121,10 @@ export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): 
   }
 }
 
-/** Returns undefined unless the operation has just claimed its cluster and has not started on any node. */
+/**
+ * Returns the facts for a preview if the operation drains nodes, has just taken the cluster's lock, and has not started
+ * on any node. Otherwise returns undefined.
+ */
 function factsAtStart({ observed }: OperationView, now: number): RunFacts | undefined {
   const lock = observed.cluster.status?.operation
   if (lock?.uid !== observed.operation.metadata.uid) return undefined
@@ -156,7 +159,10 @@ async function previewRun(
   return { notes, forecast: [...new Set(foreseen.gaps.map(({ workload }) => workload))] }
 }
 
-/** Nearly every pod has an emptyDir, so its loss is not worth reporting. */
+/**
+ * Converts a preview's most serious findings to notes. The loss of emptyDir data is not reported, because nearly every
+ * pod has an emptyDir.
+ */
 function notesOf({ findings, notes }: DrainsPreview): readonly Note[] {
   const news = findings.filter(({ kind }) => kind !== 'EmptyDir').toSorted(worstFirst)
   return [...news.slice(0, MAX_NOTES).map(noteOf), ...notes]

@@ -62,7 +62,8 @@ async function tryRestart(client: KubeClient, deployment: Deployment, now: numbe
     return isKept ? undefined : 'an admission webhook removes the annotation that restarts it'
   } catch (error) {
     if (!isKubeError(error)) throw error
-    // A passing error is no reason to evict the pod. The restart itself is retried, and reports it.
+    // A temporary error is not a refusal, which would make Kobe evict the pod instead. If the error persists, the real
+    // restart retries and reports it.
     if (!['Forbidden', 'Invalid', 'BadRequest'].includes(error.code)) return undefined
     return truncate(`the cluster refuses its restart, which needs the ClusterRole kobe-start-first: ${error.message}`)
   }

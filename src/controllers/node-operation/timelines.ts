@@ -1,4 +1,7 @@
-/** Collects the timelines of operations from their passes, and stores them now and then. A failure never holds up an operation. */
+/**
+ * Builds the timeline of each operation from its reconciles, and stores it periodically. A failure to store it never
+ * delays the operation.
+ */
 
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { NodeOperationPlan } from '../../core/nodes/cluster/plan-node-operation.ts'
@@ -13,10 +16,16 @@ import { readRecord, timelineOf, updateRecord } from '../../kube/owned-record.ts
 
 type RecorderDeps = ControllerRuntime & { readonly client: KubeClient }
 
-/** Each write holds the whole timeline, so a long one is written less often. */
+/**
+ * The interval between writes of a timeline: 25 ms for each finished node, and at least 15 s. Each write contains the
+ * whole timeline, so a long one is written less often.
+ */
 const INTERVAL_MS = { least: 15_000, perTurn: 25 }
 
-/** A crash must not drop a finished node from the report. Only a timeline that is costly to write takes that risk. */
+/**
+ * Reports whether a node has just finished and the timeline is still small. It is then stored at once, so that a crash
+ * cannot drop the node from the report. A large timeline is too costly to write that often.
+ */
 const hasEndedTurn = (before: Timeline, { ended: { length } }: Timeline): boolean =>
   length > before.ended.length && length * INTERVAL_MS.perTurn <= INTERVAL_MS.least
 
@@ -30,12 +39,15 @@ class TimelineRecorder {
     this.#deps = deps
   }
 
-  /** Undefined before the first pass. */
+  /** The timeline in memory. Undefined until `record` has loaded it. */
   get timeline(): Timeline | undefined {
     return this.#timeline
   }
 
-  /** Returns the time until a write is due, if one was postponed. */
+  /**
+   * Adds the state of one reconcile to the timeline, and stores the timeline if that is due. Returns the time until a
+   * postponed write is due.
+   */
   async record(observed: NodesObserved, plan: NodeOperationPlan): Promise<number | undefined> {
     const { operation } = observed
     const { status } = plan
@@ -56,7 +68,7 @@ class TimelineRecorder {
         health: observed.health,
         now: clock.now(),
       })
-      // Somebody may ask for the report as soon as the operation has stopped.
+      // The timeline is stored at once when the operation stops running, because somebody may ask for its report right then.
       const hasStopped = status.phase !== 'Running' && (status.phase !== operation.status?.phase || batch.size === 0)
       return await this.#store(operation, this.#timeline, hasStopped || hasEndedTurn(before, this.#timeline))
     } catch (err) {
@@ -101,14 +113,14 @@ class TimelineRecorder {
 
 export class Timelines {
   readonly #deps: RecorderDeps
-  /** By the key of the operation. Only the leader has any. */
+  /** The recorder of each running operation, by the operation's key. Only the leader has entries. */
   readonly #running = new Map<string, { readonly operation: NodeOperation; readonly recorder: TimelineRecorder }>()
 
   constructor(deps: RecorderDeps) {
     this.#deps = deps
   }
 
-  /** `client` is that of the leader's term. */
+  /** Returns the recorder of an operation, and creates it if needed. `client` must be the client of the current leadership term. */
   recorderOf(operation: NodeOperation, client: KubeClient): TimelineRecorder {
     const recorder = this.#find(operation) ?? new TimelineRecorder({ ...this.#deps, client })
     this.#running.set(objectKey(operation), { operation, recorder })
@@ -119,7 +131,10 @@ export class Timelines {
     this.#running.delete(key)
   }
 
-  /** Undefined if nothing was recorded. @throws KubeError */
+  /**
+   * Returns an operation's timeline from memory or from the API server, or undefined if none was recorded.
+   * @throws KubeError if the stored timeline cannot be read
+   */
   async read(operation: NodeOperation): Promise<Timeline | undefined> {
     return this.#find(operation)?.timeline ?? (await readRecord(this.#deps.client, timelineOf(operation)))
   }

@@ -1,4 +1,7 @@
-/** Records the transitions of a cluster's operations and sends them in the background: a slow receiver delays nothing else. */
+/**
+ * Queues a notification for each transition of a cluster's operations, and sends it in the background, so that a slow
+ * receiver delays nothing else.
+ */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -82,14 +85,18 @@ async function updateOutbox(
     { cluster, receivers: cluster.spec.notifications ?? [], operations, outbox, attempts },
     deps.clock.now(),
   )
-  // Listed before the write: a result that arrives during it belongs to the next pass.
+  // The finished attempts are collected before the write. A result that arrives during the write is not in this plan,
+  // and must be kept for the next reconcile.
   const finished = [...attempts].filter(([, { result }]) => result !== undefined)
   await storeOutbox(deps.client, ref, stored, plan.status)
   for (const [receiver] of finished) attempts.delete(receiver)
   return plan
 }
 
-/** A change is confirmed with the API server: the cache of a new leader can be older than the outbox. */
+/**
+ * Returns a cluster's operations. If the cache shows a transition, they are read again from the API server, because a
+ * new leader's cache can be older than the stored outbox.
+ */
 async function observeOperations(
   { client, caches, clock }: ControllerDeps,
   { namespace, name }: ClusterRef,

@@ -1,4 +1,7 @@
-/** The outbox is a ConfigMap of its own, so that retries never conflict with a rollout's writes to the cluster's status. */
+/**
+ * Stores a cluster's outbox of unsent notifications. It has its own ConfigMap, so that retries never conflict with a
+ * rollout's writes to the cluster's status.
+ */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { ownerReference } from '../../api/resource.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -26,7 +29,10 @@ export function parseOutbox(map: ConfigMap | undefined): Outbox | undefined {
   }
 }
 
-/** Fenced by the resourceVersion of `before`. An undefined outbox empties the ConfigMap. */
+/**
+ * Writes the outbox, and throws a Conflict if the ConfigMap has changed since `before` was read. An undefined outbox
+ * empties the ConfigMap.
+ */
 export async function storeOutbox(
   client: KubeClient,
   cluster: ClusterRef,

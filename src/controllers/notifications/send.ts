@@ -1,4 +1,7 @@
-/** One delivery attempt. Errors name Secrets and status codes, never a URL or a response body: both can hold credentials. */
+/**
+ * Makes one attempt to deliver a notification. Its errors name Secrets and status codes, but never a URL or a response
+ * body, which can contain credentials.
+ */
 
 import { PAGERDUTY_URL, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
@@ -27,10 +30,13 @@ interface Endpoint {
 
 const TIMEOUT_SECONDS = 15
 const MAX_RESPONSE_BYTES = 2 ** 20
-/** These blame the message. A 401 or 404 blames the configuration, which can still be fixed. */
+/**
+ * The HTTP statuses that reject the message itself, so that it is dropped. Others, such as 401 or 404, are retried
+ * because the configuration can still be fixed.
+ */
 const REJECTIONS = [400, 413, 422]
 
-/** Never throws. */
+/** Sends a notification to its receiver. It never throws: a failure is returned as the result. */
 export async function sendNotification(
   deps: SendDeps,
   cluster: ClusterRef,
@@ -69,7 +75,7 @@ function failureOf({ status, headers }: OutsideResponse): SendResult {
   }
 }
 
-/** Read for each attempt, so that a corrected Secret takes effect. */
+/** Reads a receiver's URL and keys from its Secrets. They are read for every attempt, so that a corrected Secret takes effect. */
 async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: Receiver): Promise<Endpoint> {
   async function read<T>(
     ref: Receiver['urlSecretRef'],

@@ -1,4 +1,4 @@
-/** The files of a local chart. The spec hash covers exactly those that are given to Helm. */
+/** Lists and hashes the files of a local Helm chart. A pool's spec hash covers exactly the files that are given to Helm. */
 import { hash } from 'node:crypto'
 import {
   closeSync,
@@ -17,32 +17,41 @@ import { LRUCache } from 'lru-cache'
 import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { parseHelmIgnore } from './helm-ignore.ts'
 
-/** How often a pool looks at its local charts. An edit should be known before a `kobe lease --fresh` that follows it has started. */
+/**
+ * How often a pool checks its local charts for changes. The interval is short, so that an edit is noticed before a
+ * `kobe lease --fresh` that follows it has started.
+ */
 export const CHART_POLL_MS = 200
-/** The files are read on the operator's only thread. Helm stores a whole release in 1 MiB. */
+/**
+ * The maximum size of a local chart, whose files are read synchronously on the operator's only thread. The limit is
+ * generous, since Helm must store a whole release in 1 MiB.
+ */
 const MAX = { files: 5_000, bytes: 20 * 2 ** 20 }
 
-/** Helm stores every file of a chart in the release, where the next holder can read it. So Kobe's credentials are left out. */
+/**
+ * Reports whether a folder holds Kobe's configuration or state. Such a folder is left out of a chart, because Helm
+ * stores every chart file in the release, where the next lease's holder could read the credentials.
+ */
 const isPrivateFolder = (path: string): boolean =>
   /[\\/](\.config[\\/]kobe|\.kobe-backup-\w+)$/.test(path) || existsSync(join(path, 'host.kubeconfig'))
-/** The kubeconfig of a lease, or a file of `kobe save`. */
+/** Matches the content of a lease's kubeconfig, or of a file written by `kobe save`. Both contain credentials. */
 const CREDENTIALS = /^kobe-cluster \d+ \d+ |\bserver"?: *["']?https?:\/\/\S+\/connect\/lease-[0-9a-f]{8}/
 const CREDENTIALS_WITHIN_BYTES = 2 ** 20
-/** What exists for a moment while Kobe or kubectl writes such a file. */
+/** Reports whether a file is a temporary or lock file, such as Kobe and kubectl create for a moment while they write credentials. */
 const isTransient = (path: string, { size }: Stats): boolean =>
   /\.[0-9a-f]{8}\.tmp$/.test(path) || (size === 0 && path.endsWith('.lock'))
 
 export const localPathsOf = ({ chart }: Addon): string[] => [chart?.path ?? [], chart?.valuesFile ?? []].flat()
 
 export interface LocalCharts {
-  /** The digest of each file, by its path within the chart. A single file, such as an archive, has the path ''. */
+  /** Returns the digest of each file, by its path within the chart. If `path` is a single file, such as an archive, its key is ''. */
   filesOf(path: string): Map<string, string>
   digestOf(path: string): string
-  /** The digest under version 1 of the spec hash, which left out all hidden files and did not read `.helmignore`. */
+  /** Returns the digest under version 1 of the spec hash, which leaves out hidden files and does not apply the rules of `.helmignore`. */
   formerDigestOf(path: string): string
 }
 
-/** Each function throws if the chart cannot be read. */
+/** Returns functions that hash local charts and cache each file's digest. Each function throws if the chart cannot be read. */
 export function createLocalCharts(): LocalCharts {
   const known = new LRUCache<string, { readonly isPrivate: boolean; digest?: string }>({ max: 4 * MAX.files })
   const entryOf = (path: string, { ino, ctimeMs, size }: Stats) => {
@@ -72,8 +81,8 @@ interface Files {
 }
 
 /**
- * An archive of the state directory begins with one of these entries, or with small files before them. A name that is not ASCII may be
- * in a line of an extended header.
+ * Matches the tar entries that identify a backup of Kobe's state directory. Such an archive has one of them at or near
+ * its start. A name that is not ASCII may be in a `path=` line of an extended header.
  */
 const STATE_ENTRY = /(\0| path=)\.\/[^/\0]+\/(\.kobe-state|host\.kubeconfig|(host|members|diagnostics)\/)[\0\n]/
 
@@ -83,7 +92,7 @@ function holdsCredentials(head: Buffer): boolean {
     const start = gunzipSync(head.subarray(0, 2 ** 14), { finishFlush: constants.Z_SYNC_FLUSH })
     return STATE_ENTRY.test(start.toString('latin1'))
   } catch {
-    // It is not compressed, so it is no backup.
+    // The file is not in gzip format, so it is not a backup of the state directory.
     return false
   }
 }
@@ -125,7 +134,8 @@ function filesOf(root: string, files: Files): Map<string, string> {
   const isIgnored = parseHelmIgnore(existsSync(rules) ? readFileSync(rules, 'utf8') : '')
   const visit = (name: string): void => {
     const path = join(root, name)
-    // A file may be removed after it was listed. A dangling link stays, and is reported.
+    // A file that was removed after the directory was listed is skipped. A dangling symlink is found by `lstatSync` and
+    // reported as an error.
     const stats = statSync(path, { throwIfNoEntry: false }) ?? lstatSync(path, { throwIfNoEntry: false })
     if (stats === undefined || isIgnored(name, stats.isDirectory()) || basename(name) === '.git') return
     const enter = stats.isDirectory() ? addFolder : add

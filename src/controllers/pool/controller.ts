@@ -58,7 +58,10 @@ export function createPoolController(deps: ControllerDeps): Controller {
     },
   })
 
-  /** A reconcile visits every member, so bursts are throttled: once at the start, then periodically. */
+  /**
+   * Enqueues a pool at once, or after a pause if it was reconciled a moment ago. A reconcile visits every member, so a
+   * burst of events must not cause one each.
+   */
   function enqueueInBurst(key: string): void {
     const wait = (nextPass.get(key) ?? Number.NEGATIVE_INFINITY) - deps.clock.monotonic()
     if (wait > 0) controller.enqueueAfter(key, wait)
@@ -94,7 +97,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
 const pauseAfter = (spentMs: number): number =>
   Math.min(BURST_MS.most, Math.max(BURST_MS.least, spentMs * BURST_FACTOR))
 
-/** A violated invariant is a bug. It is logged and counted, and does not affect the plan. */
+/** Logs and counts the invariants that a pool violates. A violation is a bug in Kobe, and does not affect the plan. */
 function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserved, status: PoolStatus): void {
   for (const { invariant, message } of brokenInvariants(observed, status)) {
     metrics.invariantViolations.inc({ invariant })
@@ -102,7 +105,10 @@ function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserve
   }
 }
 
-/** A pool is reconciled when it, one of its members, one of its leases, one of its bootstraps or its stored templates changes. */
+/**
+ * Subscribes to the changes that reconcile a pool: the pool itself, its members, its leases, its BootstrapConfigs and
+ * its template Secrets.
+ */
 function sources(
   { caches, crdGuard }: ControllerDeps,
   controller: Controller,
@@ -138,7 +144,7 @@ function poolsOfSecret({ labels, ownerReferences = [] }: KubeObject['metadata'])
   return ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ name }) => name)
 }
 
-/** Status-only changes are usually our own writes and need no immediate reconcile. */
+/** Reports whether only a pool's status has changed. That is usually the controller's own write, and needs no immediate reconcile. */
 const isOnlyStatus = (now: ClusterPool, before: ClusterPool): boolean =>
   now.metadata.uid === before.metadata.uid &&
   now.metadata.generation === before.metadata.generation &&

@@ -24,10 +24,13 @@ import { countRecycle } from './pool-metrics.ts'
 import { stillPlanned } from './recheck.ts'
 import { deleteTemplate, storeTemplate } from './stored-templates.ts'
 
-/** @throws KubeError; `Conflict` means a concurrent write, and the reconcile is retried soon. */
+/**
+ * Performs the writes of a pool plan.
+ * @throws KubeError if a write fails. After a `Conflict` with a concurrent write, the reconcile is retried soon.
+ */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
   if (pass.observed.crdProblem === undefined) await repeatLostCreates(pass)
-  // The finalizer is fenced with the version that the status was written at.
+  // The latest version of the pool is tracked, because a finalizer patch after the status write needs the new resourceVersion.
   let pool: ClusterPool | undefined = pass.observed.pool
   const act = async (write: PoolWrite, current: ClusterPool): Promise<void> => {
     if (write.kind !== 'WriteStatus') return await carryOut(pass, write, current)
@@ -37,7 +40,7 @@ export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolSta
   for (const step of writeOrder(plan)) {
     const current = pool
     if (current === undefined) return
-    // No write may go on after the pass, so all of them settle before the first error is thrown.
+    // All writes of a step settle before the first error is thrown, so that none is still in flight after the reconcile.
     const results = await Promise.allSettled(step.map((write) => act(write, current)))
     const failed = results.find((result) => result.status === 'rejected')
     if (failed !== undefined) throw failed.reason
@@ -84,11 +87,13 @@ async function createObject(pass: PoolPass, name: string): Promise<ClusterInstan
   try {
     created = await deps.client.create(CLUSTER_INSTANCES, instance)
   } catch (error) {
-    // An earlier response was lost. The member will soon be in the cache, and the pass that sees it stamps it.
+    // An earlier create succeeded but its response was lost. The reconcile that sees the member in the cache will write
+    // its initial status.
     if (isKubeError(error, 'AlreadyExists')) return undefined
-    // Any other error means that nothing was created. After these two the create is retried.
+    // After Unreachable or Timeout the member may exist, so the expectation stays and the create is retried. Any other
+    // error means that nothing was created.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
-    // Without the member's name, which differs with every attempt.
+    // The member's name is removed from the recorded message, because it differs with every attempt.
     if (isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'ServerError'))
       deps.createRefusals.set(owner, error.message.replaceAll(name, '...'))
     throw error
@@ -99,8 +104,9 @@ async function createObject(pass: PoolPass, name: string): Promise<ClusterInstan
 }
 
 /**
- * Retries creates whose responses were lost. Names are fixed, so this is idempotent. Without it the pool would stall until
- * the expectation times out. The pass that sees the member stamps it, because only a plan knows its origin.
+ * Retries the creates whose responses were lost. Names are fixed, so this is idempotent. Without it, the pool would
+ * stall until the expectation times out. The member's initial status is written by a later reconcile, because only a
+ * plan knows the member's origin.
  */
 async function repeatLostCreates(pass: PoolPass): Promise<void> {
   const { expectations, observed } = pass

@@ -1,12 +1,18 @@
-/** The rules of `.helmignore`, as Helm 3 and 4 apply them. They differ from Git's: there is no `**`, and `!` ignores all that it does not match. */
+/**
+ * Implements the rules of `.helmignore` as Helm 3 and 4 apply them. They differ from Git's: `**` is not supported, and
+ * a rule that starts with `!` ignores everything that it does not match.
+ */
 import { posix } from 'node:path'
 
-/** `path` is relative to the chart, with forward slashes. */
+/** Reports whether a file or folder is ignored. `path` is relative to the chart, with forward slashes. */
 type IsIgnored = (path: string, isDirectory: boolean) => boolean
 
 const DEFAULT_RULE = 'templates/.?*'
 
-/** @throws if Helm would refuse a rule */
+/**
+ * Parses the text of a `.helmignore` file.
+ * @throws if a rule contains `**`, which Helm refuses too
+ */
 export function parseHelmIgnore(text: string): IsIgnored {
   const lines = text.split('\n').map((line) => line.trim())
   const rules = [...lines.filter((line) => line !== '' && !line.startsWith('#')), DEFAULT_RULE].map(parseRule)
@@ -25,7 +31,7 @@ function parseRule(line: string): IsIgnored {
 
 const literal = (character: string): string => `\\u{${character.codePointAt(0)?.toString(16)}}`
 
-/** The syntax of Go's `filepath.Match`. */
+/** Converts a pattern in the syntax of Go's `filepath.Match` to a regular expression. */
 function toRegExp(glob: string): RegExp {
   const source = glob.replace(/\[(\^?)((?:\\.|[^\]\\])+)\]|\\?./gsu, (part, negated = '', set?: string) => {
     if (set !== undefined)

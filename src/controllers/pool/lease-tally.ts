@@ -1,6 +1,7 @@
 /**
- * Collects the results of jobs and the queue timeouts of each pool until its status has counted them. An ended lease may be deleted
- * before the pool's next reconcile, so they are taken from events. A crash loses those of the last second.
+ * Collects each pool's lease outcomes (reported job results and queue timeouts) until the pool's status has counted
+ * them. They are taken from watch events, because an ended lease may be deleted before the pool's next reconcile. A
+ * crash loses the outcomes of about the last second.
  */
 
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -14,7 +15,7 @@ export class LeaseTally {
   readonly #reports = new Map<string, LeaseReports>()
 
   see({ object, old }: Change<ClusterLease>): void {
-    // A lease that is listed at the start was counted by the previous process.
+    // A lease without an old version is skipped. It is new, or it comes from the initial list and the previous process has counted it.
     if (old === undefined) return
     const specHash = (object.status?.binding ?? old.status?.binding)?.instanceSpecDigest
     const result = old.status?.job === undefined ? object.status?.job : undefined
@@ -30,7 +31,7 @@ export class LeaseTally {
     return this.#reports.get(key)
   }
 
-  /** Removes what an earlier call of `of` has returned. */
+  /** Removes the outcomes that the pool's status has now counted. `counted` is the result of an earlier call of `of`. */
   settle(key: string, counted: LeaseReports | undefined): void {
     const all = this.of(key)
     if (all === counted) this.forget(key)

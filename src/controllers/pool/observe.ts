@@ -14,18 +14,18 @@ export interface PoolPass {
   readonly deps: ControllerDeps
   readonly expectations: Expectations
   readonly observed: PoolObserved
-  /** Epoch milliseconds. */
+  /** The time at which the plan was made, in epoch milliseconds. */
   readonly now: number
   readonly onStatusWritten?: () => void
 }
 
-/** For a backend that this operator does not have: it supports nothing and creates nothing. */
+/** The capabilities assumed for a backend that this operator does not have. It supports nothing and creates nothing. */
 const NO_CAPABILITIES: PoolCapabilities = { gates: new Set(), runsBootstrapJobs: false, maxConcurrentCreates: 0 }
 
-/** Member names grow with their numbers, so a pool's name is validated with a high number. */
+/** The member number with which a pool's name is validated. It is high because member names get longer as their numbers grow. */
 const HIGH_MEMBER_NUMBER = 999_999
 
-/** Returns undefined if the pool is gone. */
+/** Collects the input of `planPool` from the caches. Returns undefined if the pool is gone. */
 export function observePool(
   deps: ControllerDeps,
   expectations: Pick<Expectations, 'satisfied'>,
@@ -35,7 +35,10 @@ export function observePool(
   return applied && observeApplied(deps, expectations, applied)
 }
 
-/** With `edited`, returns what the operator would observe if that template were applied. */
+/**
+ * Collects the input of `planPool` for the given pool. With `edited`, it returns what the operator would observe if
+ * that template were applied.
+ */
 export function observeApplied(
   deps: ControllerDeps,
   expectations: Pick<Expectations, 'satisfied'>,
@@ -72,13 +75,16 @@ export function observeApplied(
   }
 }
 
-/** A pool of the same name that was recreated does not own the members of the old one. */
+/** Returns a pool's members. Members of a deleted pool that had the same name are excluded by their pool UID. */
 function membersOf(deps: ControllerDeps, pool: ClusterPool): readonly ClusterInstance[] {
   const named = deps.caches.instances.byIndex(BY_POOL, pool.metadata.name)
   return named.filter(({ spec }) => spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid)
 }
 
-/** A missing BootstrapConfig is skipped: it already blocks the pool. */
+/**
+ * Returns the names of the template's BootstrapConfigs that have a job. A missing BootstrapConfig need not be
+ * considered, because it already blocks the pool.
+ */
 function jobsOf({ bootstrapConfigs }: Template): ReadonlySet<string> {
   return new Set(bootstrapConfigs.flatMap(({ metadata, spec }) => (spec.job === undefined ? [] : metadata.name)))
 }

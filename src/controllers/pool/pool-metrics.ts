@@ -1,4 +1,4 @@
-/** The gauges of a pool, from its status, and the counters of its recycles. */
+/** Updates a pool's metrics: the gauges from its status, and the counters of recycled members. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -46,7 +46,10 @@ export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, 
   metrics.upgradeDrifted.set({ profile }, status.drifted ?? 0)
 }
 
-/** A pool has one series, so the previous one is removed when the pod or the reason changes. */
+/**
+ * Maintains the gauge `kobe_pool_addon_not_started`. Each pool has one series, so the previous series is removed when a
+ * label such as the pod or the reason changes.
+ */
 export function createFailingAddonGauge({ addonNotStarted }: OperatorMetrics) {
   const shown = new Map<string, Record<'profile' | 'addon' | 'workload' | 'pod' | 'reason', string>>()
   const forget = (profile: string): void => {
@@ -69,7 +72,10 @@ export function createFailingAddonGauge({ addonNotStarted }: OperatorMetrics) {
   }
 }
 
-/** A golden member is not counted as a member. */
+/**
+ * Counts a recycled member in the metrics. A golden member, which exists only to be saved as a snapshot, is counted
+ * only if its snapshot failed.
+ */
 export function countRecycle(
   metrics: OperatorMetrics,
   { spec, status }: ClusterInstance,

@@ -12,9 +12,11 @@ import { observePool, type PoolPass } from './observe.ts'
 type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
 
 /**
- * A lease may have taken a member since planning. A drift recycle also relies on other members staying Ready, but its
- * write is fenced only on the recycled one. So members are listed from the API: a stale cache could still show a deleted
- * member, and Ready would drop below the floor.
+ * Reports whether a new plan still recycles this member, which a lease may have taken since the first plan.
+ *
+ * Recycling an outdated Ready member also relies on other members staying Ready, but the write has a precondition only
+ * on the recycled one. In that case the members are listed from the API server. A stale cache could still show a
+ * deleted member, and the number of Ready members would drop below `minReadyDuringUpgrade`.
  */
 export async function stillPlanned(pass: PoolPass, action: Recycle): Promise<boolean> {
   const observed = action.cause === Reason.DriftedReady ? await observeExactly(pass) : observe(pass)
@@ -29,7 +31,10 @@ function observe({ deps, expectations, observed }: PoolPass): PoolObserved | und
   return observePool(deps, expectations, { namespace, name })
 }
 
-/** Leases and reservations are read after the list, because a member that was chosen during the list is about to be taken. */
+/**
+ * Observes the pool with its members listed from the API server. Leases and reservations are read after that list,
+ * because a member that a lease chose during the list is about to be taken.
+ */
 async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined> {
   const before = observe(pass)
   if (before === undefined) return undefined
@@ -42,7 +47,7 @@ async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined>
   return after === undefined ? undefined : { ...after, instances }
 }
 
-/** Members whose pool label was removed are not listed, so their cached state is used. */
+/** Lists a pool's members from the API server by their pool label. A member whose label was removed is added from the cache. */
 async function listMembers({ deps }: PoolPass, { pool, instances }: PoolObserved): Promise<ClusterInstance[]> {
   const { namespace, name, uid } = pool.metadata
   const labelSelector = `${Label.pool}=${name}`

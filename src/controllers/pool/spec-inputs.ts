@@ -1,6 +1,6 @@
 /**
- * Keeps each pool's spec hash inputs in memory to describe changes in detail. After a restart, the digests in the
- * status still identify which source changed.
+ * Computes each pool's spec hash, and keeps the hash's inputs in memory so that a change can be described in detail.
+ * After a restart, the digests in the status still identify which input changed.
  */
 
 import { hash as digest } from 'node:crypto'
@@ -37,24 +37,27 @@ interface HashSources {
   readonly backends: ReadonlyMap<string, Backend>
 }
 
-/** Remembers the inputs of a hash and its gates. Returns those that the pool's status was written for, if they differ and are known. */
+/**
+ * Remembers the inputs of a `build`, which is a spec hash with the digest of its readiness gates. If the pool's status
+ * has a different build, returns that build's inputs, provided they are still remembered.
+ */
 type CompareInputs = (pool: ClusterPool, build: string, inputs: SpecHashInputs) => SpecHashInputs | undefined
 
 export interface SpecInputs {
-  /** The hash of the template in the pool's spec. */
+  /** Returns the spec hash of the template in the pool's spec. */
   hashOf(pool: ClusterPool, sources: HashSources): SpecHashState
-  /** The hash that the pool would have with this template and this value of `status.restart`. */
+  /** Returns the spec hash that the pool would have with this template and this value of `status.restart`. */
   hashOfTemplate(
     pool: ClusterPool,
     template: Template,
     sources: HashSources,
     restart: number | undefined,
   ): SpecHashState
-  /** The pool is gone. */
+  /** Drops the inputs remembered for a deleted pool. */
   forget(key: string): void
 }
 
-/** The previous template and the current one. */
+/** The number of templates whose inputs are remembered for each pool: the previous one and the current one. */
 const KEPT = 2
 
 export function createSpecInputs(readsLocalCharts = false): SpecInputs {
@@ -92,7 +95,10 @@ function refuseLocalChart(): never {
 
 type Digests = Pick<LocalCharts, 'digestOf' | 'formerDigestOf'>
 
-/** The digest of the local files of each addon. @throws an Error that names the addon */
+/**
+ * Returns the digest of each addon's local chart and values file, by addon name.
+ * @throws an Error that names the addon if its files cannot be read
+ */
 function chartDigests({ spec }: ClusterPool, digestOf: (path: string) => string): Map<string, string> {
   const digests = new Map<string, string>()
   for (const addon of spec.addons) {
@@ -113,7 +119,10 @@ interface HashOptions {
   readonly restart: number | undefined
 }
 
-/** An unreadable BootstrapConfig or chart postpones drift decisions. It never changes the hash. */
+/**
+ * Computes a pool's spec hash. If a BootstrapConfig or chart cannot be read, it returns state `unreadable` instead of a
+ * different hash, so that no member is wrongly considered outdated.
+ */
 function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, restart }: HashOptions): SpecHashState {
   let charts: Map<string, string>
   try {
@@ -144,7 +153,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, { compare, digests, r
     try {
       return specHash(specHashInputs({ ...facts, charts: chartDigests(pool, digests.formerDigestOf) }), sha256Hex)
     } catch {
-      // The earlier release could not read these files either, so it stamped no member with them.
+      // Releases that used hash version 1 could not read these files either, so no member has a version 1 hash of them.
       return undefined
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Stores the templates of a pool's revisions. Each lies in a Secret that the pool owns, because manifests and BootstrapConfigs may
- * hold credentials, and because a copy in the status would double the size of the pool.
+ * Stores the templates of a pool's revisions. Each is in a Secret that the pool owns, because manifests and
+ * BootstrapConfigs may hold credentials, and because a copy in the status would double the size of the pool.
  */
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { ownerReference } from '../../api/resource.ts'
@@ -42,10 +42,10 @@ import {
   storedGates,
 } from './template-secret.ts'
 
-/** The digest of an earlier release's template that cannot be built. */
+/** The placeholder digest for a template that an earlier Kobe release stored and that cannot be used to build members. */
 const UNKNOWN = 'unknown'
 
-/** The Secrets that the pool owns or may adopt, by the digest of their template. */
+/** Returns the template Secrets that the pool owns or may adopt, by the digest of their template. */
 function secretsOf(deps: ControllerDeps, pool: ClusterPool): Map<string, Secret> {
   const prefix = templateSecretName(pool.metadata.name, '')
   const secrets = new Map<string, Secret>()
@@ -85,14 +85,17 @@ export function storedTemplates(deps: ControllerDeps, pool: ClusterPool): Stored
   }
 }
 
-/** The pool as its members should be made now. Without a pin, that costs nothing. */
+/**
+ * Returns the pool with the template that new members must use: the revision pinned by `kobe pool undo`, if there is
+ * one. Without a pin, no Secret is read.
+ */
 export function withPin(deps: ControllerDeps, pool: ClusterPool): Omit<CurrentTemplate, 'specHash'> {
   return pool.status?.pin
     ? currentTemplate(pool, deps.specInputs.hashOf(pool, deps), storedTemplates(deps, pool))
     : { pool }
 }
 
-/** The template that the pool is refilled from under a fallback or a pause. */
+/** Returns the stored template from which the pool creates members while its current template fails or its upgrade is paused. */
 export function refillTemplate(deps: ControllerDeps, pool: ClusterPool): UsableTemplate | undefined {
   const revision = findRevision(pool.status, pool.status?.fallback?.revision)
   const stored = revision && storedTemplates(deps, pool).read(revision)
@@ -101,7 +104,10 @@ export function refillTemplate(deps: ControllerDeps, pool: ClusterPool): UsableT
 
 const unusable = (message: string): StoredTemplate => ({ state: 'unusable', message })
 
-/** The hash is computed anew, so a template outlives an upgrade of Kobe that changes what members are made of. */
+/**
+ * Decodes a stored template and checks that members can be built from it. Its spec hash is computed again, so the
+ * template stays usable after a Kobe upgrade that changes the hash's inputs.
+ */
 function build(
   deps: ControllerDeps,
   pool: ClusterPool,
@@ -128,7 +134,10 @@ function unrestartedHash(deps: ControllerDeps, pool: ClusterPool, template: Temp
   return hash.state === 'known' ? hash : undefined
 }
 
-/** The template in the pool's spec. `overrides` take the place of the stored BootstrapConfigs with their names. */
+/**
+ * Returns the template in the pool's spec, with its BootstrapConfigs. Each of `overrides` replaces the stored
+ * BootstrapConfig of the same name.
+ */
 export function appliedTemplate(
   { caches }: ControllerDeps,
   { metadata, spec }: ClusterPool,
@@ -147,12 +156,15 @@ export function appliedTemplate(
 
 type Store = Extract<PoolAction, { kind: 'StoreTemplate' | 'StoreRecord' }>
 
-/** A refusal is reported once, and does not stop the pool. */
+/**
+ * Writes a template or its revision history to its Secret. If the API server refuses the write, that is reported once
+ * and retried later, and the reconcile continues.
+ */
 export async function storeTemplate(deps: ControllerDeps, pool: ClusterPool, action: Store): Promise<void> {
   const { digest } = action
   const retryAt = deps.storeRefusals.get(objectKey(pool))?.get(digest)
   if (deps.clock.now() < (retryAt ?? 0)) return
-  // Under a pin, the pool that was planned from has the pinned template in its spec.
+  // The pool is taken from the cache again, because `pool` has the pinned template in its spec after a `kobe pool undo`.
   const applied = deps.caches.pools.get(pool.metadata.namespace, pool.metadata.name)
   const data = applied?.metadata.uid === pool.metadata.uid ? dataFor(deps, applied, action) : undefined
   if (data === undefined) return
@@ -161,12 +173,15 @@ export async function storeTemplate(deps: ControllerDeps, pool: ClusterPool, act
     deps.storeRefusals.get(objectKey(pool))?.delete(digest)
   } catch (error) {
     if (!isKubeError(error) || isKubeError(error, 'Unreachable', 'Conflict')) throw error
-    // An earlier response was lost, and the cache will soon have the Secret.
+    // AlreadyExists is not a refusal. An earlier create succeeded but its response was lost, and the cache will soon have the Secret.
     if (!isKubeError(error, 'AlreadyExists')) reportRefusal(deps, pool, action, error)
   }
 }
 
-/** Returns undefined if the template to store has been edited since, or if the Secret to update is gone. */
+/**
+ * Returns the data to write to a template Secret. Returns undefined if the pool's template has been edited since the
+ * plan, or if the Secret to update is gone.
+ */
 function dataFor(deps: ControllerDeps, applied: ClusterPool, { kind, digest, record }: Store): SecretData | undefined {
   const secret = secretsOf(deps, applied).get(digest)
   const known = new Map(secret && storedGates(secret)).set(digestOfGates(applied.spec), shapingFields(applied.spec))
@@ -212,7 +227,10 @@ async function write(deps: ControllerDeps, pool: ClusterPool, digest: string, da
   return await client.patch(SECRETS, refOf(present), { type: 'merge', body })
 }
 
-/** A restore creates the Secrets just before their pool, so the cache may lack them, and the pool would start without its pin. */
+/**
+ * Lists a new pool's Secrets into the cache. A restore from backup creates the template Secrets just before their pool,
+ * so the cache may lack them, and the pool would then start without its pinned revision.
+ */
 export async function readRestoredTemplates(
   { client, caches }: ControllerDeps,
   { metadata }: ClusterPool,

@@ -1,4 +1,7 @@
-/** The format of a template Secret. One key holds the template, and one holds its revisions with their readiness gates. */
+/**
+ * Encodes and decodes the Secret in which a pool's template is stored. One key holds the template, and another holds
+ * its revisions with their readiness gates.
+ */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Secret } from '../../api/builtin/core.ts'
 import { parseObject } from '../../api/parse.ts'
@@ -17,20 +20,26 @@ const MAX_BYTES = 32 * 2 ** 20
 export type SecretData = NonNullable<Secret['data']>
 
 interface Content extends Template {
-  /** The digest of `spec` with the content of its local charts, which are not stored. */
+  /**
+   * The digest of `spec` together with the content of its local charts. The charts are not stored, so this digest shows
+   * whether they have changed since.
+   */
   readonly specDigest: string | undefined
 }
 
 interface StoredHistory {
   readonly record?: StoredRecord
-  /** The readiness gates of those revisions. */
+  /** The sets of readiness gates that the revisions in `record` use. */
   readonly gates?: readonly ShapingSpec[]
 }
 
 export const encodeTemplate = (content: Content): SecretData =>
   encodeSecretData({ [TEMPLATE_KEY]: gzipSync(JSON.stringify(content)) })
 
-/** Returns a message for a damaged Secret. The parser's own would quote the content. */
+/**
+ * Returns the template in a Secret, or an error message if the Secret is damaged. The parser's own message is not used,
+ * because it would quote the content.
+ */
 export const decodeTemplate = memoize(({ data, metadata }: Secret): Content | string => {
   const damaged = `Secret ${metadata.name} is damaged`
   try {
@@ -45,7 +54,10 @@ export const decodeTemplate = memoize(({ data, metadata }: Secret): Content | st
   }
 })
 
-/** `known` maps digests to gates. Only those that a revision of the record uses are kept. */
+/**
+ * Encodes a template's revision history. `known` maps digests to sets of readiness gates, of which only those that the
+ * history uses are stored.
+ */
 export function encodeHistory(record: StoredRecord, known: ReadonlyMap<string, ShapingSpec>): SecretData {
   const used = new Set([record.pin?.gates, ...record.revisions.map(({ gates }) => gates)])
   const history: StoredHistory = {
@@ -55,7 +67,10 @@ export function encodeHistory(record: StoredRecord, known: ReadonlyMap<string, S
   return encodeSecretData({ [HISTORY_KEY]: JSON.stringify(history) })
 }
 
-/** A history that is missing or damaged counts as empty. The template stays usable, and the pool writes the history again. */
+/**
+ * Returns the revision history in a template Secret. A missing or damaged history counts as empty: the template stays
+ * usable, and the pool writes the history again.
+ */
 export const decodeHistory = memoize(({ data, metadata }: Secret): StoredHistory => {
   try {
     const history: Required<StoredHistory> = JSON.parse(Buffer.from(data?.[HISTORY_KEY] ?? '', 'base64').toString())
@@ -66,7 +81,10 @@ export const decodeHistory = memoize(({ data, metadata }: Secret): StoredHistory
   }
 })
 
-/** The record of a Secret without an owner becomes the status of a restored pool, which would never start if that write were refused. */
+/**
+ * Reports whether a stored revision history is valid as a pool's status. The history in a Secret without an owner
+ * becomes the status of a restored pool, which would never start if the API server refused that status.
+ */
 function isValidStatus(record: StoredRecord): boolean {
   const revisions = record.revisions.map((revision) => ({ ...revision, outcome: 'Complete' }))
   const pool = { apiVersion: API_VERSION, kind: CLUSTER_POOLS.kind, metadata: { name: 'pool' }, spec: {} }

@@ -1,4 +1,7 @@
-/** Records how each pool is used. Every replica follows its caches, so that it can answer for the last minute too. The leader stores the record. */
+/**
+ * Records how each pool is used. Only the leader stores the record, once a minute. Every replica follows its own
+ * caches, so that its answers also cover the time since the last write.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -37,7 +40,10 @@ interface UsageDeps {
 
 interface Seen {
   since: number
-  /** Set once entries were dropped: the stored record cannot be assumed to have them. */
+  /**
+   * The time before which entries were dropped from memory, or 0. The stored record may lack those entries, so the
+   * merged record starts no earlier than this.
+   */
   completeFrom: number
   readonly leases: Map<string, LeaseEntry>
   readonly members: Map<string, MemberEntry>
@@ -50,7 +56,7 @@ const WRITE_INTERVAL_MS = 60_000
 export class UsageLog {
   readonly #deps: UsageDeps
   readonly #startedAt: number
-  /** By the UID of the pool. */
+  /** The usage that this process has observed, by pool UID. */
   readonly #seen = new Map<string, Seen>()
 
   constructor(deps: UsageDeps) {
@@ -61,7 +67,10 @@ export class UsageLog {
     deps.caches.instances.on(({ type, object }) => this.#seeMember(object, type === 'DELETED'))
   }
 
-  /** @throws KubeError */
+  /**
+   * Returns a pool's stored usage record, merged with what this process has observed.
+   * @throws KubeError if the stored record cannot be read
+   */
   async read(pool: ClusterPool): Promise<UsageRecord> {
     return this.#merged(pool, await readRecord(this.#deps.client, usageOf(pool)))
   }
@@ -75,7 +84,7 @@ export class UsageLog {
     }
   }
 
-  /** A failure is logged, and the next call tries again. */
+  /** Stores the usage records that have changed. A failure is logged, and the next call tries again. */
   async save(client = this.#deps.client): Promise<void> {
     const { caches, log } = this.#deps
     for (const pool of caches.pools.list()) {
@@ -119,7 +128,7 @@ export class UsageLog {
         isUnsaved: false,
         changesSinceTrim: 0,
       })
-      // The caches fill in any order.
+      // The informers sync in any order, so this pool's leases and members may have arrived before the pool itself.
       for (const lease of this.#deps.caches.leases.byIndex(BY_POOL, name)) this.#seeLease(lease, false)
       for (const member of this.#deps.caches.instances.byIndex(BY_POOL, name)) this.#seeMember(member, false)
     }
@@ -138,7 +147,8 @@ export class UsageLog {
 
   #settingAt({ spec, status }: ClusterPool, place: number): SizeSetting {
     const creates = this.#deps.backends.get(spec.backend.type)?.capabilities(spec.backend).maxConcurrentCreates ?? 1
-    // The status may still count a member as Ready that a lease further ahead has taken.
+    // Ready members are counted as in use too, because the status may still show a member as Ready that an earlier
+    // lease in the queue has taken.
     const { leased = 0, quarantined = 0, ready = 0 } = status ?? {}
     return limitingSetting(resolvePoolOptions(spec, creates), place, leased + quarantined + ready)
   }
@@ -152,7 +162,8 @@ export class UsageLog {
     const entry = memberEntry(instance, { known, isDeleted, now: this.#now() })
     if (entry === undefined) return
     seen.members.set(entry.id, entry)
-    // A member that is still idle says so itself after a restart.
+    // Only the end of a member's idle time needs to be stored. The entry of a member that is still idle is rebuilt from
+    // its ClusterInstance after a restart.
     if (entry.endedAt !== known?.endedAt) this.#changed(pool, seen)
   }
 

@@ -1,4 +1,7 @@
-/** Runs the Freeze/Rotate state machine of each cluster. The caches only show whether there is work: writes follow fresh reads. */
+/**
+ * Starts and stops node operations for each ManagedCluster, in response to trigger ConfigMaps and the cluster's
+ * automatic policy. The caches only show whether there is work; every write is planned from fresh reads.
+ */
 
 import { isUnobserved } from '../../api/resource.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -16,7 +19,7 @@ import { createNotePublisher } from '../note-publisher.ts'
 import { executeRotation } from './execute.ts'
 import { observeCached, observeFresh, withTriggerCheck } from './observe.ts'
 
-/** Debounces bursts of node events. */
+/** The delay between a node event and the reconcile, so that a burst of events causes only one. */
 const DEBOUNCE_MS = 1_000
 
 export function createRotationController(deps: ControllerDeps): Controller {
@@ -24,7 +27,7 @@ export function createRotationController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
 
   async function reconcile(cluster: ManagedCluster, key: string): Promise<ReconcileResult> {
-    // The cluster controller writes the first status.
+    // There is nothing to do until the ManagedCluster controller has written the cluster's first status.
     if (isUnobserved(cluster)) {
       notes.forget(key)
       return {}

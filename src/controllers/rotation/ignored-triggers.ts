@@ -1,4 +1,4 @@
-/** Records an Event on each trigger that no cluster will act on. */
+/** Records an Event on each rotate or freeze ConfigMap that no ManagedCluster will act on. */
 
 import { ignoredTrigger } from '../../core/nodes/rotation/plan-triggers.ts'
 import type { Controller } from '../../kube/controller/controller.ts'

@@ -19,7 +19,10 @@ import { operationsOf } from '../cluster/operations-of.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { readTriggers } from './read-triggers.ts'
 
-/** Without a policy nothing here depends on nodes or machines, and a hanging provider must not delay a freeze's status. */
+/**
+ * The placeholder facts for a cluster without `spec.policy`. Its plan does not depend on nodes or machines, so they are
+ * not read, and a hanging provider cannot delay the status of a freeze.
+ */
 const UNOBSERVED = {
   members: [],
   ungrouped: [],
@@ -34,7 +37,7 @@ const UNOBSERVED = {
 export const observeCached = async (deps: ControllerDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
   observe(deps, cluster, operationsOf(deps, cluster.metadata), await readTriggers(deps, cluster))
 
-/** Reads the cluster, its operations and its triggers from the API server. Undefined if the cluster is gone. */
+/** Reads the cluster, its operations and its triggers from the API server. Returns undefined if the cluster is gone. */
 export async function observeFresh(
   deps: ControllerDeps,
   cached: ManagedCluster,
@@ -54,12 +57,13 @@ export async function observeFresh(
     triggers,
   )
   if (storedFleetState(cluster) !== 'Starting') return observed
-  // IMPORTANT: the others are read after this cluster's `Starting` was stored, and past the cache, or two could start at once.
+  // IMPORTANT: the fleet's other clusters are read from the API server, and only after this cluster's `Starting` state
+  // was stored. Otherwise two clusters could start at once.
   const clusters = await client.list(MANAGED_CLUSTERS, { namespace })
   return { ...observed, ...fleetFacts(cluster, clusters.items, triggers) }
 }
 
-/** Adds the verdict on the newest pending trigger, which costs provider calls. */
+/** Adds the result of checking the newest pending rotate trigger. This is a separate step because it costs provider calls. */
 export async function withTriggerCheck(deps: ControllerDeps, observed: RotationObserved): Promise<RotationObserved> {
   const parsed = observed.triggers[0] && parseRotateTrigger(observed.triggers[0])
   if (parsed === undefined || 'error' in parsed) return observed

@@ -1,19 +1,23 @@
 /**
- * Workload problems that predate a run. They are stored on the NodeOperation so that an operator taking over mid-run
- * does not mistake new problems for existing ones.
+ * Records which workloads already had problems when a NodeOperation began. The record is an annotation on the
+ * operation, so that a new leader that takes over does not mistake problems caused by the operation for earlier ones.
  */
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import type { CheckInput } from './check.ts'
 
-/** An annotation must stay small. Problems beyond this limit count as new. */
+/** The maximum number of workloads that are recorded, which keeps the annotation small. Problems of further workloads count as new. */
 const MAX_WORKLOADS = 500
 
 type Counts = ReadonlyMap<string, number>
 
 interface BeforeRuns {
-  /** Returns the current problems if no operation is running. @throws KubeError */
+  /**
+   * Returns the number of problems of each workload at the start of the running operation. The first call records `now`
+   * as that baseline. If no operation is running, returns `now`.
+   * @throws KubeError if the operation cannot be read or annotated
+   */
   of(input: CheckInput, now: Counts): Promise<Counts>
 }
 
@@ -33,7 +37,8 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
       const counts = written ?? new Map([...now].slice(0, MAX_WORKLOADS))
       if (written === undefined) {
         const annotations = { [Annotation.troubledBefore]: JSON.stringify(Object.fromEntries(counts)) }
-        // Only the leader writes this annotation. A resourceVersion would conflict with every write of the status.
+        // The patch has no resourceVersion, which would conflict with every status write. That is safe because only the
+        // leader writes this annotation.
         await client.patch(NODE_OPERATIONS, ref, {
           type: 'merge',
           body: { metadata: { uid: metadata.uid, annotations } },
@@ -45,7 +50,7 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
   }
 }
 
-/** Returns undefined for a value that Kobe did not write. */
+/** Parses the annotation's JSON. Returns undefined if it is missing or malformed. */
 function parsed(text: string | undefined): Counts | undefined {
   if (text === undefined) return undefined
   try {

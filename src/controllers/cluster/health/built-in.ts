@@ -1,4 +1,4 @@
-/** Checks that need only what every reconcile already observes. */
+/** The health checks that send no requests, because they need only what every reconcile already observes. */
 
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { budgetName, budgetState } from '../../../core/drain/budgets.ts'
@@ -37,8 +37,9 @@ export const etcdQuorum: SyncCheck = (_, { facts: { etcd } }) => {
 }
 
 /**
- * Before a batch, every budget that covers pods must allow an eviction. A running batch uses that allowance, so budgets
- * then only need to meet their minimum. A budget whose status has not been computed counts as no data.
+ * Checks the PodDisruptionBudgets. Between batches, every budget that covers pods must allow an eviction. A running
+ * batch uses up that allowance, so budgets then only need their minimum of healthy pods. A budget without a current
+ * status fails the check.
  */
 export const pdbHeadroom: SyncCheck = (_, input) => {
   if (input.session === undefined) return 'the budgets could not be read'

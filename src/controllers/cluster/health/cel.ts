@@ -9,7 +9,7 @@ import type { CheckInput, SyncCheck } from './check.ts'
 const MAX_EVALUATION_MS = 250
 const VARIABLES = ['nodes', 'pods', 'daemonSets', 'budgets', 'machines', 'groups'] as const
 
-/** The default limits suit the lists in a spec. These lists hold all objects of a cluster. */
+/** The CEL environment, in which each variable is a list of cluster objects. The limits bound the size and depth of an expression. */
 const environment = VARIABLES.reduce(
   (made, variable) => made.registerVariable(variable, 'list'),
   new Environment({
@@ -20,7 +20,10 @@ const environment = VARIABLES.reduce(
   }),
 )
 
-/** A script's timeout also applies to the functions that it calls. */
+/**
+ * The script through which an expression is evaluated. It exists for its timeout, which also interrupts the synchronous
+ * function that it calls.
+ */
 const callInTime = new Script('evaluate()')
 
 export const cel: SyncCheck = ({ cel: block }, input) => {
@@ -56,7 +59,10 @@ function groupsOf({ members }: CheckInput['facts']): object[] {
   return [...groups.values()]
 }
 
-/** The timeout error comes from the script's realm, so it is not an instance of our `Error`. */
+/**
+ * Returns the failure message for an evaluation error. It does not use `instanceof`, because the timeout error comes
+ * from the script's realm and so is not an instance of our `Error`.
+ */
 function faultOf(error: unknown): string {
   const { code, message = String(error) } = error as { readonly code?: unknown; readonly message?: string }
   if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return `the expression was not evaluated within ${MAX_EVALUATION_MS} ms`

@@ -1,4 +1,4 @@
-/** A health check inspects a cluster and returns what is wrong with it. */
+/** Defines the types and helpers that all health checks share. A health check inspects a cluster and returns what is wrong with it. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterFacts, ClusterNode } from '../../../core/nodes/model.ts'
 import { isInLedger } from '../../../core/nodes/state/ledger.ts'
@@ -7,18 +7,17 @@ import type { ObjectRef } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { ClusterSession } from '../sessions.ts'
 
-/** The input of a check. */
 export interface CheckInput {
   readonly cluster: ManagedCluster
   readonly facts: Omit<ClusterFacts, 'health'>
-  /** Absent if the cluster's API is unreachable or its caches are stale. */
+  /** The client and caches of the cluster. Undefined if its API server is unreachable or the caches are stale. */
   readonly session: ClusterSession | undefined
 }
 
 /** A sentence that describes the failure, or undefined if the check passes. */
 export type CheckFailure = string | undefined
 
-/** Evaluates what the reconcile has already observed. */
+/** A health check that sends no requests and evaluates only what the reconcile has already observed. */
 export type SyncCheck = (check: NodeHealthCheck, input: CheckInput) => CheckFailure
 
 export interface Attempt {
@@ -26,28 +25,39 @@ export interface Attempt {
   /** Aborts when the check times out or the operator stops. */
   readonly signal: AbortSignal
   readonly timeoutMs: number
-  /** The node to judge, for a check of single nodes. */
+  /** The name of the node to check, if the check applies to one node at a time. */
   readonly node: string | undefined
-  /** A value of a Secret that the cluster names. @throws KubeError, UnusableSecret */
+  /**
+   * Reads one key of a Secret that the ManagedCluster refers to.
+   * @throws KubeError if the request fails, or UnusableSecret if the Secret cannot be used
+   */
   secret(cluster: ObjectRef, ref: { readonly name: string; readonly key: string }): Promise<string>
-  /** Returns each workload's problems at the start of the operation. The first call records them. @throws KubeError */
+  /**
+   * Returns the number of problems of each workload at the start of the operation. The first call records `now` as that
+   * baseline.
+   * @throws KubeError if the operation cannot be read or annotated
+   */
   recordedBefore(input: CheckInput, now: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>>
   warn(fields: object, message: string): void
 }
 
-/** Queries an external source. A thrown error also counts as unhealthy. */
+/** A health check that sends requests. If it throws, the check has failed. */
 export type AsyncCheck = (check: NodeHealthCheck, input: CheckInput, attempt: Attempt) => Promise<CheckFailure>
 
 /** Maximum number of names in a message. */
 const NAMED = 3
 
-/** Returns undefined if there are no names. */
+/** Returns a failure message with the number of names and the first few of them, or undefined if there are no names. */
 export function listed(names: readonly string[], what: string): CheckFailure {
   if (names.length === 0) return undefined
   return `${names.length} ${what}: ${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ' and more' : ''}`
 }
 
-/** An operation takes down the nodes of its batch and restores those that an earlier one left behind. Neither is a failure. */
+/**
+ * Reports whether the running operation is expected to deal with this node, so that its being down fails no health
+ * check. That covers the current batch, replacement nodes, and nodes that an earlier operation left stopped, marked or
+ * without a machine.
+ */
 export function isWorkOfRun({ cluster }: CheckInput, member: ClusterNode): boolean {
   const lock = cluster.status?.operation
   if (lock === undefined) return false

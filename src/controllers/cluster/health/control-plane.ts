@@ -1,4 +1,4 @@
-/** API server health: all of its own checks must pass. */
+/** Checks that the API server's `/readyz` endpoint reports success. */
 import type { AsyncCheck } from './check.ts'
 
 export const controlPlane: AsyncCheck = async (_, { session }) => {

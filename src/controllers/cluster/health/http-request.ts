@@ -1,4 +1,4 @@
-/** The request of an `http` or `prometheus` check, with its credentials. */
+/** Sends the request of an `http` or `prometheus` health check, with the check's credentials. */
 import type { HttpAccess } from '../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { environmentProxy, type OutsideResponse, RequestError, request, shownUrl } from '../../../net/request.ts'
@@ -10,7 +10,11 @@ export class NoAnswer extends Error {
   override readonly name = 'NoAnswer'
 }
 
-/** @throws NoAnswer, KubeError, ProxyError, UnusableSecret */
+/**
+ * Sends a GET request with the bearer token and CA certificate from the Secrets that `access` names.
+ * @throws NoAnswer if the server does not answer or its answer is too large, KubeError or UnusableSecret if a Secret
+ * cannot be read, and ProxyError if the proxy settings are unusable
+ */
 export async function ask(
   url: string,
   access: HttpAccess,

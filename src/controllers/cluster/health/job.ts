@@ -1,6 +1,7 @@
 /**
- * Runs a Job in the cluster, which must succeed, and always deletes it. If the operator dies meanwhile, the Job's deadline and
- * TTL remove it, and the next attempt first handles leftover Jobs.
+ * The `job` health check runs a Job in the cluster, passes if the Job succeeds, and always deletes it afterwards. If
+ * the operator dies meanwhile, the Job's deadline and TTL remove it, and the next attempt first deletes any Job that is
+ * left.
  */
 import { JOBS, type Job } from '../../../api/builtin/batch.ts'
 import type { PodTemplate } from '../../../api/builtin/pod.ts'
@@ -12,9 +13,12 @@ import { deleteExact } from '../../../kube/delete-exact.ts'
 import type { AsyncCheck, Attempt, CheckFailure } from './check.ts'
 
 const POLL_MS = 1_000
-/** The TTL of a Job that the operator did not delete. */
+/** The default `ttlSecondsAfterFinished`, which removes a Job that the operator failed to delete. */
 const KEPT_SECONDS = 600
-/** A Job's name becomes a pod label, so it has at most 63 characters, including the prefix and the timestamp. */
+/**
+ * The maximum length of the check's name within the Job's name. A Job's name becomes a pod label, so with its prefix
+ * and timestamp it must fit in 63 characters.
+ */
 const MAX_NAME_LENGTH = 40
 
 export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
@@ -38,7 +42,7 @@ export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
   }
 }
 
-/** The pods get these labels too, so that other checks can ignore them. */
+/** Returns the labels of a check's Job. Its pods get them too, so that other health checks can ignore those pods. */
 function labelsOf({ name }: NodeHealthCheck, { metadata }: ManagedCluster): Readonly<Record<string, string>> {
   return {
     [Label.managedBy]: OPERATOR_NAME,
@@ -68,7 +72,7 @@ function jobOf(
     spec: {
       ...spec,
       activeDeadlineSeconds: Math.min(asked, deadline),
-      // The user wrote the template; the API server validates it.
+      // The cast is unchecked, because the API server validates the user's pod template.
       template: { ...pod, metadata: { ...metadata, labels: podLabels }, spec: podSpec } as PodTemplate,
     },
   }
@@ -92,7 +96,7 @@ async function endOf(client: KubeClient, ref: JobRef, { clock, signal }: Attempt
   return `Job ${ref.namespace}/${ref.name} has not succeeded in time`
 }
 
-/** Returns undefined while the Job is running. */
+/** Returns the outcome of a Job, in which `wrong` is the failure message if it failed. Returns undefined while the Job is running. */
 function verdictOf({ metadata, status }: Job): { readonly wrong: CheckFailure } | undefined {
   const met = (status?.conditions ?? []).filter(({ status: is }) => is === 'True')
   const failed = met.find(({ type }) => type === 'Failed')

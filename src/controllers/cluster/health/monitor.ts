@@ -59,11 +59,14 @@ interface HealthMonitorOptions {
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
-  /** Called with the cluster's `namespace/name` after a changed result, and during an operation after each one. */
+  /**
+   * Called with the cluster's `namespace/name` when an asynchronous check's result changes. During an operation, it is
+   * called after every result.
+   */
   readonly notify: (cluster: string) => void
   /** Runs the checks of `kobe node maintain`, which are commands on the user's machine. */
   readonly runCommand?: AsyncCheck | undefined
-  /** Called with every result. */
+  /** Called with the result of every run of a check. */
   readonly checked?: (result: CheckResult) => void
 }
 
@@ -81,11 +84,15 @@ export interface HealthMonitor {
   start(): void
   /** Returns the current result of every check without waiting. On the leader, it also starts the checks that are due. */
   results(input: CheckInput): readonly HealthFacts[]
-  /** The last results, for the status. Empty on a follower. */
+  /** Returns the latest results in the form of `status.healthChecks`. A replica that is not the leader returns none. */
   reports(cluster: ManagedCluster): readonly HealthCheckStatus[]
-  /** Replaces the results that only the leader has by its reports, so that all replicas agree. @throws KubeError */
+  /**
+   * Replaces the results of asynchronous checks, which only the leader runs, with those that the leader has reported.
+   * Every replica then previews the same plan.
+   * @throws KubeError if the leader election Lease cannot be read
+   */
   forPreview(cluster: ManagedCluster, results: readonly HealthFacts[]): Promise<readonly HealthFacts[]>
-  /** By `namespace/name`. */
+  /** Aborts the running checks of a cluster, given as `namespace/name`, and drops its results. */
   forget(cluster: string): void
   /** Aborts running checks and drops all results. The monitor can be started again. */
   stop(): Promise<void>
@@ -173,7 +180,7 @@ class Monitor implements HealthMonitor {
 
   #result(subject: RunningCheck): HealthFacts {
     const { check, state, node } = subject
-    // A node has to pass its own check only once.
+    // A per-node check has to pass only once for each node, so it is not run again after that.
     if (node !== undefined && state.passes > 0)
       return { name: check.name, node, passes: state.passes, message: state.message }
     if (isSync(check.type)) this.#runSync(subject, SYNC_CHECKS[check.type])
@@ -255,7 +262,7 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
 const stateKey = ({ name }: NodeHealthCheck, node: string | undefined): string =>
   node === undefined ? name : `${name}/${node}`
 
-/** Returns the nodes that a run of `kobe node maintain` has uncordoned, and has yet to verify. */
+/** Returns the nodes on which a run of `kobe node maintain` has finished its command, and which it has yet to verify. */
 function nodesToCheck({ cluster, facts }: CheckInput): string[] {
   const lock = lockOf(cluster)
   const open = new Set(lock && watchedIn(lock, cluster).flatMap(({ name, verified }) => (verified ? [] : name)))
@@ -264,7 +271,10 @@ function nodesToCheck({ cluster, facts }: CheckInput): string[] {
     .map(({ name }) => name)
 }
 
-/** A follower keeps no results and sends no requests. */
+/**
+ * Returns a check's result on a replica that is not the leader. Such a replica keeps no results and sends no requests,
+ * so it evaluates only synchronous checks.
+ */
 function onFollower(check: NodeHealthCheck, input: CheckInput): HealthFacts {
   const { name, type } = check
   if (!isSync(type)) return { name, passes: 0, message: 'only the leader runs it' }

@@ -15,7 +15,7 @@ const HOLDS: Readonly<Record<Comparison, (number: number, wanted: number) => boo
 export const prometheus: AsyncCheck = async ({ prometheus: block }, { cluster }, attempt) => {
   if (block === undefined) return 'it has no block prometheus'
   const path = `${shownUrl(block.url).replace(/\/+$/, '')}/api/v1/query`
-  // The URL may carry options, such as `partial_response` for Thanos.
+  // The URL's own query parameters are kept, because they may be options such as `partial_response` for Thanos.
   const parameters = new URLSearchParams(URL.parse(block.url)?.search)
   parameters.set('query', block.query)
   const answer = await ask(`${path}?${parameters}`, block, cluster, attempt)
@@ -33,7 +33,7 @@ function numberIn({ status, text }: OutsideResponse): QueryResult {
   const body = parsed(text)
   if (status !== 200) return { wrong: `answers ${status}${saidIn(body)}` }
   if (body === undefined || body.status !== 'success') return { wrong: `no result of a query${saidIn(body)}` }
-  // Servers that have no field `infos` yet put the engine's hints among the warnings.
+  // Older Prometheus servers have no `infos` field and return harmless hints as warnings. Those hints do not fail the check.
   const warning = [body.warnings ?? []].flat().find((one) => !String(one).startsWith('PromQL info:'))
   if (warning !== undefined) return { wrong: `the result may be incomplete: ${String(warning).slice(0, 200)}` }
   return sampleIn(body.data)
@@ -74,7 +74,7 @@ const INFINITE: Readonly<Record<string, number>> = {
   '-Inf': Number.NEGATIVE_INFINITY,
 }
 
-/** A sample is a timestamp and a value as a string. */
+/** Returns the number in a Prometheus sample, which is a pair of a timestamp and a value written as a string. */
 function numberOf(sample: unknown): QueryResult {
   const text: unknown = Array.isArray(sample) ? sample[1] : undefined
   if (typeof text !== 'string' || text === '') return { wrong: 'no result of a query' }

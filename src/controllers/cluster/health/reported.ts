@@ -1,9 +1,9 @@
 /**
- * The results of health checks in `status.healthChecks`, from which every replica previews the same plan. They are for
+ * Builds and reads `status.healthChecks`, from which every replica previews the same plan. The stored results are for
  * previews and people only: an operation decides from the results in the leader's memory.
  *
- * The status has no heartbeat, because it is written only when a result changes. Instead, a stored result counts as long as
- * the leader that wrote it holds its Lease and the check is unchanged.
+ * The status has no heartbeat, because it is written only when a result changes. Instead, a stored result is valid as
+ * long as the leader that wrote it holds its Lease and the check is unchanged.
  */
 import { hash } from 'node:crypto'
 import { type CoordinationLease, LEASES } from '../../../api/builtin/coordination.ts'
@@ -22,7 +22,7 @@ export type Verdict = Pick<HealthCheckStatus, 'result' | 'message'>
 
 const specHashOf = (check: NodeHealthCheck): string => hash('sha256', canonicalJson(check)).slice(0, 16)
 
-/** Keeps `since` while the result stays the same. */
+/** Returns a check's entry for `status.healthChecks`. Its `since` time changes only when the result does. */
 export function nextReport(
   check: NodeHealthCheck,
   before: HealthCheckStatus | undefined,
@@ -38,7 +38,11 @@ export function nextReport(
   })
 }
 
-/** Returns the stored results that are not stale. @throws KubeError */
+/**
+ * Returns the entries of `status.healthChecks` that the current leader wrote for checks that have not been edited
+ * since.
+ * @throws KubeError if the leader election Lease cannot be read
+ */
 export async function readReported(
   client: KubeClient,
   { metadata, spec, status }: ManagedCluster,
@@ -54,7 +58,10 @@ export async function readReported(
   )
 }
 
-/** In whole seconds, like `since`, which comes from the same clock. Undefined while nobody leads. */
+/**
+ * Returns the time at which the current leader acquired the Lease, or undefined if there is no leader. The time is
+ * rounded down to a second, so that it can be compared with the `since` timestamps that the same leader wrote.
+ */
 function leaderSince(lease: CoordinationLease | undefined, now: number): number | undefined {
   const { holderIdentity, acquireTime, renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {}
   const acquiredAt = parseTimestamp(acquireTime ?? undefined)
@@ -62,7 +69,7 @@ function leaderSince(lease: CoordinationLease | undefined, now: number): number 
   return holderIdentity && acquiredAt !== undefined && now < endsAt ? acquiredAt - (acquiredAt % 1000) : undefined
 }
 
-/** A check without a result does not pass. */
+/** Converts the leader's reported result of a check to the planner's form. A check without a reported result does not pass. */
 export function reportedFacts(name: string, reported: readonly HealthCheckStatus[]): HealthFacts {
   const found = reported.find((one) => one.name === name)
   if (found === undefined)

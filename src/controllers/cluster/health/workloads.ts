@@ -1,11 +1,12 @@
 /**
- * The workloads of the cluster: every one is available, and no more of its pods crash or find no place than before the run.
+ * The `workloads` health check requires that every workload is available, and that none has more crashing or Pending
+ * pods than when the operation began.
  *
- *   Deployment    its condition Available: as many pods as its own strategy asks for
- *   StatefulSet   every pod available
- *   DaemonSet     a pod available on every node that serves
- *   pods          CrashLoopBackOff, and Pending, counted by workload and compared with the count when the run began: what was
- *                 broken before, and is made again under another name because its node is drained, does not stop the run
+ * - A Deployment is available if its Available condition is true.
+ * - A StatefulSet is available if all of its pods are.
+ * - A DaemonSet is available if it has an available pod on each of its nodes that is up.
+ * - Pods in CrashLoopBackOff or Pending are counted per workload, not by name. A pod that was already broken, and is
+ *   recreated under another name when its node is drained, therefore does not stop the operation.
  *
  * Pods on unavailable nodes are ignored: the operation took those nodes down, or another check reports them.
  */
@@ -38,7 +39,8 @@ export const workloads: AsyncCheck = async (check, input, attempt) => {
   const pods = session.pods.list()
   const unavailable = down.map(({ name }) => [`${name} unavailable`, 1] as const)
   const before = await attempt.recordedBefore(input, new Map([...troubleOf(input, pods), ...unavailable]))
-  // An idle cluster reports them, because later waves of its fleet depend on its health.
+  // Workloads that were already unavailable are tolerated only during an operation. An idle cluster still reports them,
+  // because automatic mode checks its health before it changes later clusters of the same fleet.
   const tolerates = toleratesUnavailable(check) && input.cluster.status?.operation !== undefined
   const failing = down
     .filter(({ name, object }) => isSelected(object) && !(tolerates && before.has(`${name} unavailable`)))
@@ -48,7 +50,7 @@ export const workloads: AsyncCheck = async (check, input, attempt) => {
 
 const named = (kind: string) => (object: KubeObject) => ({ object, name: nameWithKind(kind, object) })
 
-/** Its controller has not observed the current spec. */
+/** Reports whether the workload's controller has yet to observe the current spec. */
 const isBehind = ({ metadata, status }: DaemonSet | Deployment | StatefulSet): boolean =>
   (status?.observedGeneration ?? 0) < (metadata.generation ?? 0)
 
@@ -61,7 +63,7 @@ function isStatefulSetAvailable(set: StatefulSet): boolean {
   return !isBehind(set) && (set.status?.availableReplicas ?? 0) >= (set.spec.replicas ?? 1)
 }
 
-/** Each unavailable node accounts for one unavailable pod. */
+/** Reports whether a DaemonSet is available. One unavailable pod is tolerated for each node that is down. */
 function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: DaemonSet): boolean {
   if (isBehind(set)) return false
   const down = members.filter((member) => member.node !== undefined && !isServing(member)).length
@@ -69,7 +71,7 @@ function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: DaemonSet
   return numberAvailable + down >= desiredNumberScheduled
 }
 
-/** Pods in trouble, counted by workload. */
+/** Counts the Pending and crash-looping pods of each workload. */
 function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
   const counts = new Map<string, number>()
@@ -84,7 +86,7 @@ function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): Readonly
 function isInTrouble(pod: TrimmedPod, serving: ReadonlySet<string>): boolean {
   const { metadata, spec, status } = pod
   if (metadata.deletionTimestamp !== undefined || metadata.labels?.[Label.healthCheck] !== undefined) return false
-  // Such as the pods that restart nodes.
+  // Kobe's own pods, such as those that restart nodes, are not counted.
   if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
   if (spec?.nodeName !== undefined && !serving.has(spec.nodeName)) return false
   if (status?.phase === 'Pending') return true

@@ -1,6 +1,6 @@
 /**
- * One provider read, cached. Providers cannot be watched, so it is polled: rarely while the value is stable, and at growing
- * intervals while a change is expected or the read fails.
+ * Caches the result of one kind of provider read. Providers cannot be watched, so the read is polled: rarely while the
+ * value is stable, and at growing intervals while a change is expected or the read fails.
  */
 import { ProviderError } from '../../../providers/provider.ts'
 import type { CallResult } from './provider-calls.ts'
@@ -9,20 +9,20 @@ import { BRIEF_WAIT_MS, noAnswer, type ProviderCalls, retryDelayMs } from './pro
 export interface ReadPolicy {
   readonly name: string
   readonly stableMs: number
-  /** Longest interval while a change is expected or the read fails. */
+  /** The longest polling interval while a change is expected or the read fails. */
   readonly changingMs: number
 }
 
 interface ReadRequest<T> {
   readonly load: () => Promise<T>
   readonly isStable: (value: T) => boolean
-  /** If set, only a read that starts from now on counts, and it is awaited for this long. */
+  /** If set, the cache is bypassed: the caller waits up to this long for a read that starts after its request. */
   readonly freshWithinMs: number | undefined
 }
 
 const MIN_INTERVAL_MS = 250
 
-/** All times are monotonic. */
+/** The cached result of one provider read, and its polling schedule. All times are monotonic. */
 export class CachedRead<T> {
   readonly #calls: ProviderCalls
   readonly #policy: ReadPolicy
@@ -38,7 +38,7 @@ export class CachedRead<T> {
     this.#policy = policy
   }
 
-  /** When the cached result was requested. */
+  /** The time at which the read that produced the cached result started. */
   get readAt(): number {
     return this.#last?.startedAt ?? Number.NEGATIVE_INFINITY
   }
@@ -47,7 +47,10 @@ export class CachedRead<T> {
     return this.#failing?.since
   }
 
-  /** When to call `get` again. Undefined while a slow read is in flight, because only a slow read notifies when it ends. */
+  /**
+   * The time at which to call `get` again. It is undefined while a slow read is in flight, because a slow read triggers
+   * a reconcile itself when it ends.
+   */
   get dueAt(): number | undefined {
     if (this.#inFlight === undefined) return this.#nextReadAt()
     return this.#calls.clock.monotonic() < this.#slowFrom ? this.#slowFrom : undefined
@@ -57,7 +60,7 @@ export class CachedRead<T> {
     return Math.max((this.#last?.finishedAt ?? 0) + this.#intervalMs(), this.#calls.throttledUntil)
   }
 
-  /** Something happened that makes the cached result, or failure, out of date. */
+  /** Marks the cached result or failure as outdated, so that the next `get` reads again. */
   invalidate(): void {
     this.#isOutdated = true
     this.#changingSince = undefined
@@ -77,7 +80,7 @@ export class CachedRead<T> {
       const fresh = Promise.resolve(this.#inFlight).then(() => this.#inFlight ?? this.#start(load))
       return (await calls.within(freshWithinMs, fresh)) ?? { error: noAnswer(freshWithinMs) }
     }
-    // A provider that is failing is tried again for a fresh read, but not waited for.
+    // If the provider is already failing, a request for a fresh read starts another attempt but waits for it only briefly.
     const isDue =
       this.#inFlight === undefined && (freshWithinMs !== undefined || calls.clock.monotonic() >= this.#nextReadAt())
     const awaited = isDue ? this.#start(load) : this.#last === undefined ? this.#inFlight : undefined
@@ -96,7 +99,7 @@ export class CachedRead<T> {
       const hasRecovered = this.#last?.result.error !== undefined && result.error === undefined
       this.#last = { result, startedAt, finishedAt: clock.monotonic() }
       this.#inFlight = undefined
-      // If another caller started this read, a reconcile may have reported the old failure meanwhile.
+      // A recovery triggers a reconcile, because the last one may have reported the old failure while another caller's read was in flight.
       if (hasRecovered) this.#calls.notify()
       return result
     })

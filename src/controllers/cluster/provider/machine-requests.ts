@@ -1,6 +1,6 @@
 /**
- * The last request for each machine, and how it ended. This is how the planner learns of a refusal, and what spaces retries. It is
- * kept in memory only: after an operator restart the request is made once more.
+ * Remembers the last provider request for each machine and how it ended, so that the planner learns of refusals and
+ * retries back off. The record is kept in memory only, so after an operator restart a request is sent once more.
  */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -18,16 +18,19 @@ interface SentRequest {
   readonly scope: string
   readonly action: ProviderAction
   readonly attempts: number
-  /** Monotonic; absent while the call is in flight. */
+  /** The monotonic time at which the call ended. Undefined while the call is in flight. */
   readonly finishedAt?: number
   readonly answer?: unknown
-  /** During a retry: the error of the attempt before. */
+  /** The error with which the call failed. While a retry is in flight, it is the error of the previous attempt. */
   readonly error: ProviderError | undefined
 }
 
 const MAX_RETRY_DELAY_MS = 30_000
 
-/** Failures are forgotten with each new operation and each resume: whatever failed is worth another try then. */
+/**
+ * Returns the key under which provider requests are remembered. It changes with each new operation and each resume, so
+ * that earlier failures are forgotten and the requests are tried again.
+ */
 export function requestScope({ status }: ManagedCluster): string {
   const { uid = '', resumes = 0 } = status?.operation ?? {}
   return `${uid}/${resumes}`
@@ -36,7 +39,7 @@ export function requestScope({ status }: ManagedCluster): string {
 export class MachineRequests {
   readonly #calls: ProviderCalls
   readonly #onSent: (action: ProviderAction) => void
-  /** An earlier operator may have sent requests until then. */
+  /** The monotonic time at which this record began. A previous operator process may have sent unrecorded requests until then. */
   readonly #createdAt: number
   readonly #byKey = new Map<string, SentRequest>()
 
@@ -46,7 +49,10 @@ export class MachineRequests {
     this.#createdAt = calls.clock.monotonic()
   }
 
-  /** Time until the action may be sent. Accepted requests back off too: a provider may accept one and do nothing. */
+  /**
+   * Returns the time until the action may be sent. Repeating an accepted request backs off too, because a provider may
+   * accept a request and do nothing.
+   */
   waitMs(scope: string, action: ProviderAction): number {
     const last = this.#last(scope, requestKey(action))
     let notBefore = this.#calls.throttledUntil
@@ -74,13 +80,16 @@ export class MachineRequests {
     await this.#calls.within(BRIEF_WAIT_MS, finished)
   }
 
-  /** The machine as the planner sees it. A failure in a list from before the request ended may belong to an older request. */
+  /**
+   * Combines a listed machine with the outcome of the last request for it. A failure in the list is ignored if the list
+   * was read before that request ended, because it may belong to an older request.
+   */
   describe(scope: string | undefined, machine: Machine, listedAt: number): MachineFacts {
     const last = this.#last(scope, machine.id)
 
     const { failure: listed, ...rest } = machine
     const isLongAgo = (time?: number): boolean => time !== undefined && listedAt - time >= PROVIDER_PATIENCE_MS
-    // Unlike a failed request, state Error does not go away with another try.
+    // A machine in state Error reports its failure even if no request was sent for it, because another attempt would not clear that state.
     const fatal = machine.state === 'Error' ? listed : undefined
     if (last === undefined)
       return omitUndefined({
@@ -89,7 +98,8 @@ export class MachineRequests {
         undisturbed: isLongAgo(this.#byKey.get(machine.id)?.finishedAt ?? this.#createdAt),
       })
     const isListCurrent = last.finishedAt !== undefined && listedAt >= last.finishedAt
-    // A cluster-wide step that was done before changes nothing, so the list keeps the failure of an earlier operation.
+    // If the provider answered that the cluster-wide upgrade step was already done, it did nothing. Any failure in the
+    // list then belongs to an earlier operation, and is ignored.
     const failure = failureOf(last, isListCurrent && !isClusterStepDone(last) ? listed : undefined)
     return omitUndefined({
       ...rest,
@@ -101,7 +111,7 @@ export class MachineRequests {
     })
   }
 
-  /** By `requestKey`. Includes requests for groups, and for machines that do not exist. */
+  /** Returns the failed requests of a scope, by `requestKey`. They include requests for groups, and for machines that do not exist. */
   failures(scope: string | undefined): ReadonlyMap<string, MachineFailure> {
     const failures = new Map<string, MachineFailure>()
     for (const [key, request] of this.#byKey) {

@@ -1,4 +1,4 @@
-/** Runs the calls to one cluster's provider: each has a deadline, and a failure becomes a value. */
+/** Runs the calls to one cluster's provider. Each call has a timeout, and its failure is returned instead of thrown. */
 
 import { backoffMs } from '../../../base/backoff.ts'
 import type { Clock } from '../../../kube/clock.ts'
@@ -10,7 +10,10 @@ export type CallResult<T> =
   | { readonly value?: undefined; readonly error: ProviderError }
 
 export const CALL_TIMEOUT_MS = 60_000
-/** How long a reconcile waits for a call that it does not depend on. The call continues, and its result triggers another one. */
+/**
+ * How long a reconcile waits for a provider call whose result it can do without. A slower call continues in the
+ * background and triggers another reconcile when it ends.
+ */
 export const BRIEF_WAIT_MS = 1_000
 const DEFAULT_THROTTLE_MS = 5_000
 
@@ -21,7 +24,7 @@ export const retryDelayMs = (attempts: number, maxMs: number): number => backoff
 
 export class ProviderCalls {
   readonly clock: Clock
-  /** Has the cluster reconciled again, for a result that a reconcile may have missed. */
+  /** Triggers a reconcile of the cluster, to deliver a result that the last reconcile may have missed. */
   readonly notify: () => void
   readonly #log: Log
   readonly #abandon = new Set<() => void>()
@@ -33,7 +36,7 @@ export class ProviderCalls {
     this.notify = notify
   }
 
-  /** Throttling applies to the whole account, so no call is sent before this time (monotonic). */
+  /** The monotonic time before which no call is sent, because the provider has throttled one. Throttling applies to the whole account. */
   get throttledUntil(): number {
     return this.#throttled?.until ?? Number.NEGATIVE_INFINITY
   }
@@ -57,7 +60,7 @@ export class ProviderCalls {
     }
   }
 
-  /** Undefined if `work` takes longer. */
+  /** Returns the result of `work`, or undefined if it takes longer than `ms`. */
   async within<T>(ms: number, work: Promise<T>): Promise<T | undefined> {
     const expired = Promise.withResolvers<undefined>()
     const abandon = (): void => expired.resolve(undefined)

@@ -1,4 +1,7 @@
-/** All traffic to the provider of one cluster. Both controllers and the HTTP API share it, so they share its caches and backoff. */
+/**
+ * Carries all calls to the provider of one cluster. The controllers and the HTTP API use the same link, so they share
+ * its caches and backoff.
+ */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { EtcdFacts } from '../../../core/nodes/model.ts'
@@ -22,14 +25,20 @@ import { MachineRequests } from './machine-requests.ts'
 import type { CallResult } from './provider-calls.ts'
 import { ProviderCalls } from './provider-calls.ts'
 
-/** A stable cluster costs five reads a minute: three of the machines, two of etcd. */
+/** The polling intervals of the machine list. With those of etcd below, a stable cluster costs five provider reads a minute. */
 const MACHINES: ReadPolicy = { name: 'listMachines', stableMs: 20_000, changingMs: 10_000 }
 const ETCD: ReadPolicy = { name: 'etcdHealth', stableMs: 30_000, changingMs: 20_000 }
-/** Not polled while all serve: it matters only before a control node goes down, and is read fresh then. */
+/**
+ * The polling intervals of the API servers. They are not polled while all answer, because the result matters only
+ * before a control plane node goes down, and is read afresh then.
+ */
 const SERVING: ReadPolicy = { name: 'serves', stableMs: Number.POSITIVE_INFINITY, changingMs: 30_000 }
-/** A machine that is new gets its hook, and one that need not wait is let go, with the first poll of the machines after this time. */
+/**
+ * The minimum interval between two updates of the machines' hooks. An update adds the hook to new machines and removes
+ * it from those that need not wait for Kobe. It runs with the first poll of the machines after this interval.
+ */
 const HOOKS: ReadPolicy = { name: 'keepHooks', stableMs: 10_000, changingMs: 10_000 }
-/** Read only while an operation is about to terminate machines. */
+/** The polling intervals of what the cloud would refuse or undo. This is read only while an operation is about to terminate machines. */
 const OBSTACLES: ReadPolicy = { name: 'obstacles', stableMs: 30_000, changingMs: 10_000 }
 
 interface Inventory {
@@ -68,13 +77,13 @@ export class ProviderLink {
     })
   }
 
-  /** For how long the machines have been unreadable. */
+  /** How long listing the machines has been failing. Undefined if it is not failing. */
   get downMs(): number | undefined {
     const since = this.#machines.failingSince
     return since === undefined ? undefined : this.calls.clock.monotonic() - since
   }
 
-  /** When to reconcile again in order to poll. */
+  /** The time until the cluster must be reconciled again to poll the provider. */
   get pollInMs(): number | undefined {
     const now = this.calls.clock.monotonic()
     const { dueAt } = this.#machines
@@ -86,7 +95,8 @@ export class ProviderLink {
     scope: string | undefined,
     freshWithinMs?: number,
   ): Promise<CallResult<readonly MachineFacts[]>> {
-    // Some providers work through the cluster's API: their failure ends when it is back.
+    // The machines are listed again as soon as the cluster's API server is back, because some providers work through it
+    // and fail without it.
     if (target.api !== undefined && !this.#hadApi) this.#machines.invalidate()
     this.#hadApi = target.api !== undefined
     const result = await this.#machines.get({
@@ -101,7 +111,7 @@ export class ProviderLink {
     }
   }
 
-  /** For a provider that knows when its machines change. */
+  /** Invalidates the cached machine list. It is meant for a provider that knows when its machines change. */
   machinesChanged(): void {
     this.#machines.invalidate()
   }
@@ -110,7 +120,10 @@ export class ProviderLink {
     return this.#hooks.get({ load: () => hooks.keep(), isStable: () => true, freshWithinMs: undefined })
   }
 
-  /** The answer is cached for the same groups and settings only. */
+  /**
+   * Returns what the cloud would refuse or undo if machines of these groups were replaced. A cached answer is reused
+   * only for the same groups and settings.
+   */
   obstacles(
     target: ClusterTarget,
     groups: readonly WantedGroup[],
@@ -125,19 +138,23 @@ export class ProviderLink {
     })
   }
 
-  /** As of the last call of `machines`. */
+  /** The scaling groups as of the last successful call of `machines`. */
   get scalingGroups(): readonly ScalingGroup[] {
     return this.#inventory.groups
   }
 
   async #list(target: ClusterTarget): Promise<Inventory> {
     const { provider } = this
-    // Groups first: a size that already reflects a termination must not be paired with a list that does not.
+    // The groups are read before the machines. In the other order, a group's size could already reflect a termination
+    // that the machine list does not show.
     const groups = provider.capabilities(target.config).scalingGroups ? await provider.listGroups?.(target) : undefined
     return { machines: await provider.listMachines(target), groups: groups ?? [] }
   }
 
-  /** A member is about to join or leave. */
+  /**
+   * Reports whether an etcd member is about to join or leave, which shows as a mismatch between the voting members and
+   * the machines that should run etcd.
+   */
   #isEtcdChanging({ members }: EtcdFacts): boolean {
     const { machines } = this.#inventory
     const host = machines.some(({ type }) => type === 'etcd') ? 'etcd' : 'control'
@@ -149,7 +166,7 @@ export class ProviderLink {
     )
   }
 
-  /** `isReady` asks the API server about its etcd. */
+  /** Returns the health of etcd's members, from the provider. `isReady` must report whether the API server considers its etcd ready. */
   etcd(target: ClusterTarget, isReady: () => Promise<boolean>, freshWithinMs?: number): Promise<CallResult<EtcdFacts>> {
     return this.#etcd.get({
       load: async () => ({ ...(await this.provider.etcdHealth(target)), ready: await isReady() }),
@@ -158,7 +175,7 @@ export class ProviderLink {
     })
   }
 
-  /** Those of the given machines whose API server answers. */
+  /** Returns the IDs of those given machines whose API server answers. */
   async serving(target: ClusterTarget, ids: readonly string[], freshWithinMs?: number): Promise<ReadonlySet<string>> {
     const load = async () => {
       const answers = await Promise.all(
@@ -176,7 +193,7 @@ export class ProviderLink {
 }
 
 export interface ProviderLinks {
-  /** Undefined if this operator has no provider of the cluster's type. */
+  /** Returns the cluster's link to its provider, or undefined if this operator has no provider of the cluster's type. */
   of(cluster: ManagedCluster): ProviderLink | undefined
   forget(clusterKey: string): void
   close(): void

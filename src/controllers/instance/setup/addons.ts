@@ -37,7 +37,10 @@ async function applyAddon(context: SetupContext, addon: Addon): Promise<StepResu
   return DONE
 }
 
-/** Applying it would remove the labels that an earlier addon has given it. */
+/**
+ * Creates an addon's namespace if it does not exist. It does not use server-side apply, which would remove the labels
+ * that an earlier addon gave the namespace.
+ */
 async function createNamespace({ guest, namespace: name }: SetupContext): Promise<StepResult> {
   if (name !== undefined && !(await getIfPresent(guest.client, NAMESPACES, { name })))
     await guest.client.create(NAMESPACES, { metadata: { name } })
@@ -63,7 +66,7 @@ async function manifestOf(context: SetupContext, { name, manifest, url }: Addon)
   return source
 }
 
-/** These statuses are temporary. Any other 4xx means that the URL is wrong. */
+/** The 4xx statuses after which a download is retried. Any other 4xx means that the URL is wrong. */
 const PASSING_STATUSES: ReadonlySet<number> = new Set([408, 425, 429])
 
 function downloaded(what: string, result: FetchResult): Source {

@@ -1,4 +1,4 @@
-/** A member during setup: its client, and the steps that this process has already completed in it. */
+/** Holds the state of a member during its setup: its client, and the steps that this process has already completed in it. */
 
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { type ClosableKubeClient, createGuestClient } from '../../../kube/client/kube-client.ts'
@@ -14,13 +14,13 @@ export interface Guest {
   readonly kinds: GuestKinds
   /** The keys of the completed steps, which are not repeated. */
   readonly done: Set<string>
-  /** Texts of URLs, kept until they are applied. */
+  /** The downloaded manifests of addons, by URL. Each is kept until it has been applied. */
   readonly downloads: Map<string, string>
   /** The Secrets that were applied, as `namespace/name`. */
   readonly secrets: Set<string>
-  /** How far each run of Helm is. */
+  /** The current result and start time of each Helm install. */
   readonly releases: Map<string, { result: StepResult; readonly startedAt: number }>
-  /** Aborts when the member is forgotten. */
+  /** Aborts when Kobe stops setting up this member, for example because it is being destroyed. */
   readonly signal: AbortSignal
   /** False once the member has shown that it does not support server-side apply. */
   serverSideApply: boolean
@@ -28,7 +28,11 @@ export interface Guest {
 
 export interface GuestSession {
   readonly guest: Guest
-  /** A restarted member may have a new address. Its completed steps are kept. @throws KubeconfigError */
+  /**
+   * Connects to the member, or reconnects if the kubeconfig has changed, as it may after a restart. The completed steps
+   * are kept.
+   * @throws KubeconfigError if the kubeconfig is unusable
+   */
   connect(kubeconfig: string): void
   close(): void
 }
@@ -36,7 +40,7 @@ export interface GuestSession {
 export function createGuestSession(): GuestSession {
   let connection: { kubeconfig: string; client: ClosableKubeClient } | undefined
   const client = (): KubeClient => {
-    // The member was forgotten during a step, so the step fails as if its connection were lost.
+    // The session was closed while a step was running, so the step fails as if its connection were lost.
     if (connection === undefined) throw new KubeError('Unreachable', 'the member is not looked after any more')
     return connection.client
   }

@@ -1,8 +1,8 @@
 /**
- * Setup of a running member before it becomes Ready: addons, bootstrap files, readiness gates and bootstrap jobs. Each
+ * Sets up a running member before it becomes Ready: addons, bootstrap files, readiness gates and bootstrap jobs. Each
  * `check` makes what progress it can and reports what remains; it is called until everything passes. Progress is kept
- * in memory by UID. Repeating it after a restart is harmless: objects are applied, not created, and gates are
- * re-evaluated.
+ * in memory by UID. Repeating the setup after a restart is harmless, because objects are applied rather than created
+ * and gates are evaluated again.
  */
 
 import type { Workloads } from '../../../api/v1alpha1/cluster-instance.ts'
@@ -34,7 +34,10 @@ export interface MemberSetup {
    * calls for one UID share one check. A problem with a member, a URL or a manifest never throws.
    */
   check(request: SetupRequest): Promise<GateEvidence>
-  /** Looks which workloads have not started. Returns undefined while it is too early to tell. A problem with the member never throws. */
+  /**
+   * Returns the member's workloads that have not started, or undefined while it is too early to tell. An error from the
+   * member is returned, not thrown.
+   */
   workloads(uid: string, kubeconfig: () => Promise<string>): Promise<Workloads | undefined>
   /** Closes the connections to a member and forgets what was done in it. */
   forget(uid: string): void
@@ -47,13 +50,16 @@ export interface MemberSetupDeps {
   readonly log: Log
   /** Runs the jobs of bootstraps. If absent, a bootstrap with a job fails as unsupported. */
   readonly runJob?: RunBootstrapJob
-  /** If absent, an addon with a chart fails. */
+  /** Installs Helm charts. If absent, an addon with a chart fails. */
   readonly charts?: ChartInstaller | undefined
-  /** Reads URLs of addons and gates. Default: public https addresses only. */
+  /** Fetches the URLs of addons and gates. The default allows only HTTPS to public addresses. */
   readonly fetch?: PublicFetch
 }
 
-/** The time limit for one check, in milliseconds. It is well below the time after which the operator would appear to hang. */
+/**
+ * The time in milliseconds after which a check starts to apply no further object. It keeps a long manifest from making
+ * the reconcile appear to hang.
+ */
 const CHECK_BUDGET_MS = 5_000
 
 type Outcome =

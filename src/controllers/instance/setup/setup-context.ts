@@ -16,7 +16,7 @@ export interface SetupContext {
   readonly fetch: PublicFetch
   readonly parse: ManifestParser
   readonly charts: ChartInstaller | undefined
-  /** Where objects go that name no namespace. Default: `default`. */
+  /** The namespace for objects that do not name one. The default is `default`. */
   readonly namespace?: string | undefined
   /** The addon whose manifest is being applied. */
   readonly addon?: string

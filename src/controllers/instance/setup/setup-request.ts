@@ -1,4 +1,4 @@
-/** The input of `MemberSetup.check`. */
+/** The types of the input of `MemberSetup.check`. */
 import type { BootstrapConfig } from '../../../api/v1alpha1/bootstrap-config.ts'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
 import type { ReadinessGate } from '../../../api/v1alpha1/pool-policy.ts'
@@ -7,9 +7,12 @@ import type { BackendCapabilities, Snapshots } from '../../../backends/backend.t
 export interface BootstrapRequest {
   readonly name: string
   readonly params: Readonly<Record<string, string>>
-  /** Restored members run it again, so it does not depend on the snapshot. */
+  /**
+   * Whether the bootstrap also runs in members that are restored from a snapshot. If so, it does not matter what the
+   * snapshot keeps of it.
+   */
   readonly everyMember?: boolean | undefined
-  /** Undefined if the BootstrapConfig does not exist, or not yet. */
+  /** The BootstrapConfig of this name, or undefined if it does not exist. */
   readonly config: BootstrapConfig | undefined
 }
 
@@ -19,21 +22,27 @@ export interface SetupRequest {
   /** Name of the ClusterInstance. */
   readonly name: string
   readonly namespace: string
-  /** Admin kubeconfig of the member, YAML. */
+  /** The member's admin kubeconfig, as YAML. */
   readonly kubeconfig: string
   readonly addons: readonly Addon[]
-  /** Equal for the members of one template of one pool, which share their turns at Helm. */
+  /**
+   * A key that is the same for all members built from one template of one pool. The limited Helm processes are shared
+   * fairly among these keys.
+   */
   readonly template?: string
   /** How long the member may take to become Ready. Default: 10 minutes. */
   readonly timeoutMs?: number | undefined
   /** The gates in order. An empty list checks nothing; the caller must supply the backend's defaults. */
   readonly readinessGates: readonly ReadinessGate[]
   readonly bootstraps: readonly BootstrapRequest[]
-  /** Nothing but the setup writes to the member, so there is no use in waiting for a namespace or a kind. */
+  /** Whether only this setup writes to the member. A missing namespace or kind then fails at once, because nothing else will create it. */
   readonly isSelfContained?: boolean
   readonly capabilities: BackendCapabilities
-  /** Set for a golden member, whose setup warns of what its snapshot will not hold. */
+  /**
+   * Returns a warning about what a snapshot would lose of an object. It is set only for a golden member, which is set
+   * up in order to be saved as a snapshot.
+   */
   readonly lossOf?: Snapshots['lossOf'] | undefined
-  /** Called once for each part of an addon or bootstrap that is left out, and for each warning of the member. */
+  /** Called once for each part of an addon or bootstrap that is skipped, and for each warning from the member's API server. */
   readonly onWarning?: (message: string) => void
 }

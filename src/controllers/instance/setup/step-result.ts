@@ -3,9 +3,9 @@ import { KubeError } from '../../../kube/errors.ts'
 
 export type StepResult =
   | { readonly state: 'done' }
-  /** Try again later: something is not there yet, or did not answer. */
+  /** The step must be tried again later, because something does not exist yet or did not answer. */
   | { readonly state: 'waiting'; readonly message: string }
-  /** Trying again cannot help. */
+  /** The step has failed, and trying again cannot help. */
   | { readonly state: 'failed'; readonly message: string }
 
 export type UnfinishedStep = Exclude<StepResult, { state: 'done' }>

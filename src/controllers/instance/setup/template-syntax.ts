@@ -1,4 +1,7 @@
-/** Finds the texts of a template that the setup of a member would fail to parse. It downloads and runs nothing. */
+/**
+ * Checks the syntax of a pool template's manifests and chart values, to find what a member's setup would fail to parse.
+ * It downloads and runs nothing.
+ */
 import type { BootstrapConfig } from '../../../api/v1alpha1/bootstrap-config.ts'
 import type { PoolSpec } from '../../../api/v1alpha1/cluster-pool.ts'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
@@ -34,7 +37,8 @@ function appliedFiles(
     .filter(([file]) => MANIFEST_FILE.test(file))
     .map(([file, written]) => {
       const text = substitute(written, params)
-      // A parameter can be the cause, and one with several lines moves the lines after it.
+      // The message says that parameters were filled in, because a parameter can cause the mistake, and a multi-line
+      // one shifts the line numbers.
       const filled = text === written ? '' : ' with its parameters filled in'
       return { owner: `bootstrap ${name}, file ${file}${filled}`, text }
     })
@@ -51,7 +55,10 @@ async function mistakeInManifest(parse: ManifestParser, owner: string, text: str
   return manifest.valid ? undefined : `${owner}: ${manifest.reason}`
 }
 
-/** Members give this text to Helm, which must not run here. Helm reads YAML with kubectl's library, which `readYaml` follows. */
+/**
+ * Returns the first mistake in a chart's `valuesYaml`, without running Helm. Helm parses YAML with the same library as
+ * kubectl, and `readYaml` follows that library.
+ */
 async function mistakeInValues(owner: string, text: string): Promise<string | undefined> {
   for await (const document of readYaml(text)) {
     if (!document.valid) return `${owner} cannot be parsed: ${document.reason}`

@@ -1,4 +1,4 @@
-/** Why the pods of a workload do not come up, as a clause for the message of a gate or a bootstrap. */
+/** Finds out why the pods of a workload do not start, for the message of a readiness gate or a bootstrap. */
 
 import { EVENTS } from '../../../api/builtin/core.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -25,7 +25,7 @@ const MAX_MESSAGE_LENGTH = 300
 export const because = (message: string, cause: string | undefined): string =>
   cause ? `${message}: ${cause.slice(0, MAX_MESSAGE_LENGTH)}` : message
 
-/** Undefined when nothing is known to be wrong. */
+/** Returns a short text that says why a workload's pods are not ready, or undefined if no cause is known. */
 export async function workloadTrouble(client: KubeClient, workload: Workload): Promise<string | undefined> {
   const { pod, message } = await findTrouble(client, workload)
   return pod && message ? because(`pod ${pod}`, message) : message
@@ -50,7 +50,10 @@ export async function findPodTrouble(client: KubeClient, pod: Pod): Promise<Trou
   return { pod: pod.metadata.name, ...trouble }
 }
 
-/** A pod that admission rejects, a volume that does not mount and a probe that fails show only in Events. */
+/**
+ * Returns an object's last Warning Event other than FailedScheduling. A pod that admission rejects, a volume that does
+ * not mount and a probe that fails show only in Events.
+ */
 async function lastWarning(client: KubeClient, { namespace = '', uid }: KubeObject['metadata']): Promise<Trouble> {
   const fieldSelector = `involvedObject.uid=${uid},type=Warning`
   const { items } = await client.list(EVENTS, { namespace, fieldSelector, limit: EVENTS_INSPECTED })

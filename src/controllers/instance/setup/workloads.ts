@@ -14,20 +14,23 @@ import type { Clock } from '../../../kube/clock.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { findPodTrouble, findTrouble, type Trouble } from './workload-trouble.ts'
 
-/** The most that is read from one member. The client limits the bytes and the time of each response. */
+/**
+ * The limits on reading one member's workloads: the size and number of list pages, how many workloads are diagnosed and
+ * recorded, and the total time. The client also limits the size and time of each response.
+ */
 const MAX = { perPage: 100, pages: 10, explained: 5, recorded: 100, ms: 15_000 }
-/** A container that crashes at once is ready for a moment after each restart. */
+/** How long a workload must stay ready to count as started. A container that crashes at once is ready for a moment after each restart. */
 const STEADY_MS = 3_000
 const HELM_RELEASE = 'meta.helm.sh/release-name'
 
 export interface Workload {
-  /** Such as `Deployment shop/web`. */
+  /** The kind, namespace and name, such as `Deployment shop/web`. */
   readonly name: string
   readonly kind: string
   readonly addon: string | undefined
-  /** It is a hook of a chart. */
+  /** Whether the workload is a Helm hook. */
   readonly isHook: boolean
-  /** Pods that are ready, or have succeeded. */
+  /** The number of pods that are ready or have succeeded. */
   readonly ready: number
   readonly wanted: number
   readonly trouble: () => Promise<Trouble>
@@ -77,7 +80,7 @@ const KINDS = [
     },
   ),
   kind(STATEFUL_SETS, ({ spec, status }) => [status?.readyReplicas, spec?.replicas], findTrouble),
-  // Its counts are 0 until its controller has seen it.
+  // A DaemonSet's counts are 0 until its controller has seen it, so until then it is assumed to want one pod.
   kind(
     DAEMON_SETS,
     ({ status }) => [status?.numberReady, status?.observedGeneration ? status.desiredNumberScheduled : 1],
@@ -94,7 +97,7 @@ const KINDS = [
   ),
 ]
 
-/** Marks a workload with its addon, as Helm marks those of a release. */
+/** Annotates a workload with the name of its addon, as Helm annotates objects with their release. Other objects are returned unchanged. */
 export function attributed(object: DraftObject, type: ResourceType, addon: string | undefined): DraftObject {
   const isWorkload = KINDS.some(({ type: { group, kind } }) => group === type.group && kind === type.kind)
   if (addon === undefined || !isWorkload) return object
@@ -102,7 +105,10 @@ export function attributed(object: DraftObject, type: ResourceType, addon: strin
   return { ...object, metadata: { ...object.metadata, annotations } }
 }
 
-/** Without the objects that a controller owns. @throws KubeError */
+/**
+ * Lists a member's workloads and bare pods, leaving out objects that a controller owns.
+ * @throws KubeError if a list fails, is too long or takes too long
+ */
 export async function listWorkloads(client: KubeClient): Promise<Workload[]> {
   const signal = AbortSignal.timeout(MAX.ms)
   try {
@@ -112,7 +118,11 @@ export async function listWorkloads(client: KubeClient): Promise<Workload[]> {
   }
 }
 
-/** Looks up why the first few do not start, and returns those with a known cause first. @throws KubeError */
+/**
+ * Looks up why the first few of these workloads do not start. Returns the workloads, with those that have a known cause
+ * first.
+ * @throws KubeError if their pods or Events cannot be listed
+ */
 export async function explain(workloads: readonly Workload[]): Promise<UnstartedWorkload[]> {
   const explained = await Promise.all(
     workloads.slice(0, MAX.recorded).map(async ({ name, addon, trouble }, place) => {
@@ -123,10 +133,13 @@ export async function explain(workloads: readonly Workload[]): Promise<Unstarted
   return explained.sort((left, right) => Number(!left.reason) - Number(!right.reason))
 }
 
-/** Returns undefined while it is too early to tell. @throws KubeError */
+/**
+ * Returns a member's workloads that have not started, or undefined while it is too early to tell.
+ * @throws KubeError if the member cannot be read
+ */
 export type StartWatch = (client: KubeClient) => Promise<Workloads | undefined>
 
-/** A workload has started once it has had a ready pod at every look for a few seconds. */
+/** Returns a function that polls one member's workloads. A workload has started once every poll for a few seconds has found a ready pod. */
 export function createStartWatch(clock: Clock): StartWatch {
   let firstLook: number | undefined
   let readySince = new Map<string, number>()

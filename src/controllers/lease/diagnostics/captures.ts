@@ -1,4 +1,4 @@
-/** Diagnostics captures in progress. They run in the background; reconciles observe their state. */
+/** Captures diagnostics from leased clusters in the background. Reconciles only start a capture and observe its state. */
 import type { DraftObject } from '../../../api/resource.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
@@ -14,14 +14,14 @@ import type { ControllerDeps } from '../../deps.ts'
 import { memberOf } from '../../instance/member-target.ts'
 
 const DEFAULT_RETENTION_DAYS = 7
-/** Each capture holds its bundle in memory, and one holder can end many leases at once. */
+/** The maximum number of concurrent captures. Each holds its bundle in memory, and one user can end many leases at once. */
 const CAPTURES_AT_ONCE = 4
 
 export interface Captures {
   start(lease: ClusterLease, instance: ClusterInstance): void
   seen(lease: ClusterLease): CaptureState
   forget(uid: string): void
-  /** Called with the key of a lease whose diagnostics are no longer `running`. Returns the unsubscribe function. */
+  /** Calls the listener with a lease's key when its capture has ended. Returns a function that unsubscribes. */
   onDone(listener: (key: string) => void): () => void
 }
 
@@ -76,7 +76,7 @@ const unavailable = ({ diagnostics }: ControllerDeps): CaptureState =>
     ? { state: 'failed', message: 'this operator has no directory for diagnostics' }
     : { state: 'none' }
 
-/** Returns whether the bundle is complete. */
+/** Collects and stores the diagnostics bundle of a lease. Returns true if nothing had to be omitted from it. */
 async function capture(deps: ControllerDeps, lease: ClusterLease, instance: ClusterInstance): Promise<boolean> {
   const { clock, caches, diagnostics } = deps
   const capturedAt = clock.now()
@@ -103,7 +103,10 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
   return complete
 }
 
-/** The holder reads the bundle, and may not read the pool's arguments, variables and addons. */
+/**
+ * Returns an instance without its spec and `createdWith`. The lease's holder reads the bundle, and must not see the
+ * pool's arguments, variables and addons.
+ */
 function withoutTemplate({ spec: _template, ...instance }: ClusterInstance): DraftObject {
   const { createdWith: _createdWith, ...status } = instance.status ?? {}
   return Object.assign(instance, { status })

@@ -1,4 +1,4 @@
-/** One pass over the drain of one node: plan, send the evictions that are due, and remember the answers. */
+/** Runs one pass of a node's drain: it plans, sends the evictions that are due, and records the responses. */
 
 import { PODS, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
@@ -18,13 +18,13 @@ import { objectKey } from '../../../kube/object-key.ts'
 import { endPod } from './evict.ts'
 
 export const EMPTY_MEMORY: DrainMemory = new Map()
-/** Concurrent evictions per node. */
+/** The maximum number of concurrent evictions for one node. */
 const PARALLEL = 10
 
 interface PassDeps {
   readonly client: KubeClient
   readonly now: () => number
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1), used as jitter for retries. */
   readonly random: () => number
   readonly onAnswer?: (answer: EvictionAnswer['answer']) => void
 }
@@ -46,7 +46,10 @@ export async function drainPass(
 
 export const namesOf = (objects: readonly KubeObject[]): ReadonlySet<string> => new Set(objects.map(objectKey))
 
-/** @throws KubeError */
+/**
+ * Lists the pods on a node from the API server, bypassing the cache.
+ * @throws KubeError if the list fails
+ */
 export async function listPodsOn(client: KubeClient, node: string): Promise<readonly TrimmedPod[]> {
   return (await client.list(PODS, { fieldSelector: `spec.nodeName=${node}` })).items
 }

@@ -1,6 +1,6 @@
 /**
- * Evicts or deletes one pod. Both requests carry its UID, so a new pod with the same name is never hit. Every response becomes
- * a value for the planner.
+ * Evicts or deletes one pod. Both requests carry its UID, so they never affect a new pod with the same name. API errors
+ * are returned as answers for the planner, not thrown.
  */
 
 import { PODS } from '../../../api/builtin/pod.ts'
@@ -25,7 +25,10 @@ export async function endPod(client: KubeClient, action: DrainAction): Promise<E
   }
 }
 
-/** Sends a dry-run eviction, which passes through budgets and webhooks without effect. The result reflects only this one request. */
+/**
+ * Sends a dry-run eviction, which PodDisruptionBudgets and webhooks evaluate without any effect. The answer holds for
+ * this pod alone, and does not account for other evictions.
+ */
 export async function tryEviction(client: KubeClient, pod: PodRef): Promise<EvictionAnswer> {
   try {
     await evict(client, pod, { dryRun: ['All'] })
@@ -53,7 +56,7 @@ async function evict(client: KubeClient, { namespace, name, uid }: PodRef, optio
   })
 }
 
-/** These responses are ambiguous until the pod is read again. */
+/** Reports whether a response leaves open what happened to the pod, so that the pod must be read again. */
 const isUnsure = ({ answer }: EvictionAnswer): boolean => answer === 'Conflict' || answer === 'NoAnswer'
 
 async function confirmWithPod(
@@ -105,7 +108,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
     case 'TooLarge':
     case 'ServerError':
       return 'ServerError'
-    // Our request is well-formed, so this comes from an admission webhook, which may move the pod itself.
+    // Kobe's request is well-formed, so these errors come from an admission webhook. Such a webhook may move the pod itself.
     case 'BadRequest':
     case 'Invalid':
     case 'Unknown':
@@ -116,8 +119,9 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
 }
 
 /**
- * Only a missing permission ends a drain. A webhook may use the same code and reason but names no resource, a
- * ValidatingAdmissionPolicy adds a cause, and a budget with too many pending evictions names itself.
+ * Classifies a 403 response to an eviction. Only a missing RBAC permission counts as `Forbidden`, which ends the drain.
+ * The other sources of a 403 are told apart by its details: a webhook names no resource, a ValidatingAdmissionPolicy
+ * adds a cause, and a PodDisruptionBudget with too many pending evictions names itself.
  */
 function forbidden({ details }: KubeError, isTerminating: boolean): EvictionAnswer['answer'] {
   if (isTerminating) return 'NamespaceTerminating'

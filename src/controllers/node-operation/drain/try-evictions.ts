@@ -1,4 +1,7 @@
-/** Dry-run evictions: a few at a time, one per pod, and no more once the server stops answering. */
+/**
+ * Sends the dry-run evictions of a drain preview. It sends one per pod, a few at a time, and stops if the API server
+ * throttles or does not answer.
+ */
 import type { EvictionAnswer } from '../../../core/drain/model.ts'
 import type { PodRef } from '../../../core/drain/pod.ts'
 import type { TrialAnswers } from '../../../core/drain/trial.ts'
@@ -10,12 +13,15 @@ const PARALLEL = 4
 /** The time limit for a preview's dry runs, because webhooks can be slow. */
 const MAX_DRY_RUNS_MS = 10_000
 
-/** Results are reused for this long, since every plan would otherwise cost dozens of requests. */
+/** How long the results of dry runs are reused. Otherwise every preview would cost dozens of requests. */
 const KEPT_MS = 2_000
 
 export type TryEvictions = (client: KubeClient, pods: readonly PodRef[]) => Promise<TrialAnswers>
 
-/** Runs one trial at a time for each API server. Callers share its result while it runs and shortly afterwards. */
+/**
+ * Returns a function that sends dry-run evictions and caches the results for each client. Callers within `KEPT_MS` of
+ * the first share its results.
+ */
 export function createSharedTrials(clock: Pick<Clock, 'monotonic'>): TryEvictions {
   const made = new WeakMap<KubeClient, { readonly at: number; readonly answers: Promise<TrialAnswers> }>()
   return async (client, pods) => {
@@ -27,7 +33,7 @@ export function createSharedTrials(clock: Pick<Clock, 'monotonic'>): TryEviction
   }
 }
 
-/** By pod UID; missing pods were not tried. */
+/** Sends a dry-run eviction for each pod, and returns the answers by pod UID. A pod without an entry was not tried. */
 export async function tryEvictions(
   { client, clock }: { readonly client: KubeClient; readonly clock: Pick<Clock, 'monotonic'> },
   pods: readonly PodRef[],

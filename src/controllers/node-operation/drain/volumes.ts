@@ -1,4 +1,7 @@
-/** Which claims are attached to the nodes of a batch. One read serves the whole batch. */
+/**
+ * Tracks which PersistentVolumeClaims have a volume attached to the nodes of a batch. One list of VolumeAttachments
+ * serves the whole batch.
+ */
 
 import { PERSISTENT_VOLUMES, type PersistentVolume, VOLUME_ATTACHMENTS } from '../../../api/builtin/storage.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -6,15 +9,18 @@ import { listIfServed } from '../../../kube/list-in-pages.ts'
 
 export class AttachedVolumes {
   #claimsByNode = new Map<string, Set<string>>()
-  /** By the name of the PersistentVolume. Listed again only when an unknown volume is attached. */
+  /** The claim of each PersistentVolume, by volume name. The volumes are listed again only when an unknown one is attached. */
   readonly #claims = new Map<string, string | undefined>()
 
-  /** `namespace/claim`, as of the last refresh. */
+  /** Returns the claims attached to a node as of the last `refresh`, each as `namespace/name`. */
   claimsOn(node: string): ReadonlySet<string> {
     return this.#claimsByNode.get(node) ?? new Set()
   }
 
-  /** @throws KubeError */
+  /**
+   * Reads which claims are attached to these nodes.
+   * @throws KubeError if the VolumeAttachments or PersistentVolumes cannot be listed
+   */
   async refresh(client: KubeClient, nodes: ReadonlySet<string>): Promise<void> {
     const specs = await listIfServed(client, VOLUME_ATTACHMENTS, ({ spec }) => spec)
     const attached = specs.flatMap(({ nodeName: node, source }) => {

@@ -15,7 +15,10 @@ type BootstrapsResult =
       readonly bootstrap: string
     })
 
-/** Applies the files that no job precedes. This happens before the gates, which may wait for what the files install. */
+/**
+ * Applies the files of each bootstrap, up to and including the first bootstrap that has a job. This runs before the
+ * readiness gates, which may wait for what the files install.
+ */
 export async function applyLeadingFiles(context: SetupContext): Promise<BootstrapsResult> {
   for (const bootstrap of context.request.bootstraps) {
     const result = await applyFiles(context, bootstrap)
@@ -94,7 +97,10 @@ async function runJob(context: SetupContext, { name, config, params }: Bootstrap
   })
 }
 
-/** Returns why a bootstrap's job can never run here. It is checked before anything is applied. */
+/**
+ * Returns why the bootstraps' jobs can never run with this backend or operator, or undefined if they can. This is
+ * checked before anything is applied.
+ */
 export function unsupportedJob(
   bootstraps: readonly BootstrapRequest[],
   support: { readonly backend: boolean; readonly operator: boolean },

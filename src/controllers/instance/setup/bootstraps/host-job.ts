@@ -26,7 +26,8 @@ export async function runHostJob(host: KubeClient, run: BootstrapJobRun): Promis
   const job = await getIfPresent(host, JOBS, { namespace: run.namespace, name: run.jobName })
   if (job === undefined) return await create(host, run, subject)
   if (!job.metadata.ownerReferences?.some(({ uid }) => uid === run.uid)) {
-    // The Job of an earlier member with the same name is garbage-collected with its owner. Its success says nothing about this one.
+    // This Job belongs to an earlier member of the same name, so its success says nothing about the current member. The
+    // garbage collector should delete it soon.
     return waiting(`${subject} exists and does not belong to this member; delete it if it stays`)
   }
   const condition = (wanted: string) =>
@@ -67,7 +68,7 @@ function renderJob({ namespace, uid, instance, bootstrap, jobName, job }: Bootst
   })
   const owner = { apiVersion: apiVersionOf(CLUSTER_INSTANCES), kind: CLUSTER_INSTANCES.kind, name: instance, uid }
   return {
-    // The pod does not get the cluster label: that would make it one of the member's own pods.
+    // Only the Job gets the cluster label. On the pod, that label would make it count as one of the member's own pods.
     metadata: {
       name: jobName,
       namespace,

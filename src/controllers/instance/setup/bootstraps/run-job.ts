@@ -4,7 +4,7 @@ import type { BootstrapJob } from '../../../../api/v1alpha1/bootstrap-config.ts'
 import type { StepResult } from '../step-result.ts'
 
 export interface BootstrapJobRun {
-  /** UID of the ClusterInstance: owner of the Job. */
+  /** The UID of the ClusterInstance, which owns the Job. */
   readonly uid: string
   readonly namespace: string
   readonly instance: string
@@ -21,11 +21,11 @@ export interface BootstrapJobRun {
  */
 export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
 
-/** Names of Jobs become label values of their pods. */
+/** The maximum length of a label value. It also limits a Job's name, which becomes a label of its pods. */
 const MAX_NAME_LENGTH = 63
 const HASH_LENGTH = 8
 
-/** `<instance>-bootstrap-<bootstrap>` */
+/** Returns `<instance>-bootstrap-<bootstrap>`, shortened if necessary to fit in a label value. */
 export function bootstrapJobName(instance: string, bootstrap: string): string {
   return fitLabel(`${instance}-bootstrap-${bootstrap}`)
 }

@@ -1,10 +1,13 @@
-/** `{{name}}` placeholders of a BootstrapConfig. */
+/** Replaces the `{{name}}` placeholders of a BootstrapConfig with the pool's parameters. */
 import type { BootstrapJob } from '../../../../api/v1alpha1/bootstrap-config.ts'
 
 export type Params = Readonly<Record<string, string>>
 
 const PLACEHOLDER = /\{\{\s*([A-Za-z0-9_.-]+)\s*\}\}/g
-/** Such as `{{ .Values.name }}` and `{{ end }}`, which are common in ConfigMaps. */
+/**
+ * Matches Go template expressions such as `{{ .Values.name }}` and `{{ end }}`. They are common in ConfigMaps and are
+ * not reported as unknown parameters.
+ */
 const GO_TEMPLATE = /^-?(\.|(end|else)-?$)/
 
 /**

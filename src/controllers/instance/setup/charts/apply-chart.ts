@@ -1,4 +1,7 @@
-/** Helm may wait minutes for a hook, so it runs in the background, and each check looks whether it has ended. */
+/**
+ * Installs a chart addon in a member. Helm may wait minutes for a hook, so it runs in the background, and each
+ * reconcile checks whether it has ended.
+ */
 import { SECRETS } from '../../../../api/builtin/core.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
 import { describeWorkload } from '../../../../core/pool/addon-workloads.ts'
@@ -9,7 +12,10 @@ import { DONE, failed, runStep, type StepResult, waiting } from '../step-result.
 import { explain, listWorkloads } from '../workloads.ts'
 import type { ChartAddon, ChartInstaller } from './installer.ts'
 
-/** Helm is done sooner with most charts, and until then its pods would look stuck. */
+/**
+ * How long Helm runs before Kobe looks for pods that hold it up. Most charts install sooner, and pods that have only
+ * just been created would look stuck.
+ */
 const QUIET_MS = 3_000
 
 export async function applyChart(context: SetupContext, addon: ChartAddon): Promise<StepResult> {
@@ -19,7 +25,7 @@ export async function applyChart(context: SetupContext, addon: ChartAddon): Prom
   if (charts === undefined) return failed(`${owner}: this operator installs no charts`)
   if (guest.done.has(key)) return DONE
   return await runStep(owner, async () => {
-    // After a change of the spec, Helm may still be at work with the earlier values.
+    // Only one Helm process runs per member. After a change of the spec, one may still be installing the earlier values.
     const running = [...guest.releases.values()].find(({ result }) => result.state === 'waiting')
     const { result, startedAt } = guest.releases.get(key) ?? running ?? (await startHelm(context, charts, addon, key))
     if (result.state === 'failed') return result
@@ -56,14 +62,15 @@ async function startHelm(context: SetupContext, charts: ChartInstaller, addon: C
 }
 
 /**
- * Returns whether an earlier operator process has installed the release. If it was interrupted, Helm would refuse the release or upgrade
- * it, and an upgrade skips the install hooks. So its record is deleted: Helm then installs it again, and adopts the objects that exist.
+ * Returns whether the release is already deployed, as it is if an earlier operator process installed it. The release
+ * Secrets of an interrupted install are deleted, so that Helm installs again and adopts the existing objects. Otherwise
+ * Helm would refuse the release, or upgrade it and skip the install hooks.
  */
 async function settleRelease(
   { guest: { client } }: SetupContext,
   { name, namespace = 'default' }: ChartAddon,
 ): Promise<boolean> {
-  // Helm refuses such a name, and says why.
+  // An invalid release name is not looked up. Helm will reject it with a clear message.
   if (!/^[a-z0-9]([-.a-z0-9]{0,51}[a-z0-9])?$/.test(name)) return false
   const { items } = await client.list(SECRETS, { namespace, labelSelector: `owner=helm,name=${name}` })
   if (items.some(({ metadata }) => metadata.labels?.['status'] === 'deployed')) return true
@@ -71,7 +78,10 @@ async function settleRelease(
   return false
 }
 
-/** The Job or pod of a hook does not name its release. */
+/**
+ * Adds the first unready workload that Helm may be waiting for to the message. Every unready hook is a candidate,
+ * because a hook's Job or pod does not name its release.
+ */
 async function whyHelmWaits({ guest }: SetupContext, addon: ChartAddon, message: string): Promise<StepResult> {
   const suspects = (await listWorkloads(guest.client)).filter(
     (one) => one.ready < one.wanted && (one.addon === addon.name || one.isHook),
@@ -80,14 +90,17 @@ async function whyHelmWaits({ guest }: SetupContext, addon: ChartAddon, message:
   return waiting(stuck ? `${message}: ${describeWorkload(stuck)}` : message)
 }
 
-/** Like `helm --wait`, it does not wait for Jobs. */
+/** Describes the addon's first workload that is not ready, if any. Like `helm --wait`, it ignores Jobs. */
 async function unreadyWorkload({ guest }: SetupContext, { name }: ChartAddon): Promise<string | undefined> {
   const own = (await listWorkloads(guest.client)).filter(({ addon, kind }) => addon === name && kind !== 'Job')
   const [first] = await explain(own.filter(({ ready, wanted }) => ready < wanted))
   return first && describeWorkload(first)
 }
 
-/** A snapshot holds only declared Secrets. Helm's record of the release is one, and so are those of the chart. */
+/**
+ * Records the Secrets that Helm wrote, including its release records, because a snapshot keeps only recorded Secrets.
+ * If this member will be saved as a snapshot, it warns of other Secrets in the addon's namespace.
+ */
 async function declareSecrets(
   { guest, request, warn }: SetupContext,
   { name, namespace = 'default' }: ChartAddon,

@@ -1,4 +1,4 @@
-/** Runs the real Helm in a private folder, so that it sees no kubeconfig, login or plugin of the operator's own. */
+/** Runs the `helm` program in a temporary folder, so that it sees none of the operator's own kubeconfigs, logins or plugins. */
 import { type ExecFileException, execFile } from 'node:child_process'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,18 +7,18 @@ import { parse } from 'yaml'
 import { hostOf } from '../../../../net/proxy.ts'
 
 export interface ChartSettings {
-  /** The variables that Helm gets: the PATH, proxies and the system's CAs. */
+  /** The environment variables that Helm inherits: the PATH, proxies and the system's CAs. */
   readonly env: Readonly<Record<string, string | undefined>>
-  /** The file of `NODE_EXTRA_CA_CERTS`, a variable that Helm does not read. */
+  /** The path in `NODE_EXTRA_CA_CERTS`. Kobe passes that file to Helm explicitly, because Helm does not read the variable. */
   readonly extraCas: string | undefined
-  /** Repositories that may be asked although they are not public. */
+  /** The hosts from which charts may be downloaded even though they are not public. */
   readonly hosts: readonly string[]
-  /** Whoever writes pools owns this machine, so local paths and all hosts are allowed. */
+  /** Whether the author of the pools owns this machine, as under `kobe up`. Local chart paths and all hosts are then allowed. */
   readonly isLocal: boolean
 }
 
 export type Run = (...args: string[]) => Promise<void>
-/** Writes the files into a new folder, in which `run` starts Helm, and removes it afterwards. */
+/** Writes the files into a new temporary folder, calls `use` with a function that runs Helm there, and then removes the folder. */
 export type WithHelm = <T>(
   files: Readonly<Record<string, string | Buffer>>,
   signal: AbortSignal,
@@ -30,7 +30,8 @@ const MAX_MESSAGE_LENGTH = 500
 export function createHelm({ env }: ChartSettings): WithHelm {
   return async (files, signal, use) => {
     signal.throwIfAborted()
-    // The operator's pod has a read-only root and no volume, but every pod has shared memory.
+    // The fallback is `/dev/shm`, because the operator's pod has a read-only root file system and no volume, but every
+    // pod can write there.
     const folder = await mkdtemp(join(tmpdir(), 'kobe-helm-')).catch(() => mkdtemp('/dev/shm/kobe-helm-'))
     try {
       for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content, { mode: 0o600 })
@@ -42,7 +43,10 @@ export function createHelm({ env }: ChartSettings): WithHelm {
   }
 }
 
-/** Members are never reached through a proxy. A chart's schema may still refer to an address that needs one. */
+/**
+ * Returns `NO_PROXY` with the member's API server added, because members are never reached through a proxy. The proxy
+ * stays set for other hosts, which a chart's schema may refer to.
+ */
 function withoutProxyTo(kubeconfig: string | Buffer | undefined, env: ChartSettings['env']): ChartSettings['env'] {
   const clusters: { cluster: { server: string } }[] = parse(String(kubeconfig ?? ''))?.clusters ?? []
   const hosts = clusters.map(({ cluster }) => hostOf(new URL(cluster.server)))
@@ -67,7 +71,10 @@ function runHelm(args: string[], cwd: string, inherited: ChartSettings['env'], s
   })
 }
 
-/** `repo update` prints its cause on stdout, and in Helm 3 it exits with 0. Other commands print notes there, which may hold passwords. */
+/**
+ * Returns the error that `helm repo update` printed on stdout, which Helm 3 does while exiting with 0. The stdout of
+ * other commands is ignored, because a chart's notes may contain passwords.
+ */
 const failedUpdate = ([command]: string[], stdout: string): string | undefined =>
   command === 'repo' ? /^\t.*/m.exec(stdout)?.[0] : undefined
 

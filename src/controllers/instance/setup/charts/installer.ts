@@ -16,13 +16,13 @@ export type ChartAddon = Addon & { readonly chart: Chart }
 type Member = Pick<SetupRequest, 'namespace' | 'kubeconfig' | 'template' | 'timeoutMs'>
 
 export interface ChartInstaller {
-  /** Rejects with a message for the author of the pool. */
+  /** Installs or upgrades a chart in a member. On failure, it rejects with a message meant for the pool's author. */
   install(addon: ChartAddon, member: Member, signal: AbortSignal): Promise<void>
-  /** Ends the downloads. */
+  /** Aborts the running chart downloads and empties their cache. */
   close(): void
 }
 
-/** The members of a pool share a download, because registries limit their rate. */
+/** The limits of the cache of downloaded charts. The members of a pool share one download, because registries have rate limits. */
 const ARCHIVES = { max: 32, ttl: 3_600_000 }
 const DEFAULT_TIMEOUT_MS = 600_000
 
@@ -62,7 +62,8 @@ export function createChartInstaller(host: KubeClient, settings: ChartSettings, 
       ]
       const install = async (run: Run, folder: string): Promise<void> => {
         if (path !== undefined) await copyChart(path, join(folder, 'chart'))
-        // Kobe waits for the workloads of other charts itself, which holds no slot.
+        // Helm gets `--wait` only if a post-install hook may need it. Otherwise Kobe waits for the workloads itself,
+        // which does not occupy one of the few Helm processes.
         if (wait && (await mayHavePostInstallHook(folder))) flags.push('--wait')
         await run('upgrade', '--install', ...flags, '--', name, './chart')
       }
@@ -71,7 +72,7 @@ export function createChartInstaller(host: KubeClient, settings: ChartSettings, 
   }
 }
 
-/** A later file wins over an earlier one. */
+/** Returns a chart's values files by file name, in the order in which Helm reads them. A later file overrides an earlier one. */
 async function valuesFilesOf({ valuesFile, valuesYaml = '', values = {} }: Chart) {
   return {
     'valuesFile.yaml': valuesFile === undefined ? '' : await readFile(valuesFile),

@@ -1,4 +1,7 @@
-/** Helm runs a `post-install` hook after the workloads are ready only if it waits for them itself. */
+/**
+ * Detects charts that may have a `post-install` hook. They need `helm --wait`, or Helm would run the hook before the
+ * workloads are ready.
+ */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -7,7 +10,10 @@ import { gunzip } from 'node:zlib'
 /** Helm's own limit for an unpacked chart. */
 const MAX_BYTES = 100 * 2 ** 20
 
-/** Searches the text of a chart and its values, without rendering them. In doubt it says yes. */
+/**
+ * Reports whether the text `post-install` appears in a chart or its values, without rendering them. It also returns
+ * true for an archive that it cannot search.
+ */
 export async function mayHavePostInstallHook(folder: string): Promise<boolean> {
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue

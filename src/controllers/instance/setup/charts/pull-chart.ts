@@ -1,4 +1,4 @@
-/** Downloads a chart in a run of its own, so that the Helm that reaches a member never has the repository's credentials. */
+/** Downloads a chart with a separate Helm process, so that the process that connects to a member never has the repository's credentials. */
 import { lookup } from 'node:dns/promises'
 import { existsSync, readFileSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
@@ -17,7 +17,8 @@ const PULL_TIMEOUT_MS = 300_000
 export async function requireAllowed(repository: string, { hosts, isLocal }: ChartSettings): Promise<void> {
   const url = new URL(repository.replace(/^oci:/, 'https:'))
   if (isLocal || hosts.includes(hostOf(url))) return
-  // In some networks only the proxy can resolve public names. Otherwise Helm reports the failure.
+  // A failed DNS lookup is not a refusal, because in some networks only the proxy can resolve public names. If the name
+  // is wrong, Helm reports that.
   const byAddress = async () =>
     (await lookup(hostOf(url), { all: true }).catch(() => []))
       .map(({ address }) => addressRefusal(address))
@@ -49,13 +50,19 @@ function loginOf(secret: ClusterSecret | undefined, host: string): { username: s
   return { username, password }
 }
 
-/** Helm trusts only the file that it is given, so the extra CAs come with the system's. */
+/**
+ * Returns the CA bundle for the download, in PEM. Helm trusts only the file that it is given, so the operator's extra
+ * CAs are joined with the system's.
+ */
 function casOf({ secret, extraCas }: Access): string {
   const extra = extraCas && existsSync(extraCas) ? [readFileSync(extraCas, 'utf8'), ...systemCertificates()] : []
   return [secret?.text('ca.crt', '') || [], extra].flat().join('\n')
 }
 
-/** The login is passed in files, because every user of a machine can read a command line. */
+/**
+ * Downloads a chart and returns its archive. The login is passed to Helm in files, because every user of a machine can
+ * read a command line.
+ */
 export function pullChart(
   withHelm: WithHelm,
   { repository = '', name, version }: Chart,
@@ -67,7 +74,7 @@ export function pullChart(
   const { username, password } = loginOf(access.secret, host)
   const ca = casOf(access)
   const auth = Buffer.from(`${username}:${password}`).toString('base64')
-  // Registry clients keep the login of Docker Hub under its oldest address.
+  // Registry clients look up Docker Hub's login under its legacy address, whichever host name the chart uses.
   const registry = /(^|\.)docker\.io$/.test(host) ? 'https://index.docker.io/v1/' : host
   const files = {
     'ca.crt': ca,
@@ -81,7 +88,8 @@ export function pullChart(
     const from = protocol === 'oci:' ? repository.replace(/\/$/, '') : 'addon'
     const pull = (...flags: string[]) => run('pull', `${from}/${name}`, `--version=${version}`, ...flags)
     await pull(...(ca ? ['--ca-file=ca.crt'] : [])).catch((error: unknown) => {
-      // Only on this machine may a login travel without TLS. Helm gives nothing but this text.
+      // The pull is retried without TLS only for a registry on this machine, so that a login never crosses the network
+      // in plain text. The error text is Helm's only sign of a plain HTTP registry.
       const isPlain = protocol === 'oci:' && /HTTP response to HTTPS client/.test(errorMessage(error))
       if (!isPlain || !isLoopback(url)) throw error
       return pull('--plain-http')

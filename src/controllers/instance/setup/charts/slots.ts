@@ -1,6 +1,7 @@
 /**
- * Limits the Helm processes, each of which counts against the operator's memory. A free slot goes to the template that has the fewest.
- * A process that waits for a hook holds its slot for minutes, so when all slots are held like that, a template without one gets an extra.
+ * Limits the number of concurrent Helm processes, each of which counts against the operator's memory. A free slot goes
+ * to the pool template with the fewest running processes. A process that waits for a hook keeps its slot for minutes,
+ * so if all slots are taken like that, a template without a slot gets an extra one.
  */
 import type { Clock } from '../../../../kube/clock.ts'
 

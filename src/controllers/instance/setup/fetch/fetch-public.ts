@@ -28,7 +28,7 @@ export type FetchResult =
   | { readonly state: 'unreachable'; readonly reason: string }
 
 interface FetchOptions {
-  /** `head`: the body of the answer is not read. Default `whole`. */
+  /** With `head`, the response body is not read. The default is `whole`. */
   readonly read?: 'whole' | 'head'
 }
 
@@ -36,16 +36,16 @@ export type PublicFetch = (url: string, options?: FetchOptions) => Promise<Fetch
 
 export interface PublicFetchDeps {
   readonly clock: Clock
-  /** Default: the resolver of the system. */
+  /** Resolves a host name. The default is the system's resolver. */
   readonly resolve?: (host: string) => Promise<readonly LookupAddress[]>
-  /** Default: the rules of `public-address.ts`. */
+  /** Returns why a host name is refused, if it is. The default is `hostRefusal` from `public-address.ts`. */
   readonly hostRefusal?: (host: string) => string | undefined
   readonly addressRefusal?: (address: string) => string | undefined
-  /** PEM. Default: the system trust store. */
+  /** The trusted CA certificates, in PEM. The default is the system trust store. */
   readonly ca?: string
-  /** Default: the proxy that the environment chooses. */
+  /** Returns the proxy for a URL. The default follows the proxy environment variables. */
   readonly proxyFor?: (url: URL) => URL | undefined
-  /** Default: a real request. */
+  /** Sends one HTTP request. The default uses the network. */
   readonly request?: typeof request
 }
 
@@ -68,7 +68,7 @@ export function createPublicFetch(deps: PublicFetchDeps): PublicFetch {
     checkUrl(url, rules)
     const proxy = proxyFor(url)
     const addresses = await checkedAddresses({ url, signal }, resolve, rules).catch((error: unknown) => {
-      // In some networks only the proxy can resolve public names.
+      // With a proxy, a failed DNS lookup is ignored, because in some networks only the proxy can resolve public names.
       if (proxy === undefined || error instanceof Refusal) throw error
       return []
     })
@@ -124,7 +124,7 @@ function checkUrl(url: URL, rules: Rules): void {
   if (refusal !== undefined) throw new Refusal(refusal)
 }
 
-/** Every address must be allowed. A name with both public and private addresses is refused. */
+/** Resolves a URL's host and returns its addresses. It throws a Refusal if any address is not allowed, even if others are public. */
 async function checkedAddresses(
   { url, signal }: Hop,
   resolve: (host: string) => Promise<readonly LookupAddress[]>,

@@ -6,7 +6,7 @@ import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 
 type Range = readonly [network: string, prefix: number]
 
-/** IPv4 ranges that are not public, by the word that messages use. */
+/** The IPv4 ranges that are not public. Each key is the word that the error message uses for those ranges. */
 const REFUSED_IPV4: Readonly<Record<string, readonly Range[]>> = {
   loopback: [['127.0.0.0', 8]],
   private: [
@@ -39,7 +39,7 @@ const REFUSED_IPV6: Readonly<Record<string, readonly Range[]>> = {
   ],
   'link-local': [['fe80::', 10]],
   multicast: [['ff00::', 8]],
-  // Tunnels (6to4, Teredo) carry an IPv4 address that no rule would look at.
+  // These ranges include the 6to4 and Teredo tunnels, whose addresses embed an IPv4 address that the IPv4 rules would not check.
   reserved: [
     ['2001::', 23],
     ['2001:db8::', 32],
@@ -48,7 +48,10 @@ const REFUSED_IPV6: Readonly<Record<string, readonly Range[]>> = {
   ],
 }
 
-/** Translates IPv4 for networks without it (RFC 6052): the last 32 bits are the IPv4 address that is reached. */
+/**
+ * The NAT64 prefix (RFC 6052), through which an IPv6-only network reaches IPv4. The last 32 bits of such an address are
+ * the IPv4 address.
+ */
 const NAT64_PREFIX = '64:ff9b::'
 const NAT64_PREFIX_LENGTH = 96
 
@@ -57,14 +60,17 @@ const refused: ReadonlyArray<readonly [reason: string, ranges: BlockList]> = [
   ...Object.entries(REFUSED_IPV6).map(([reason, ranges]) => [reason, ipv6Ranges(ranges)] as const),
 ]
 
-/** Global unicast, and the two notations of IPv4 addresses, which the IPv4 rules then judge. */
+/** The IPv6 ranges that can be public: global unicast, and the IPv4-mapped and NAT64 ranges, to which the IPv4 rules also apply. */
 const allowedIpv6 = ipv6Ranges([
   ['2000::', 3],
   ['::ffff:0:0', 96],
   [NAT64_PREFIX, NAT64_PREFIX_LENGTH],
 ])
 
-/** `BlockList` itself applies IPv4 rules to IPv4-mapped IPv6 addresses. */
+/**
+ * Returns a block list of IPv4 ranges and their NAT64 equivalents. IPv4-mapped IPv6 addresses need no entries, because
+ * `BlockList` applies IPv4 rules to them itself.
+ */
 function ipv4Ranges(ranges: readonly Range[]): BlockList {
   const list = new BlockList()
   for (const [network, prefix] of ranges) {
@@ -80,7 +86,7 @@ function ipv6Ranges(ranges: readonly Range[]): BlockList {
   return list
 }
 
-/** Why an address may not be connected to; `undefined` when it may. Text that is no IP address is refused. */
+/** Returns why connecting to an address is not allowed, or undefined if it is public. Text that is not an IP address is refused. */
 export function addressRefusal(address: string): string | undefined {
   // An address with a zone (`fe80::1%eth0`) is local to a link.
   if (isIP(address) === 0 || address.includes('%')) return `${address} is not a public address`
@@ -97,8 +103,9 @@ const LOCAL_SUFFIXES = ['.localhost', '.local', '.internal', '.svc', '.home.arpa
 const LOCAL_NAMES = new Set(['kubernetes.default', 'metadata.goog'])
 
 /**
- * Why the host of a URL may not be asked for, before any look-up; `undefined` when it may.
- * @param hostname as `URL.hostname` gives it: odd notations of IPv4 (`0x7f.1`, `2130706433`) are normal ones there already.
+ * Returns why a URL's host is not allowed, judging without a DNS lookup, or undefined if it is allowed.
+ * @param hostname the value of `URL.hostname`, which has already normalized unusual IPv4 notations such as `0x7f.1` and
+ * `2130706433`
  */
 export function hostRefusal(hostname: string): string | undefined {
   const host = hostname
@@ -106,7 +113,7 @@ export function hostRefusal(hostname: string): string | undefined {
     .replace(/\.+$/, '')
     .replace(/^\[|\]$/g, '')
   if (isIP(host) !== 0) return addressRefusal(host)
-  // The resolver completes a name without a dot with the search domains of the cluster.
+  // A name without a dot is refused, because the resolver would complete it with the cluster's search domains.
   if (!host.includes('.')) return `${hostname} is not a public name`
   if (LOCAL_NAMES.has(host) || LOCAL_SUFFIXES.some((suffix) => host.endsWith(suffix))) {
     return `${hostname} is a name of the local network or the cluster`

@@ -51,7 +51,7 @@ async function checkOnce(context: SetupContext, index: number, gate: ReadinessGa
   return result
 }
 
-/** Returns why the gates can never all pass. It is checked before any setup starts. */
+/** Returns why one of the gates can never pass, or undefined if all can. This is checked before any setup starts. */
 export function impossibleGate(gates: readonly ReadinessGate[], supported: ReadonlySet<string>): string | undefined {
   for (const gate of gates) {
     if (!supported.has(gate.type)) return `gate ${gate.type} can never pass on this backend`

@@ -8,7 +8,7 @@ import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
 /** The name that every distribution gives its DNS service, whatever program serves it. */
 const DNS_SERVICE = 'kube-dns'
 
-/** How a container runtime ends a pull when its resolver is silent, in the words of Go and of musl. */
+/** Matches the error of an image pull whose DNS lookup got no answer, as worded by Go's resolver and by musl's. */
 const UNANSWERED_LOOKUP = /lookup \S+( on \S+)?: (.*i\/o timeout|Try again)/
 const ALLOW_DNS =
   "The member's nodes get no answer from their DNS server. In a k3s pool, allow port 53 of the host's resolver in spec.backend.k3s.allowEgress"

@@ -11,7 +11,10 @@ export interface GateContext {
   readonly instance: string
 }
 
-/** A gate's message states the actual and the desired state, without the gate's name. */
+/**
+ * Checks one readiness gate. A result's message states the actual and the desired state, and the caller prefixes it
+ * with the gate's name.
+ */
 export type Gate = (context: GateContext, gate: ReadinessGate) => Promise<StepResult>
 
 /** The default namespace for gates that check the cluster's own services. */

@@ -9,7 +9,10 @@ interface Answer {
   status?: { authenticated?: boolean; error?: string }
 }
 
-/** Passes when the member accepts a token that it has just made for a service account: pods can then talk to it. */
+/**
+ * Passes when the member's API server accepts a ServiceAccount token that it has just issued, which shows that pods can
+ * authenticate to it.
+ */
 export const inClusterToken: Gate = async (context, { namespace = DEFAULT_NAMESPACE, serviceAccount = 'default' }) => {
   const account = `${namespace}/${serviceAccount}`
   try {

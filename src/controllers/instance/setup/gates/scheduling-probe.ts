@@ -8,8 +8,8 @@ import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
 const IMAGE = 'registry.k8s.io/pause:3.10'
 
 /**
- * Passes when a probe pod is Running, and then deletes it. The pod of an earlier process is reused; one that has ended is
- * recreated.
+ * Creates a probe pod, passes when it is Running, and then deletes it. A pod left by an earlier operator process is
+ * reused, and a pod that has ended is recreated.
  */
 export const schedulingProbe: Gate = async ({ client, instance }, { namespace = DEFAULT_NAMESPACE }) => {
   const ref = { name: `kobe-readiness-probe-${instance}`, namespace }
@@ -29,13 +29,13 @@ async function start(client: KubeClient, ref: ObjectRef): Promise<StepResult> {
   return waiting(`${label(ref)} was made and is to be Running`)
 }
 
-/** Passes the `restricted` Pod Security Standard, which a member may enforce. */
+/** The spec of the probe pod. It meets the `restricted` Pod Security Standard, which a member may enforce. */
 const PROBE_SPEC = {
-  // A simulated pod with any other policy succeeds after a second, which can fall between two checks every time.
+  // With any other policy, a simulated pod would succeed after a second, and the checks might never see it Running.
   restartPolicy: 'Always',
   terminationGracePeriodSeconds: 0,
   automountServiceAccountToken: false,
-  // The image has a user. OpenShift, as the host of a vkobe member, refuses a pod that names one.
+  // `runAsUser` is not set, because OpenShift refuses it when it hosts a vkobe member. The image has its own non-root user.
   securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
   containers: [
     {

@@ -1,6 +1,6 @@
 /**
- * Applies a manifest to a member, object by object. CRDs must be Established before the first object that follows them. Progress is
- * recorded per object, so the next call continues one that ran out of time or had to wait.
+ * Applies a manifest to a member, object by object. CRDs must be Established before the first object that follows them.
+ * Progress is recorded per object, so if a call runs out of time or has to wait, the next call continues from there.
  */
 import type { SetupContext } from '../setup-context.ts'
 import { DONE, failed, runStep, type StepResult, waiting } from '../step-result.ts'
@@ -8,7 +8,10 @@ import { applyObject } from './apply-object.ts'
 import { definitionsEstablished, isDefinition } from './established.ts'
 import type { ManifestObject } from './parse-manifest.ts'
 
-/** @param owner what the manifest belongs to, for messages: `addon cni`. Unique within a member. */
+/**
+ * Applies the objects of a manifest that have not been applied yet.
+ * @param owner names the manifest in messages, such as `addon cni`. It must be unique within a member.
+ */
 export async function applyManifest(context: SetupContext, owner: string, text: string): Promise<StepResult> {
   const manifest = await context.parse(text)
   if (!manifest.valid) return failed(`${owner}: ${manifest.reason}`)

@@ -15,7 +15,10 @@ const DEFAULT_NAMESPACE = 'default'
 const UNSUPPORTED_MEDIA_TYPE = 415
 const INTERNAL_SERVER_ERROR = 500
 
-/** @param owner what the object belongs to, for messages: `addon cni`. */
+/**
+ * Applies one object of a manifest to the member.
+ * @param owner names the manifest in messages, such as `addon cni`
+ */
 export async function applyObject(
   { guest, warn, request, addon, namespace = DEFAULT_NAMESPACE }: SetupContext,
   owner: string,
@@ -29,7 +32,8 @@ export async function applyObject(
   try {
     const onWarning = (text: string): void => warn(`${where}: ${text}`)
     const { metadata } = await write(guest, type, object, { fieldManager: 'kobe-operator', onWarning })
-    // The stored labels show whether the cluster itself manages the object.
+    // `lossOf` says what a snapshot would lose of this object. It gets the stored metadata, whose labels show whether
+    // the cluster itself manages the object.
     const loss = request.lossOf?.(type, { ...object, metadata })
     if (loss !== undefined) onWarning(loss)
     if (apiVersion === 'v1' && kind === 'Secret') guest.secrets.add(nameOf(object))
@@ -46,7 +50,7 @@ function unknownKind(
   { isSelfContained }: SetupRequest,
 ): StepResult {
   const missing = `${where}: the cluster has no kind ${kind} in ${apiVersion}`
-  // No CRD can add a kind to such a group.
+  // A missing kind in a built-in API group fails at once, because no CRD can add it later.
   if (isBuiltinGroup(apiVersion.replace(/\/?[^/]*$/, ''))) return failed(`${missing}; correct kind or apiVersion`)
   if (isSelfContained) return failed(`${missing}; add its CRD before it`)
   return waiting(`${where}: waiting for the cluster to know kind ${kind} of ${apiVersion}`)
@@ -85,7 +89,7 @@ async function write(
   }
 }
 
-/** Returns undefined if the object has to be written with create or merge patch instead. */
+/** Writes an object with server-side apply. Returns undefined if it has to be written with create or merge patch instead. */
 async function applied(
   guest: Guest,
   type: ResourceType,
@@ -107,14 +111,19 @@ function isUnsupported({ details }: KubeError): boolean {
 }
 
 /**
- * An unknown field, or one of the wrong type, makes apply fail with a 500 without a reason, which looks like a server failure. With create
- * or merge patch, an unknown field is dropped with a warning, and the error names a wrong type.
+ * Reports whether server-side apply failed with a 500 that has no reason, as it does for an unknown field or one of the
+ * wrong type. Create and merge patch handle those better: they drop an unknown field with a warning, and name a wrong
+ * type in the error.
  */
 function isUntyped({ details }: KubeError): boolean {
   return details.status === INTERNAL_SERVER_ERROR && details.reason === undefined
 }
 
-/** An invalid object fails permanently. Any other error may be temporary, such as a namespace that an operator will create. */
+/**
+ * Converts an API error to a step result. An invalid object fails permanently. Other errors are retried, because they
+ * may be temporary, such as a missing namespace that an operator will create. In a self-contained pool, a missing
+ * namespace fails too.
+ */
 function refused(error: KubeError, where: string, { isSelfContained }: SetupRequest): StepResult {
   if (isSelfContained && error.code === 'NotFound' && error.details.kind === 'namespaces')
     return failed(`${where}: its namespace does not exist; add the Namespace before it`)

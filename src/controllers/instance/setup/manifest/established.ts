@@ -5,7 +5,7 @@ import type { Guest } from '../guest.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'
 import type { ManifestObject } from './parse-manifest.ts'
 
-/** Servers usually need about 100 ms, while waiting for the next call takes 2 s. */
+/** How long one call waits for CRDs to be Established. That usually takes about 100 ms, whereas the next call would come only after 2 s. */
 const WAIT_MS = 1_000
 const POLL_MS = 50
 

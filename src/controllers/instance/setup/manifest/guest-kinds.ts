@@ -5,7 +5,7 @@ import type { KubeClient } from '../../../../kube/client/client.ts'
 import { discoverKind } from '../../../../kube/discovery.ts'
 
 export interface GuestKinds {
-  /** Returns undefined if the member does not serve the kind now. Discovery is repeated each time for a missing kind. */
+  /** Returns the resource type of a kind, or undefined if the member does not serve it yet. Only kinds that were found are cached. */
   find(apiVersion: string, kind: string): Promise<ResourceType | undefined>
 }
 

@@ -42,7 +42,7 @@ type YamlDocument =
 /** Parsing one MiB takes most of a second, so the parser yields to the event loop after this much text (about 40 ms). */
 const TURN_CHARACTERS = 64 * 1024
 
-/** All documents in order, empty ones included. */
+/** Yields every document of a YAML text in order, including empty ones. */
 export async function* readYaml(text: string): AsyncGenerator<YamlDocument, void, undefined> {
   const lines = new LineCounter()
   const tokens = new Parser(lines.addNewLine).parse(text)
@@ -68,7 +68,8 @@ function evaluated(document: Document.Parsed, lines: LineCounter): YamlDocument 
     const duplicateKeyLines = duplicates.map(({ pos }) => lineAt(pos[0]))
     return { valid: true, value: document.toJS({ maxAliasCount: 100 }), line, duplicateKeyLines }
   } catch {
-    // Aliases are resolved here. The parser's message names the alias, which may be a password that starts with an asterisk.
+    // `toJS` throws for a bad alias. Its message is not passed on, because it names the alias, which may really be an
+    // unquoted password that starts with an asterisk.
     const offset = offsetOfUnknownAlias(document)
     const reason =
       offset === undefined
@@ -90,7 +91,7 @@ function offsetOfUnknownAlias(document: Document.Parsed): number | undefined {
   return offset
 }
 
-/** The parser's messages for these codes have text of the document in their middle. */
+/** Replacements for the parser's messages that quote the document in mid-sentence, and so could reveal a secret. */
 const OWN_MESSAGES: Partial<Record<ErrorCode, string>> = {
   BAD_DIRECTIVE: 'a directive (%) is not valid',
   BAD_DQ_ESCAPE: 'text in double quotes has an invalid escape sequence',
@@ -98,7 +99,10 @@ const OWN_MESSAGES: Partial<Record<ErrorCode, string>> = {
   TAG_RESOLVE_FAILED: 'a tag (!name) is not valid here; quote text that starts with !',
 }
 
-/** The document may hold a Secret. The other messages quote it after a colon, or in further lines. */
+/**
+ * Returns a parser error's message without any text of the document, which may contain a Secret. Most messages quote
+ * the document after a colon or on further lines, so those parts are cut off.
+ */
 function withoutQuotes({ code, message }: YAMLError): string {
   return OWN_MESSAGES[code] ?? message.replace(/(?:(?<=\w): |\n).*/s, '')
 }

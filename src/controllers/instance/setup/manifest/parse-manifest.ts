@@ -6,13 +6,13 @@ import { MAX_BODY_BYTES } from '../fetch/fetch-public.ts'
 import { readYaml } from './manifest-yaml.ts'
 
 export interface ManifestObject {
-  /** `document 2`, or `document 2, item 1` inside a List. Counted from 1, as separated by `---`. */
+  /** The object's place in the manifest, for messages: `document 2`, or `document 2, item 1` inside a List. Counting starts at 1. */
   readonly position: string
   readonly apiVersion: string
   readonly kind: string
   readonly name: string
   readonly namespace?: string
-  /** Do not modify it, because members may share it. */
+  /** The parsed object. Do not modify it, because it is cached and shared among members. */
   readonly object: Readonly<DraftObject>
   /** The hash of this object and its position. */
   readonly hash: string
@@ -49,14 +49,14 @@ async function contentOf(text: string): Promise<{ objects: ManifestObject[]; war
     if (!document.valid) throw new InvalidManifest(`${position} cannot be parsed: ${document.reason}`)
     for (const line of document.duplicateKeyLines)
       warnings.push(`${position}: line ${line} repeats a key; only the last value is used`)
-    // Only comments, or nothing, between two separators.
+    // A document that is empty or has only comments is skipped.
     if (document.value === null || document.value === undefined) continue
     objects.push(...objectsOfDocument(document.value, position, document.line))
   }
   return { objects, warnings }
 }
 
-/** A mistake is located by its line, because any value of the document may be secret. */
+/** Returns the objects of one YAML document. An error names the document's line and quotes no value, because any value may be secret. */
 function objectsOfDocument(value: unknown, position: string, line: number): ManifestObject[] {
   try {
     return flattened(value, position)
@@ -66,7 +66,7 @@ function objectsOfDocument(value: unknown, position: string, line: number): Mani
   }
 }
 
-/** `kubectl get -o yaml` and some generators wrap objects in a List. */
+/** Returns the object in a document, or the items of a List such as `kubectl get -o yaml` prints. */
 function flattened(value: unknown, position: string): ManifestObject[] {
   const fields = fieldsOf(value, position)
   if (isKustomization(fields))
@@ -79,7 +79,10 @@ function flattened(value: unknown, position: string): ManifestObject[] {
   return items.flatMap((item: unknown, index) => flattened(item, `${position}, item ${index + 1}`))
 }
 
-/** Its file may leave out `apiVersion` and `kind`. Flux's kind of the same name is an ordinary object. */
+/**
+ * Reports whether a document is a `kustomization.yaml`, which may omit `apiVersion` and `kind`. Flux's Kustomization is
+ * an ordinary object and does not match.
+ */
 const isKustomization = ({ apiVersion, resources }: Record<string, unknown>): boolean =>
   typeof apiVersion === 'string' ? apiVersion.startsWith('kustomize.config.k8s.io/') : Array.isArray(resources)
 
@@ -116,7 +119,10 @@ function textOf(fields: Record<string, unknown>, field: string, where: string): 
   throw new InvalidManifest(`${where} has no ${field}`)
 }
 
-/** Members of one pool carry the same manifests: each is parsed once, as a large one takes a good part of a second. */
+/**
+ * The limits of the cache of parsed manifests. The members of a pool have the same manifests, and parsing a large one
+ * takes most of a second.
+ */
 const KEPT = { max: 128, maxSize: 2 * MAX_BODY_BYTES }
 
 export function createManifestParser(): ManifestParser {
