@@ -1,4 +1,4 @@
-/** What blocks a drain, grouped by cause, for the status, Events and `lastError`. */
+/** Groups the pods that block a drain by cause, for the cluster's status, its Events and `lastError`. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -44,7 +44,7 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
   if (verdict.kind === 'skip') return undefined
   if (verdict.kind !== 'evict') return verdict.cause
   const known = observed.memory.get(pod.metadata.uid)
-  // A rule may keep a pod whose eviction the cache does not show yet.
+  // The cache can lag behind an accepted eviction. Such a pod is reported as terminating, even if a rule now wants to keep it.
   if (isKept(observed, pod) && known?.last.answer !== 'Accepted') return 'AwaitsSuccessor'
   if (known === undefined) return 'NotTried'
   const cause = CAUSE_OF_ANSWER[known.last.answer]
@@ -53,7 +53,10 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 
 export const UNREADY_ADVICE = 'repair the pods that are not Ready, or set unhealthyPodEvictionPolicy: AlwaysAllow'
 
-/** More replicas help only a budget that asks for a fixed number of pods, or for less than all of them. */
+/**
+ * Returns the remedy for a PodDisruptionBudget that never allows an eviction. More replicas are suggested only if they
+ * would help, which is when `minAvailable` is a fixed number or less than 100%.
+ */
 export function zeroBudgetAdvice(budget: DisruptionBudget): string {
   const { maxUnavailable, minAvailable } = budget.spec ?? {}
   if (maxUnavailable !== undefined) return 'raise its maxUnavailable'
@@ -87,7 +90,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
   })
 }
 
-/** One such pod ends a drain before any eviction, so the other pods are not at fault. */
+/** The causes that end a drain before it evicts anything. If one of them is present, the causes of the other pods are not reported. */
 const REFUSALS: ReadonlySet<BlockCause> = new Set(['Unmanaged', 'EmptyDir'])
 const FORCED_ADVICE = 'move it now, because the forced drain deletes it when its time is over'
 /** For other causes, the server's answer would only repeat the sentence. */

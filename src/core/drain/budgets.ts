@@ -1,4 +1,4 @@
-/** PodDisruptionBudgets, as far as a drain has to know them. */
+/** Finds the PodDisruptionBudgets that cover a pod, and interprets their status for a drain. */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -7,7 +7,7 @@ import { isDeleting } from '../../api/resource.ts'
 import { selectorMatches } from '../../base/label-selector.ts'
 import { memoize } from '../../base/memoize.ts'
 
-/** Each budget under its namespace and one label that it requires, so that a pod is not matched against all of them. */
+/** Indexes the budgets by namespace and one label of their selector, so that a pod is not matched against every budget. */
 const byLabel = memoize((budgets: readonly DisruptionBudget[]) =>
   Map.groupBy(
     budgets,
@@ -28,15 +28,21 @@ export function budgetName({ metadata }: DisruptionBudget): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`
 }
 
-/** Why Kubernetes cannot compute the budget, which then allows no eviction. The usual cause is an owner without a scale subresource. */
+/**
+ * Returns a message if Kubernetes cannot compute the budget, which then allows no eviction. The usual cause is that the
+ * pods' owner has no scale subresource.
+ */
 export function budgetFailure({ status }: DisruptionBudget): string | undefined {
   const failure = status?.conditions?.find(({ reason }) => reason === 'SyncFailed')
   return failure && `the budget cannot be computed (${failure.message}): give it a whole number as minAvailable`
 }
 
 /**
- * `open`: allows an eviction now. `closed`: will once more pods are healthy. `never`: requires all of its pods. `unknown`: its
- * status is not current.
+ * Classifies a PodDisruptionBudget by its status:
+ * - `open`: it allows an eviction now.
+ * - `closed`: it will allow an eviction once more of its pods are healthy.
+ * - `never`: it requires all of its pods to be healthy.
+ * - `unknown`: its status is missing or out of date.
  */
 export function budgetState({ metadata, status }: DisruptionBudget): 'open' | 'closed' | 'never' | 'unknown' {
   const { disruptionsAllowed, expectedPods = 0, desiredHealthy = 0, observedGeneration = 0 } = status ?? {}
@@ -45,7 +51,10 @@ export function budgetState({ metadata, status }: DisruptionBudget): 'open' | 'c
   return expectedPods <= desiredHealthy ? 'never' : 'closed'
 }
 
-/** Returns true if the budget lets this pod go whatever it allows otherwise, because the pod is not Ready. */
+/**
+ * Returns true if the pod is not Ready and the budget's `unhealthyPodEvictionPolicy` lets it be evicted, even when the
+ * budget allows no disruptions.
+ */
 export function exemptsUnready({ spec, status }: DisruptionBudget, pod: TrimmedPod): boolean {
   if (hasReadyCondition(pod)) return false
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
@@ -53,8 +62,9 @@ export function exemptsUnready({ spec, status }: DisruptionBudget, pod: TrimmedP
 }
 
 /**
- * Returns the budgets that deleting `pod` would override, if all of `leaving` are deleted at once. A budget that allows one eviction
- * is overridden by two deletions, and both pods count, because nobody can say which of them it would have let go.
+ * Returns the budgets that deleting `pod` would violate, if all pods in `leaving` are deleted at once. If a budget
+ * allows one eviction and two of its pods are deleted, it is returned for both pods, because either could be the one
+ * too many.
  */
 export function overriddenBudgets(
   pod: TrimmedPod,

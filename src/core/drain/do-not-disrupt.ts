@@ -1,4 +1,4 @@
-/** Requests not to be disrupted, in the spellings of Kobe, Karpenter and the cluster autoscaler. */
+/** Reads the annotations of Kobe, Karpenter and the cluster autoscaler with which a pod or Node asks not to be disrupted. */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -16,39 +16,49 @@ export const DISRUPTION_ANNOTATIONS: readonly string[] = [...DO_NOT_DISRUPT, SAF
 
 const isFalse = (value: string | undefined): boolean => value?.toLowerCase() === 'false'
 
-/** For pods and Nodes. Any value but `false` counts, so that the annotation can carry a reason. */
+/**
+ * Returns true if these annotations of a pod or Node ask not to disrupt it. Any value but `false` counts, so that the
+ * annotation can carry a reason.
+ */
 export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> = {}): boolean {
   return DO_NOT_DISRUPT.some((key) => annotations[key] !== undefined && !isFalse(annotations[key]))
 }
 
-/** Kobe sets Karpenter's annotation on the nodes that it works on, and must not take that for a user's request. */
+/**
+ * Returns true if a user has asked not to disrupt the Node. Kobe itself sets Karpenter's annotation on the nodes that
+ * it works on, so that annotation is ignored there.
+ */
 export const nodeSaysDoNotDisrupt = (annotations: Readonly<Record<string, string>> = {}): boolean =>
   saysDoNotDisrupt(Annotation.karpenterGuardBy in annotations ? { ...annotations, [KARPENTER]: 'false' } : annotations)
 
-/** To Karpenter, a duration protects the pod for that long after its start. */
+/**
+ * Returns true if Karpenter's annotation is a duration that has passed. Karpenter protects such a pod only for that
+ * long after it starts.
+ */
 function hasExpired({ metadata, status }: TrimmedPod, now: number): boolean {
   const lastsMs = parseDuration(metadata.annotations?.[KARPENTER] ?? '')
   const startedAt = parseTimestamp(status?.startTime)
   return lastsMs !== undefined && startedAt !== undefined && now >= startedAt + lastsMs
 }
 
-/** A pod that has finished, or that a drain does not evict, is never protected. */
+/** Returns true if the pod asks not to be disrupted. Finished, terminating, mirror and DaemonSet pods are never protected. */
 export function isProtected(pod: TrimmedPod, now: number): boolean {
   const { annotations, labels } = pod.metadata
   if (annotations === undefined || isFinished(pod) || isDeleting(pod) || belongsToNode(pod)) return false
-  // Kobe's own `false` lets a pod that other tools must leave alone take part in node operations.
+  // Setting Kobe's own annotation to `false` overrides the others, so Kobe may evict a pod that other tools must leave alone.
   if (isFalse(annotations[Annotation.doNotDisrupt])) return false
-  // Pool members may opt out of autoscaler evictions, so that is ignored. Their disruption budget protects them while leased.
+  // `safe-to-evict: false` is ignored on the pods of Kobe's pool members, which set it only to keep the autoscaler
+  // away. A PodDisruptionBudget protects a member while it is leased.
   const isPinned = isFalse(annotations[SAFE_TO_EVICT]) && labels?.[Label.managedBy] !== OPERATOR_NAME
   return isPinned || saysDoNotDisrupt(hasExpired(pod, now) ? { ...annotations, [KARPENTER]: 'false' } : annotations)
 }
 
-/** `namespace/name`, sorted. */
+/** Returns the sorted `namespace/name` of the pods that ask not to be disrupted. */
 export const protectedPods = (pods: readonly TrimmedPod[], now: number): string[] =>
   pods
     .filter((pod) => isProtected(pod, now))
     .map(podName)
     .toSorted()
 
-/** Whether a workload or DaemonSet says that operations need not wait for its pods to be Ready. */
+/** Returns true if a workload or DaemonSet is annotated to say that node operations need not wait for its pods to be Ready. */
 export const optsOut = ({ metadata }: KubeObject): boolean => isFalse(metadata.annotations?.[Annotation.waitForReady])

@@ -1,16 +1,16 @@
 /**
- * What happens to each pod of a drained node. The first match wins:
+ * Decides what a drain does with each pod of its node. The first match wins:
  *
  *    1. mirror pod                                   -> skip
  *    2. pod of an existing DaemonSet                 -> skip
- *    3. terminating                                  -> wait, unless the kubelet is unreachable
- *    4. label `skip`                                 -> skip
+ *    3. terminating                                  -> wait; skip once it is overdue on an unreachable node
+ *    4. drain label `skip`                           -> skip
  *    5. finished                                     -> evict
- *    6. came back after eviction                     -> skip, if its budgets allow that
- *    7. label `wait-completed`                       -> wait until it has finished, or its deadline
+ *    6. recreated on this node after an eviction     -> skip, if its PodDisruptionBudgets allow that
+ *    7. drain label `wait-completed`                 -> wait until it has finished, or its deadline has passed
  *    8. annotated `do-not-disrupt`                   -> wait, unless the kubelet is unreachable
  *    9. emptyDir data that must not be lost          -> block
- *   10. no controller                                -> block
+ *   10. no controller                                -> block, unless the policy sets `force`
  *   11. any other                                    -> evict
  *
  * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`.
@@ -34,7 +34,10 @@ export type PodVerdict =
   | { readonly kind: 'evict' }
   | { readonly kind: 'block'; readonly cause: 'DaemonSetUnknown' | 'EmptyDir' | 'Unmanaged' }
 
-/** `skip`: the pod stays. `wait-completed`: the drain waits for it to finish. The second label is Cluster API's. */
+/**
+ * The pod labels, Kobe's and Cluster API's, that control a drain. With the value `skip` the pod stays on its node, and
+ * with `wait-completed` the drain waits for it to finish.
+ */
 export const DRAIN_LABELS = [`${GROUP}/drain`, 'cluster.x-k8s.io/drain'] as const
 
 type FilterContext = Pick<DrainObserved, 'node' | 'daemonSets' | 'policy' | 'pods' | 'budgets' | 'history'> & {
@@ -63,7 +66,10 @@ export function verdictOf(pod: TrimmedPod, context: FilterContext): PodVerdict {
   return { kind: 'evict' }
 }
 
-/** Whether the pod's controller starts another pod for it when its node is drained. Long jobs are expected to finish. */
+/**
+ * Returns true if a drain would evict the pod and its controller would start a replacement. Long jobs do not count,
+ * because they are expected to finish first.
+ */
 export function needsNewPlace(pod: TrimmedPod): boolean {
   return controllerOf(pod) !== undefined && occupiesNode(pod) && !isLongJob(pod)
 }
@@ -72,7 +78,7 @@ export function needsNewPlace(pod: TrimmedPod): boolean {
 export const occupiesNode = (pod: TrimmedPod): boolean =>
   !belongsToNode(pod) && !isFinished(pod) && !isDeleting(pod) && !labelled(pod, 'skip')
 
-/** On a machine that is off nothing runs: there is no data to lose and nothing to wait for. */
+/** Adjusts a verdict for a machine that is powered off. Nothing runs there, so no pod blocks the drain or is waited for. */
 function whenOff(verdict: PodVerdict, { node }: FilterContext): PodVerdict {
   if (!node.machineOff) return verdict
   if (verdict.kind === 'block') return { kind: 'skip', why: 'MachineOff' }
@@ -88,7 +94,7 @@ function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerd
   if (owner?.kind !== 'DaemonSet' || isFinished(pod) || labelled(pod, 'skip')) return undefined
   // DaemonSets of other API groups, such as OpenKruise's, are not in `daemonSets`. The garbage collector removes their orphans.
   if (!owner.apiVersion.startsWith('apps/')) return { kind: 'skip', why: 'DaemonSet' }
-  // If its DaemonSet were assumed to be gone, a running daemon would be evicted again and again.
+  // The DaemonSets could not be read. Assuming that this one is gone would evict a running daemon pod again and again.
   if (daemonSets === undefined) return { kind: 'block', cause: 'DaemonSetUnknown' }
   if (daemonSets.has(`${pod.metadata.namespace ?? ''}/${owner.name}`)) return { kind: 'skip', why: 'DaemonSet' }
   return policy.force || isDeleting(pod) ? undefined : { kind: 'block', cause: 'Unmanaged' }
@@ -96,7 +102,8 @@ function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerd
 
 function terminating(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict | undefined {
   if (!isDeleting(pod)) return undefined
-  // An unreachable kubelet cannot confirm the end of the pod, so its object stays until the machine is back or gone.
+  // An unreachable kubelet cannot confirm that the pod has stopped, so the Pod object stays until the machine is back
+  // or removed. The drain does not wait for that.
   if (!node.reachable && !node.machineOff && isOverdue(pod, now)) return { kind: 'skip', why: 'Unreachable' }
   return { kind: 'wait', cause: 'Terminating' }
 }

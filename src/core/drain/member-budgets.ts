@@ -1,4 +1,7 @@
-/** The PodDisruptionBudgets with which Kobe protects leased pool members. They should not be relaxed to unblock a drain. */
+/**
+ * Recognizes and describes the PodDisruptionBudgets with which Kobe protects leased pool members. Users should not be
+ * advised to relax these to unblock a drain.
+ */
 
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -8,7 +11,10 @@ import { heldBy } from '../instance/holder.ts'
 export const isMemberBudget = ({ metadata: { labels } }: DisruptionBudget): boolean =>
   labels?.[Label.managedBy] === OPERATOR_NAME && labels[Label.cluster] !== undefined
 
-/** A member of another Kobe installation has no lease among `leases`. */
+/**
+ * Describes which pool member and lease the budget protects, and how to proceed. The lease is not named if it is
+ * missing from `leases`, as it is for a member of another Kobe installation.
+ */
 export function describeMemberBudget(
   { metadata: { labels } }: DisruptionBudget,
   leases: readonly ClusterLease[],

@@ -1,4 +1,7 @@
-/** Records a drain's requests and decides when to retry. Each pod has one attempt counter, regardless of the responses. */
+/**
+ * Records the responses to a drain's eviction requests and decides when to retry. Each pod has one attempt counter,
+ * whatever the responses were.
+ */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -7,21 +10,24 @@ import { backoffMs } from '../../base/backoff.ts'
 import { budgetsOf } from './budgets.ts'
 import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from './model.ts'
 
-/** A conflict usually clears at once. */
+/** The delay before a retry after a write conflict. It is short because a conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
-/** The longest backoff after server errors. A `Retry-After` may be longer. */
+/**
+ * The longest backoff after throttling, timeouts and server errors. A `Retry-After` header or the policy's retry
+ * interval may be longer.
+ */
 const MAX_WAIT_MS = 30_000
-/** Random share of the delay, so that drains do not retry in lockstep. */
+/** The largest fraction that is added to a delay at random, so that drains do not retry in lockstep. */
 const JITTER = 0.2
 
 interface RecordContext {
   readonly now: number
   readonly policy: DrainPolicy
-  /** In [0, 1). */
+  /** A random number that is at least 0 and less than 1. */
   readonly jitter: number
 }
 
-/** Returns the memory with one more response recorded. */
+/** Returns a copy of the drain's memory that includes this response for the pod, and the time of the pod's next attempt. */
 export function recordAnswer(
   memory: DrainMemory,
   uid: string,
@@ -33,20 +39,20 @@ export function recordAnswer(
   return new Map(memory).set(uid, { attempts, last: answer, notBefore })
 }
 
-/** Forgets pods that are gone, so that the memory of a long drain stays as small as its node. */
+/** Forgets the pods that are gone, so that the memory of a long drain never has more entries than the node has pods. */
 export function keepOnly(memory: DrainMemory, pods: readonly TrimmedPod[]): DrainMemory {
   const present = new Set(pods.map(({ metadata }) => metadata.uid))
   return new Map([...memory].filter(([uid]) => present.has(uid)))
 }
 
-/** Whether a pass has seen an eviction accepted, or an evicted pod leave. */
+/** Returns true if, between the two memories, an eviction was accepted or an evicted pod left the node. */
 export function hasProgressed(before: DrainMemory, after: DrainMemory): boolean {
   const accepted = (memory: DrainMemory): string =>
     [...memory].flatMap(([uid, { last }]) => (last.answer === 'Accepted' ? uid : [])).join()
   return accepted(before) !== accepted(after)
 }
 
-/** Never 0, so that no response causes a hot loop. */
+/** Returns the delay before the next request for a pod. It is never 0, so that no response causes a hot loop. */
 function waitMs(answer: EvictionAnswer, attempts: number, { policy, jitter }: RecordContext): number {
   const base = baseWaitMs(answer.answer, attempts, policy)
   const jittered = base * (1 + JITTER * jitter)
@@ -75,7 +81,7 @@ function baseWaitMs(answer: Answer, attempts: number, policy: DrainPolicy): numb
   }
 }
 
-/** Whether a retry cannot help: a permission is missing, or the eviction API refuses a pod with more than one budget. */
+/** Returns true if retrying the eviction cannot help: a permission is missing, or more than one PodDisruptionBudget covers the pod. */
 export function isPermanent(
   memory: PodMemory | undefined,
   pod: TrimmedPod,

@@ -1,12 +1,13 @@
 /**
- * Draining one node: what is observed, what is remembered, what is decided.
+ * Defines the input, the memory and the plan of one node's drain. A drain proceeds as follows:
  *
- *   every pod of the node -> skip | wait | evict (in order) | block
- *   nothing left to evict or wait for                     -> Drained
- *   a pod that must not go, with nothing to allow it      -> Failed at once, nothing is evicted
- *   the deadline passed                                   -> as `onTimeout` says: Failed, Skipped, or the rest is deleted
+ *   every pod of the node                            -> is skipped, waited for or evicted, or blocks the drain
+ *   nothing is left to evict or wait for             -> Drained
+ *   the policy forbids evicting one of the pods      -> Failed at once, and nothing is evicted
+ *   the deadline has passed                          -> as `onTimeout` says: Failed, Skipped, or the remaining pods are deleted
  *
- * The memory is a convenience: a drain whose memory was lost goes on from the pods, only its attempts count again.
+ * The memory of earlier requests may be lost. The drain then continues from the pods that it observes, and only its
+ * attempt counts start again.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -16,40 +17,49 @@ import type { ForcedPod } from '../../api/v1alpha1/availability-status.ts'
 import type { PodRef } from './pod.ts'
 
 const ON_TIMEOUT = {
-  /** The drain fails; the caller uncordons the node. */
+  /** The drain fails, and the caller uncordons the node. */
   Fail: 'Fail',
-  /** The node is left out and reported. */
+  /** The operation skips the node and reports it. */
   Skip: 'Skip',
-  /** The remaining pods are deleted, regardless of their budgets. */
+  /** The remaining pods are deleted, regardless of their PodDisruptionBudgets. */
   Force: 'Force',
 } as const
 type OnTimeout = keyof typeof ON_TIMEOUT
 
 export interface DrainPolicy {
-  /** Default 300 s. Milliseconds. */
+  /** How long the drain may take. The default is 300 seconds. With 0, only the operation's deadline applies. */
   readonly timeoutMs: number
-  /** Progress and grace periods extend the timeout up to this. If absent, they do not. Milliseconds. */
+  /**
+   * The limit up to which the timeout is extended while evictions make progress or pods are within their grace periods.
+   * If absent, the timeout is never extended.
+   */
   readonly maxTimeoutMs?: number | undefined
-  /** Wait between two attempts for one pod. Default 5 s. Milliseconds. */
+  /** The delay between two attempts to evict the same pod. The default is 5 seconds. */
   readonly retryIntervalMs: number
-  /** If negative, which is the default, each pod's own grace period applies. */
+  /** The grace period for evicted pods. If it is negative, which is the default, each pod's own grace period applies. */
   readonly gracePeriodSeconds: number
-  /** Default true. */
+  /** Whether pods with emptyDir volumes may be evicted, which loses their data. The default is true. */
   readonly deleteEmptyDirData: boolean
   /** Whether pods without a controller may be evicted. Default false. */
   readonly force: boolean
-  /** Decides which settings a remedy names. */
+  /** Whether the operator or a CLI command runs the drain. Remedies in messages name ManagedCluster fields or CLI options accordingly. */
   readonly driver?: Driver
   readonly onTimeout: OnTimeout
-  /** Pods with all of these labels are treated like `wait-completed`. */
+  /**
+   * The labels that identify long jobs. The drain waits for a pod with all of them to finish, as if its drain label
+   * were `wait-completed`.
+   */
   readonly longJobLabels?: Readonly<Record<string, string>> | undefined
-  /** When long jobs start to be evicted, in epoch milliseconds. If absent, they never are. */
+  /** The time after which the drain evicts long jobs instead of waiting for them, in epoch milliseconds. If absent, it never does. */
   readonly longJobsUntil?: number
-  /** After a pod with a volume, wait until its successor is Ready. */
+  /** Whether the drain, after it has evicted a pod with a volume, waits until the replacement pod is Ready. */
   readonly awaitSuccessors?: boolean
-  /** Pods whose budgets may fail the drain go first, so that a repeated attempt spares the others. */
+  /**
+   * Whether to evict first the pods whose PodDisruptionBudgets may fail the drain, so that a retry that fails again has
+   * not disrupted the other pods.
+   */
   readonly blockedFirst?: boolean
-  /** `namespace/name` of pods that are known to be blocked. They go first in the first attempt too. */
+  /** The `namespace/name` of pods whose eviction is expected to be refused. They are tried before the others, even in a first attempt. */
   readonly blockedPods?: readonly string[]
 }
 
@@ -63,14 +73,23 @@ export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
 }
 
 export interface SuccessorWait {
-  /** UIDs of the pods that stay until a successor is Ready. */
+  /** The UIDs of the pods that must not be evicted yet, usually because they wait for the replacement of another pod to be Ready. */
   readonly kept: ReadonlySet<string>
-  /** UIDs of pods that others are kept for, and of those that are kept for the others. Whether they are critical does not matter. */
+  /**
+   * The UIDs of the pods to evict first, because other pods wait for them, and in `last` those of the pods to evict
+   * after all others. Both override the usual order, in which critical pods go last.
+   */
   readonly first?: ReadonlySet<string>
   readonly last?: ReadonlySet<string>
-  /** UID of the pod that goes alone once the blocked pods have gone. It may be on another node of the batch. */
+  /**
+   * The UID of the trial pod, which is evicted alone, after any blocked pods, to show that a changed node can run pods.
+   * It may be on another node of the batch.
+   */
   readonly trial?: string | undefined
-  /** When the wait ended, in epoch milliseconds, or infinity while it lasts. Only a forced drain counts it as drain time. */
+  /**
+   * When the wait for replacement pods ended, in epoch milliseconds, or infinity while it lasts. The drain's timeout
+   * counts from then, unless `onTimeout` is `Force`.
+   */
   readonly until: number
 }
 
@@ -82,38 +101,41 @@ export interface DrainObserved {
     /** True if the machine is known to be off, so nothing runs on it. */
     readonly machineOff: boolean
   }
-  /** All pods bound to it, of all namespaces. */
+  /** The pods of all namespaces that are bound to the node. */
   readonly pods: readonly TrimmedPod[]
-  /** `namespace/name` of every DaemonSet; undefined when they could not be read. */
+  /** The `namespace/name` of every DaemonSet, or undefined if the DaemonSets could not be read. */
   readonly daemonSets: ReadonlySet<string> | undefined
-  /** `namespace/claim` of claims whose volume is still attached to this node. */
+  /** The `namespace/name` of the PersistentVolumeClaims whose volumes are attached to this node. */
   readonly attachedClaims: ReadonlySet<string>
-  /** Claims of evicted pods that no Ready pod uses yet: see `successors.ts`. */
+  /** The PersistentVolumeClaims of evicted pods that no Ready pod uses yet. Until that changes, no further pod with a volume is evicted. */
   readonly unservedClaims?: readonly string[]
   readonly successorWait?: SuccessorWait | undefined
-  /** All budgets of the cluster, or of the namespaces of these pods. */
+  /** The PodDisruptionBudgets of the whole cluster, or at least of the namespaces of the node's pods. */
   readonly budgets: readonly DisruptionBudget[]
   readonly policy: DrainPolicy
-  /** Epoch milliseconds. Taken from the stored batch, so an operator restart does not reset the timeout. */
+  /** When the drain started, in epoch milliseconds. It comes from the stored batch, so an operator restart does not reset the timeout. */
   readonly startedAt: number
   /** When an eviction was last accepted or a pod last left, in epoch milliseconds. */
   readonly progressAt?: number
   /** The operation's deadline in epoch milliseconds. The drain's deadline is never later. */
   readonly operationDeadline: number
   readonly memory: DrainMemory
-  /** Absent before the first pass. */
+  /** The record of earlier evictions, which identifies pods that were recreated on this node. It is absent before the first reconcile. */
   readonly history?: EvictionHistory
   /** The pods on the other nodes of the batch. A forced drain deletes them at the same moment, so they count against the same budgets. */
   readonly otherPods?: readonly TrimmedPod[]
-  /** UIDs of the pods that are stored as deleted despite a budget. Any other such deletion waits. If absent, none waits. */
+  /**
+   * The UIDs of the pods that the cluster's status records as force-deleted despite a PodDisruptionBudget. Such a
+   * deletion is sent only once its pod is in this set. If the set is absent, deletions do not wait to be recorded.
+   */
   readonly recordedAsForced?: ReadonlySet<string> | undefined
 }
 
-/** What it takes to recognize pods that come back: see `returning-pods.ts`. */
+/** The counters that identify pods which their controller has recreated on the node that is being drained. */
 export interface EvictionHistory {
-  /** By pod UID. */
+  /** The generation of each pod, by UID: 0 for an original pod, 1 for the replacement of an evicted original, and so on. */
   readonly generations: ReadonlyMap<string, number>
-  /** By workload: the generation of a pod that appears now. */
+  /** The generation that a new pod would get, by the UID of its controller. */
   readonly nextGeneration: ReadonlyMap<string, number>
 }
 
@@ -129,26 +151,26 @@ export const ANSWERS = {
   Conflict: 'Conflict',
   /** 429 from a budget, which allows no disruption now or has a stale status. */
   Budget: 'Budget',
-  /** 429 without a budget: the API server is throttling requests. */
+  /** 429 that no PodDisruptionBudget caused: the API server is throttling requests. */
   Throttled: 'Throttled',
   /** 403 because the namespace is terminating. The pod is deleted with it. */
   NamespaceTerminating: 'NamespaceTerminating',
   /** 403 because a permission is missing. */
   Forbidden: 'Forbidden',
-  /** An admission webhook denied it. The webhook's owner may move the pod itself. */
+  /** An admission webhook denied the request. The webhook's owner may move the pod itself. */
   Denied: 'Denied',
   /** The request timed out, and may have been carried out. */
   NoAnswer: 'NoAnswer',
-  /** 5xx. It may be temporary, except for the 500 that the server returns when more than one budget covers the pod. */
+  /** 5xx. The error may be temporary, except for the 500 that the server returns when more than one PodDisruptionBudget covers the pod. */
   ServerError: 'ServerError',
 } as const
 export type Answer = keyof typeof ANSWERS
 
 export interface EvictionAnswer {
   readonly answer: Answer
-  /** The server's message. */
+  /** The message in the API server's response. */
   readonly message: string
-  /** `Retry-After`. Milliseconds. */
+  /** The delay that the response's `Retry-After` header asks for. */
   readonly retryAfterMs?: number
 }
 
@@ -160,7 +182,7 @@ export interface PodMemory {
   readonly notBefore: number
 }
 
-/** By pod UID. */
+/** The eviction attempts that a drain has made, by pod UID. */
 export type DrainMemory = ReadonlyMap<string, PodMemory>
 
 const BLOCK_CAUSES = {
@@ -185,12 +207,12 @@ const BLOCK_CAUSES = {
 } as const
 export type BlockCause = keyof typeof BLOCK_CAUSES
 
-/** One cause that keeps pods on the node. */
+/** One reason why a drain has not finished, with the pods that it applies to. */
 export interface Blocker {
   readonly cause: BlockCause
-  /** `namespace/name`, sorted. */
+  /** The sorted `namespace/name` of the pods, or of the claims if the cause concerns volumes. */
   readonly pods: readonly string[]
-  /** Names of budgets, as `namespace/name`, sorted. */
+  /** The sorted `namespace/name` of the PodDisruptionBudgets that block these pods. */
   readonly budgets: readonly string[]
   /** The server's last response for one of these pods. */
   readonly lastAnswer?: string
@@ -203,9 +225,9 @@ export interface ExplainedCause extends Cause {
 }
 
 export type DrainAction =
-  /** POST an eviction with the UID as precondition. */
+  /** Creates an Eviction for the pod, with its UID as a precondition. */
   | { readonly kind: 'Evict'; readonly pod: PodRef; readonly gracePeriodSeconds?: number }
-  /** DELETE with the UID as precondition: past the deadline with Force, or on a machine that is off. */
+  /** Deletes the pod, with its UID as a precondition. A drain does this after its deadline with `Force`, or if the machine is off. */
   | { readonly kind: 'Delete'; readonly pod: PodRef; readonly gracePeriodSeconds: number }
 
 export type DrainOutcome = 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
@@ -213,22 +235,25 @@ export type DrainOutcome = 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
 export interface DrainPlan {
   readonly outcome: DrainOutcome
   readonly actions: readonly DrainAction[]
-  /** The pods that are due to be deleted despite a budget. */
+  /** The pods that are due to be deleted although their PodDisruptionBudget does not allow it. */
   readonly forced?: readonly ForcedPod[]
   /** What blocks the drain now, or blocked it when it ended. */
   readonly blockers: readonly Blocker[]
-  /** `namespace/name` of pods that came back after eviction and stay. */
+  /** The `namespace/name` of the pods that were recreated on the node after an eviction, and that the drain leaves there. */
   readonly returned: readonly string[]
-  /** A sentence with the numbers: node, pods, budgets, last answers. */
+  /** A sentence for users that names the node, and says how many pods are left and what blocks them. */
   readonly message: string
-  /** `details` is the message without the node, `summary` its count alone, and `cause` its first cause. */
+  /**
+   * The parts of the message. `details` is the message without the node's name, `summary` is only the count of
+   * remaining pods, and `cause` is the most serious blocker.
+   */
   readonly progress: {
     readonly details: string
     readonly summary: string
     readonly podsLeft: number
     readonly cause: ExplainedCause | undefined
   }
-  /** Present while InProgress. */
+  /** The delay until the next reconcile. It is set only while the outcome is InProgress. */
   readonly requeueAfterMs?: number
   readonly deadline: number
 }

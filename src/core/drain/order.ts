@@ -1,13 +1,14 @@
 /**
- * Decides which pods are evicted now.
+ * Decides which pods a drain evicts now. The order is:
  *
- *   blocked pods             first, so that a drain which fails on them has spared the others
- *   the trial pod            alone, to show that a changed node runs pods
+ *   pods expected to block   first, so that a drain which fails on them has not disrupted the others
+ *   the trial pod            alone, to show that a changed node can run pods
  *   pods without volumes     all at once
- *   pods with volumes        one after the other: the next only when the volumes of the one before are detached
- *   critical pods            only when nothing else is left to go
+ *   pods with volumes        one at a time, each after the volumes of the previous one are detached
+ *   critical pods            only when no other pod is left
  *
- * A pod that waits for its next attempt delays only the critical pods.
+ * Among ordinary pods, one whose eviction is waiting for a retry does not delay the others. It does delay the critical
+ * pods.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -22,25 +23,26 @@ import { hasReturned, workloadOf } from './returning-pods.ts'
 export interface Pending {
   /** The pods to evict. */
   readonly evict: readonly TrimmedPod[]
-  /** The pods that are terminating, or are allowed to finish. */
+  /** The pods that the drain only waits for: terminating pods, long jobs, and pods that ask not to be disrupted. */
   readonly wait: readonly TrimmedPod[]
 }
 
 type Comparator = (a: TrimmedPod, b: TrimmedPod) => number
 
 interface OrderOptions {
-  /** Orders the ordinary pods, and the critical pods, among themselves. */
+  /** Orders two pods that are both critical or both ordinary. */
   readonly prefer?: Comparator
   /** Returns true for a pod that need not wait for the ordinary pods, even if it is critical. */
   readonly skipsQueue?: (pod: TrimmedPod) => boolean
 }
 
 /**
- * Returns the order of evictions: critical pods go last, and names decide what `prefer` leaves open.
+ * Returns a comparator for the order of evictions: critical pods go last, then `prefer` decides, and then the pod's
+ * name.
  *
- * IMPORTANT: whoever chooses which pods a drain keeps must use this order too. If an ordinary pod were kept so that a critical one could
- * go, the drain would wait for the kept pod and never reach the other. The names make a cache that has not seen the last eviction yet
- * choose the same pods again.
+ * IMPORTANT: code that chooses which pods a drain keeps must use this order too. If it kept an ordinary pod so that a
+ * critical one could be evicted, the drain would wait for the ordinary pod and never reach the critical one. Sorting by
+ * name makes a reconcile whose cache has not seen the last eviction yet choose the same pods again.
  */
 export function evictionOrder({ prefer, skipsQueue }: OrderOptions): Comparator {
   const tierOf = (pod: TrimmedPod): number => Number(isCritical(pod) && !skipsQueue?.(pod))
@@ -71,18 +73,22 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
   return [...plain, ...(volumeUnderWay(observed, pending) ? [] : withVolumes.slice(0, 1))]
 }
 
-/** Waiting is pointless once a successor has come back to this node. */
+/**
+ * Returns true if the pod must not be evicted yet, because it waits for a replacement pod. The wait is dropped once a
+ * replacement from the same workload has been scheduled on this node again.
+ */
 export const isKept = ({ successorWait, pods, history }: DrainObserved, pod: TrimmedPod): boolean =>
   successorWait?.kept.has(pod.metadata.uid) === true &&
   !pods.some((other) => workloadOf(other) === workloadOf(pod) && hasReturned(other, history))
 
-/** The blocked pods, and those that have to leave before them. While there are any, the rest stays. */
+/** Returns the pods to evict before all others: those whose eviction is expected to be refused, and those that must leave before them. */
 function urgentPods(observed: DrainObserved, pods: readonly TrimmedPod[]): readonly TrimmedPod[] {
   const { policy, budgets, node } = observed
   if (node.machineOff) return []
   const known = pods.filter((pod) => policy.blockedPods?.includes(podName(pod)))
   const blocked = known.length === 0 && policy.blockedFirst ? underTightBudgets(pods, budgets) : known
-  // A storage operator lifts the budget of its own pods only when the pods that use its volumes have left.
+  // A blocked pod may belong to a storage operator, which relaxes its PodDisruptionBudget only after the pods that use
+  // its volumes have left.
   const mayBeStorage = blocked.some((pod) => !controllerOf(pod)?.apiVersion.startsWith('apps/'))
   const keptForSiblings = new Set(blocked.filter((pod) => isKept(observed, pod)).map(workloadOf))
   return pods.filter(
@@ -106,14 +112,17 @@ function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number
   return (known === undefined || known.notBefore <= now) && !isPermanent(known, pod, budgets)
 }
 
-/** A pod with volumes is ending, its volumes are still being detached, or its successor is not Ready. */
+/**
+ * Returns true while a pod with volumes is still moving: it is terminating, its volumes are not detached, or its
+ * replacement is not Ready.
+ */
 function volumeUnderWay(observed: DrainObserved, { evict, wait }: Pending): boolean {
   if (observed.unservedClaims?.length) return true
   const accepted = evict.filter(({ metadata }) => observed.memory.get(metadata.uid)?.last.answer === 'Accepted')
   return [...wait, ...accepted].some((pod) => claimsOf(pod).length > 0) || detaching(observed).length > 0
 }
 
-/** Claims that are attached to the node and that no pod on it uses any more. */
+/** Returns the claims whose volumes are still attached to the node although no pod on it uses them. */
 export function detaching({ attachedClaims, pods, node }: DrainObserved): readonly string[] {
   if (node.machineOff) return []
   const used = new Set(pods.flatMap(claimsOf))

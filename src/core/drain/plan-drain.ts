@@ -1,16 +1,16 @@
 /**
- * Plans one pass of a drain. The first match applies:
+ * Plans one reconcile of a drain. The first match applies:
  *
- *   1. nothing left, volumes detached         -> Drained
- *   2. a pod that must not go                 -> Failed or Skipped before anything is evicted
- *   3. the deadline has passed                -> Failed or Skipped; with Force the rest is deleted, and awaited until the
- *                                                operation's own deadline
- *   4. pods that are due are evicted
- *   5. only pods left that will never go      -> Failed or Skipped without waiting for the deadline
- *   6. InProgress
+ *   1. no pod is left, volumes are detached    -> Drained
+ *   2. the deadline has passed                 -> Failed or Skipped; with Force, the remaining pods are deleted and awaited
+ *                                                 until the operation's own deadline
+ *   3. the policy forbids evicting a pod       -> Failed or Skipped before anything is evicted
+ *   4. some pods are due for eviction          -> InProgress, and they are evicted
+ *   5. no remaining pod can ever be evicted    -> Failed or Skipped without waiting for the deadline
+ *   6. otherwise                               -> InProgress
  *
- * With Force, what blocks in 2 and 5 waits for the deadline like everything else, and a deletion that overrides a budget waits until
- * it is recorded.
+ * With Force, cases 3 and 5 do not end the drain, which waits for its deadline instead. A deletion that violates a
+ * PodDisruptionBudget is sent only after the cluster's status records it.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -28,7 +28,7 @@ import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan } from './mode
 import { detaching, dueNow } from './order.ts'
 import { isCritical, podName, refOfPod } from './pod.ts'
 
-/** Longest time between two passes, in case a watch event is missed. */
+/** The longest time between two reconciles, in case a watch event is missed. */
 const MAX_REQUEUE_MS = 30_000
 
 interface DrainState {
@@ -50,7 +50,7 @@ function drainDeadline(observed: DrainObserved): number {
   return Math.min(Math.max(since + policy.timeoutMs, extended), operationDeadline)
 }
 
-/** A kubelet needs a moment to remove a pod whose grace period is over. */
+/** The time that a kubelet is given to remove a pod after its grace period has ended. */
 const REMOVAL_MS = 30_000
 
 function worthWaitingUntil({ pods, policy, progressAt = 0 }: DrainObserved): number {
@@ -83,7 +83,10 @@ function evictions({ observed, judged, now }: DrainState): readonly DrainAction[
   return due.map((pod) => request(observed, pod))
 }
 
-/** Pods on a machine that is off are already down, so they are deleted without regard to their budgets. */
+/**
+ * Returns the action that removes the pod. Pods on a machine that is off are already down, so they are deleted instead
+ * of evicted, which bypasses their PodDisruptionBudgets.
+ */
 function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction {
   if (node.machineOff) return { kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: 0 }
   const { gracePeriodSeconds } = policy
@@ -94,7 +97,7 @@ function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction 
   })
 }
 
-/** Every remaining pod was refused permanently, or must wait for one that was. */
+/** Returns true if the drain cannot finish: each remaining pod's eviction was refused permanently, or must wait for one that was. */
 function isHopeless({ observed, left }: DrainState): boolean {
   const { memory, budgets } = observed
   const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid), pod, budgets))
@@ -117,7 +120,10 @@ function expired(situation: DrainState): DrainPlan {
   return { ...inProgress(situation, deletions, observed.operationDeadline), forced }
 }
 
-/** A pod on a machine that is off is down already, so its budget has nothing left to protect. */
+/**
+ * Returns the pods whose deletion would violate a PodDisruptionBudget. There are none on a machine that is off, because
+ * its pods are already down.
+ */
 function forcedPods({ observed, left }: DrainState): ForcedPod[] {
   if (observed.node.machineOff) return []
   const leaving = [...left, ...(observed.otherPods ?? [])]
@@ -127,13 +133,16 @@ function forcedPods({ observed, left }: DrainState): ForcedPod[] {
   })
 }
 
-/** Deletions back off like evictions. */
+/** Returns true if the backoff after the last request for the pod has passed. Deletions back off in the same way as evictions. */
 function mayAskAgain({ observed, now }: DrainState, { metadata }: TrimmedPod): boolean {
   const known = observed.memory.get(metadata.uid)
   return known === undefined || known.notBefore <= now
 }
 
-/** Never returns 0: the deletion would not wait for the container to stop, and a volume could end up with two writers. */
+/**
+ * Returns the grace period for a forced deletion. It is never 0, because the Pod would then be removed before its
+ * containers stop, and a volume could end up with two writers.
+ */
 function shortGrace({ policy }: DrainObserved, { spec }: TrimmedPod): number {
   const wanted = policy.gracePeriodSeconds < 0 ? (spec?.terminationGracePeriodSeconds ?? 30) : policy.gracePeriodSeconds
   return Math.max(1, wanted)

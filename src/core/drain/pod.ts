@@ -1,4 +1,4 @@
-/** Properties of a pod that drains and placement depend on. */
+/** Reads the properties of a pod that drains and placement depend on. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { controllerOf } from '../../api/resource.ts'
@@ -26,16 +26,19 @@ export function isMirror({ metadata }: TrimmedPod): boolean {
   return metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined
 }
 
-/** Static pods and daemons run on every node, and do not move when it is drained. */
+/** Returns true for mirror pods and DaemonSet pods, which do not move when their node is drained. */
 export const belongsToNode = (pod: TrimmedPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
 
-/** Whether the grace period is over, so a working kubelet would have removed the pod. `deletionTimestamp` includes the grace period. */
+/**
+ * Returns true if the pod's grace period is over, so a working kubelet would have removed it. `deletionTimestamp`
+ * includes the grace period.
+ */
 export function isOverdue({ metadata }: TrimmedPod, now: number): boolean {
   const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now
 }
 
-/** Whether the cluster's own services depend on the pod. Such pods are evicted last. */
+/** Returns true if the pod has a system-critical priority class. Such pods are evicted last. */
 export function isCritical({ spec }: TrimmedPod): boolean {
   return CRITICAL_CLASSES.has(spec?.priorityClassName ?? '')
 }
@@ -44,21 +47,24 @@ export function hasEmptyDir({ spec }: TrimmedPod): boolean {
   return (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined)
 }
 
-/** A volume in memory does not outlast its node's restart anyway, and service meshes add one to every pod. */
+/**
+ * Returns true if the pod has an emptyDir volume on disk. Volumes in memory are ignored, because they do not survive a
+ * node restart anyway, and service meshes add one to every pod.
+ */
 export const hasEmptyDirOnDisk = ({ spec }: TrimmedPod): boolean =>
   (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined && !emptyDir.medium)
 
-/** `namespace/claim` of each volume that has to be detached from one node before it can be attached to another. */
+/** Returns the `namespace/name` of all of the pod's PersistentVolumeClaims, including those of ephemeral volumes. */
 export const claimsOf = (pod: TrimmedPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
 
-/** `namespace/claim` of the claims that the pod's successor mounts again. */
+/** Returns the `namespace/name` of the PersistentVolumeClaims that outlive the pod, so that its replacement can mount them again. */
 export function lastingClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
   return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
     claim === undefined ? [] : [`${metadata.namespace}/${claim.claimName}`],
   )
 }
 
-/** `namespace/claim` of the claims that are created for this pod and deleted with it. */
+/** Returns the `namespace/name` of the PersistentVolumeClaims that are created for this pod and deleted with it. */
 export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
   return (spec?.volumes ?? []).flatMap(({ name, ephemeral }) =>
     ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`],
@@ -67,14 +73,14 @@ export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly stri
 
 export const toleratesCordon = ({ spec }: TrimmedPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)
 
-/** A Deployment names its ReplicaSets after itself and the hash of their template. */
+/** Returns the name of the pod's Deployment, if it has one. A ReplicaSet is named after its Deployment and the hash of its pod template. */
 function deploymentOf(pod: TrimmedPod): string | undefined {
   const owner = controllerOf(pod)
   const suffix = `-${pod.metadata.labels?.['pod-template-hash']}`
   return owner?.kind === 'ReplicaSet' && owner.name.endsWith(suffix) ? owner.name.slice(0, -suffix.length) : undefined
 }
 
-/** `Kind namespace/name` of what the pod belongs to, which stays the same when the pod is recreated. */
+/** Returns the `Kind namespace/name` of the pod's Deployment or other controller, or of the pod itself if it has none. */
 export function ownerName(pod: TrimmedPod): string {
   const deployment = deploymentOf(pod)
   const { kind = 'Pod', name = pod.metadata.name } = controllerOf(pod) ?? {}
@@ -85,19 +91,26 @@ export const isPreempted = ({ status }: TrimmedPod): boolean =>
   status?.conditions?.some(({ type, reason }) => type === 'DisruptionTarget' && reason === 'PreemptionByScheduler') ===
   true
 
-/** Whether a custom resource owns the pod. */
+/** Returns true if the pod's controller is a custom resource. */
 export const hasOperator = (pod: TrimmedPod): boolean =>
   /^(?!apps\/|batch\/).+\//.test(controllerOf(pod)?.apiVersion ?? '')
 
-/** Empty for a pod without a controller. */
+/** Returns the UID of the pod's controller, or an empty string if it has none. */
 export const controllerKey = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? ''
 
-/** The operator supplies it from its cache, where a controller's list changes only with its pods. What is kept with a list outlasts a pass. */
+/**
+ * Groups pods by the UID of their controller. The operator supplies the result from its cache, in which a controller's
+ * array stays the same object until one of its pods changes. Values memoized on such an array are therefore reused
+ * across reconciles.
+ */
 export const podsByController = memoize(
   (pods: readonly TrimmedPod[]): ReadonlyMap<string, readonly TrimmedPod[]> => Map.groupBy(pods, controllerKey),
 )
 
-/** Returns a filter of all pods that looks again only at those whose controller's pods have changed. */
+/**
+ * Returns a memoized function that filters a list of pods with `matches`. It tests a pod again only if one of its
+ * controller's pods has changed.
+ */
 export function podFilter(
   matches: (pod: TrimmedPod) => unknown,
 ): (pods: readonly TrimmedPod[]) => readonly TrimmedPod[] {

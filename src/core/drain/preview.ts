@@ -1,4 +1,4 @@
-/** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
+/** Predicts the problems that draining a set of nodes would run into. Some findings block a drain, and the others are warnings. */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
@@ -20,9 +20,9 @@ import type { DrainPolicy } from './model.ts'
 import { hasEmptyDirOnDisk, hasOperator, ownerName, podName, podsByController, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
-  /** The budget can never allow an eviction of this pod. */
+  /** The pod's PodDisruptionBudget can never allow its eviction. */
   ZeroBudget: 'ZeroBudget',
-  /** The budget allows no eviction now. */
+  /** The pod's PodDisruptionBudget allows no eviction at the moment. */
   ClosedBudget: 'ClosedBudget',
   /** The eviction API refuses to evict a pod that has more than one budget. */
   SeveralBudgets: 'SeveralBudgets',
@@ -31,19 +31,19 @@ export const FINDINGS = {
   DaemonSetUnknown: 'DaemonSetUnknown',
   /** The drain waits for the pod to finish. */
   LongJob: 'LongJob',
-  /** It asks not to be disrupted. */
+  /** The pod is annotated to ask that it not be disrupted. */
   DoNotDisrupt: 'DoNotDisrupt',
-  /** It may take longer to stop than the drain waits. */
+  /** The pod's grace period is longer than the drain's timeout. */
   LongGracePeriod: 'LongGracePeriod',
-  /** It keeps a majority, or its successor would be refused or would fail. */
+  /** The pod must not be evicted, because its database needs it for a majority, or its replacement would be refused or would fail. */
   MustStay: 'MustStay',
-  /** No node would have room for it. */
+  /** No node would have room for the pod's replacement. */
   NoRoom: 'NoRoom',
-  /** Its replacement may be scheduled on the cordoned node again. */
+  /** The pod tolerates the cordon, so its replacement may be scheduled on the same node again. */
   ToleratesCordon: 'ToleratesCordon',
-  /** An admission webhook denies its eviction, or does not support dry runs. */
+  /** An admission webhook denies the pod's eviction, or does not support dry runs. */
   Denied: 'Denied',
-  /** The operator may not evict it. */
+  /** Kobe lacks the permission to evict the pod. */
   Forbidden: 'Forbidden',
   /** The API server returned an error for the eviction. */
   ServerError: 'ServerError',
@@ -55,16 +55,16 @@ type DrainFindingKind = Exclude<FindingKind, 'NoRoom' | 'MustStay'>
 export interface Finding {
   readonly kind: FindingKind
   readonly node: string
-  /** `namespace/name`, sorted. */
+  /** The sorted `namespace/name` of the pods that the finding concerns. */
   readonly pods: readonly string[]
   readonly budgets: readonly string[]
-  /** A drain with this policy would fail on it. */
+  /** Whether the finding would make a drain with the given policy fail. */
   readonly blocks: boolean
   readonly message: string
 }
 
 export interface PreviewInput {
-  /** Nodes to be drained. */
+  /** The names of the nodes to drain. */
   readonly nodes: readonly string[]
   /** All pods of the cluster. */
   readonly pods: readonly TrimmedPod[]
@@ -81,7 +81,7 @@ export interface NodePreview {
   readonly node: string
   /** Pods that would be evicted. */
   readonly evicts: readonly TrimmedPod[]
-  /** The number of pods that stay: mirror pods, DaemonSet pods and pods labelled `skip`. */
+  /** The number of pods that are not evicted, such as mirror pods, DaemonSet pods, and pods that the drain skips or waits for. */
   readonly stays: number
   readonly findings: readonly Finding[]
 }
@@ -104,13 +104,16 @@ export function* previewDrainInSteps(input: PreviewInput, now: number): Steps<re
   return yield* mapInSteps(input.nodes, (node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
-/** The status of a budget lags behind its pods, so they are counted. */
+/**
+ * Returns true if the budget has no Ready pod to spare and none of its pods is starting or stopping. It counts the
+ * pods, because the budget's status lags behind them.
+ */
 const isStuck = ({ status }: DisruptionBudget, pods: readonly TrimmedPod[], now: number): boolean =>
   pods.filter(hasReadyCondition).length <= (status?.desiredHealthy ?? 0) && !pods.some((pod) => isChanging(pod, now))
 
 const STARTING_MS = 300_000
 
-/** Whether the pod is stopping, or may be about to become Ready. */
+/** Returns true if the pod is terminating, or may be about to become Ready. */
 function isChanging(pod: TrimmedPod, now: number): boolean {
   if (isDeleting(pod)) return true
   if (hasReadyCondition(pod) || isFinished(pod)) return false
@@ -120,12 +123,12 @@ function isChanging(pod: TrimmedPod, now: number): boolean {
   return !fails && now - (parseTimestamp(since) ?? now) < STARTING_MS
 }
 
-/** What all nodes share. */
+/** The input and the derived data that the previews of all nodes share. */
 interface PreviewContext extends PreviewInput {
   readonly now: number
-  /** The names of the pods that keep each closed budget closed. */
+  /** The names of the pods that are not Ready, for each PodDisruptionBudget that allows no eviction at the moment. */
   readonly unready: ReadonlyMap<DisruptionBudget, readonly string[]>
-  /** Closed budgets that nothing is about to open. */
+  /** The PodDisruptionBudgets that allow no eviction and are not expected to, because none of their pods is starting or stopping. */
   readonly stuck: ReadonlySet<DisruptionBudget>
 }
 
@@ -141,7 +144,7 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   }
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
-  // A pod that is replaced by a rolling update loses its data too.
+  // This checks all leaving pods, not only the evicted ones, because a pod that a rolling update replaces also loses its emptyDir data.
   for (const pod of leaving.filter((one) => !isFinished(one) && hasEmptyDirOnDisk(one))) append(found, 'EmptyDir', pod)
   const findings = [...found].flatMap(([kind, pods]) =>
     [...Map.groupBy(pods, (pod) => adviceOf(kind, pod, input))].map(([advice, group]) =>
@@ -170,7 +173,10 @@ function mayOutlastDrain(
 
 const DEFAULT_GRACE_SECONDS = 30
 
-/** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */
+/**
+ * Returns the finding that the pod's PodDisruptionBudgets cause, if any. As in the eviction API, budgets do not apply
+ * to Pending pods, and apply only in part to pods that are not Ready.
+ */
 function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
   if (budget === undefined || pod.status?.phase === 'Pending') return undefined
   if (more.length > 0) return 'SeveralBudgets'
@@ -183,8 +189,10 @@ function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBu
 const isOfBudget = (kind: DrainFindingKind): boolean => kind === 'ZeroBudget' || kind === 'ClosedBudget'
 
 /**
- * The operators of databases and storage move such a pod, or lift its budget, when they see the cordon. A budget that singles out one
- * member of a StatefulSet follows a role, which its operator hands to another member.
+ * Returns true if an operator may move the pod or relax its PodDisruptionBudget when it sees the cordon, as database
+ * and storage operators do. That is assumed if a custom resource owns the pod, or if the budget covers only this member
+ * of a StatefulSet without naming it. Such a budget follows a role, such as primary, that the operator hands to another
+ * member.
  */
 function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): boolean {
   const { kind, uid = '' } = controllerOf(pod) ?? {}
@@ -198,7 +206,7 @@ function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): bool
   return !isByName && siblings.length > 0 && siblings.every((one) => budgetsOf(one, own).length === 0)
 }
 
-/** Undefined where the kind's own remedy fits. */
+/** Returns advice that is specific to this pod, or undefined if the standard remedy for the kind of finding applies. */
 function adviceOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string | undefined {
   if (kind === 'EmptyDir' && input.policy.deleteEmptyDirData) return ''
   const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
@@ -251,7 +259,8 @@ function finding(
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, input.budgets)).map(budgetName))].toSorted()
   const blocks = group.some((pod) => isBlocking(kind, pod, input))
   const ofBudget = isOfBudget(kind) || kind === 'SeveralBudgets'
-  // An operator may lift such a budget, and that of a member ends with its lease.
+  // A budget that allows no eviction is not reported as permanent if an operator may relax it, or if it protects a pool
+  // member and so ends with that member's lease.
   const mayOpen = !blocks || group.some((pod) => budgetsOf(pod, input.budgets).some(isMemberBudget))
   const reason = kind === 'ZeroBudget' && mayOpen ? 'ClosedBudget' : kind
   const message = describeDrainCause({ reason, objects: pods, budgets: names, advice }, input.policy.driver)

@@ -1,6 +1,7 @@
 /**
- * Pods that their controller recreates on the node being drained, because they tolerate the cordon or set `nodeName`. Evicting them would
- * never end, so once they have come back they stay, like DaemonSet pods.
+ * Detects pods that their controller recreates on the node being drained, because they tolerate the cordon or set
+ * `nodeName`. Evicting them would never end, so once they have come back, the drain leaves them there like DaemonSet
+ * pods.
  */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
@@ -12,11 +13,14 @@ import { podName, toleratesCordon } from './pod.ts'
 
 export const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? podName(pod)
 
-/** 0 for a pod that was there before its workload's first eviction, 1 for a replacement of such a pod, and so on. */
+/** Returns 0 for a pod that was on the node before its workload's first eviction, 1 for the replacement of such a pod, and so on. */
 const generationOf = (pod: TrimmedPod, history: EvictionHistory | undefined): number =>
   history?.generations.get(pod.metadata.uid) ?? history?.nextGeneration.get(workloadOf(pod)) ?? 0
 
-/** Returns the history after a pass. `pods` were observed before its evictions, and `memory` holds the responses. */
+/**
+ * Returns the eviction history after a reconcile. `pods` were observed before that reconcile's evictions, and `memory`
+ * has the responses to them.
+ */
 export function recordEvictions({
   pods,
   memory,
@@ -31,11 +35,17 @@ export function recordEvictions({
   return { nextGeneration, generations: new Map(pods.map((pod) => [pod.metadata.uid, generationOf(pod, history)])) }
 }
 
-/** Without the toleration, the first replacement may have been scheduled just before the cordon, so it takes a second one. */
+/**
+ * Returns true if the pod has been recreated on the drained node after an eviction. A pod that does not tolerate the
+ * cordon counts only the second time, because the first replacement may have been scheduled just before the cordon.
+ */
 export const hasReturned = (pod: TrimmedPod, history: EvictionHistory | undefined): boolean =>
   generationOf(pod, history) >= (toleratesCordon(pod) ? 1 : 2)
 
-/** Whether the pod's budgets allow it to go down with the node, together with the other returned pods. */
+/**
+ * Returns true if the pod's PodDisruptionBudgets allow it to go down with the node, together with the other pods that
+ * were recreated there.
+ */
 export function budgetsAllowStaying(
   pod: TrimmedPod,
   { pods, budgets, history }: Pick<DrainObserved, 'pods' | 'budgets' | 'history'>,

@@ -1,4 +1,4 @@
-/** Which Services select a pod. */
+/** Finds the Services that select a pod, and the pods that a Service selects. */
 import type { Service } from '../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../base/label-selector.ts'
@@ -9,7 +9,7 @@ import { podsByController } from './pod.ts'
 
 const NO_SERVICES: readonly Service[] = []
 
-/** Each Service under its namespace and one label that it requires, so that a pod is not matched against all of them. */
+/** Indexes the Services by namespace and one label of their selector, so that a pod is not matched against every Service. */
 const byLabel = memoize((services: readonly Service[]) =>
   Map.groupBy(services, ({ metadata, spec }) => `${metadata.namespace}/${Object.entries(spec?.selector ?? {}).at(-1)}`),
 )
@@ -20,7 +20,10 @@ export function servicesOf({ metadata: { namespace, labels } }: TrimmedPod, serv
     .filter(({ spec }) => labelsMatch(spec?.selector, labels))
 }
 
-/** The pods of one controller by their Services. Replicas share one object for their labels, so each is matched once. */
+/**
+ * Groups the pods of one controller by the Services that select them. Consecutive replicas that share one labels object
+ * are matched only once.
+ */
 const selectionsBy = memoize((services: readonly Service[]) =>
   memoize((own: readonly TrimmedPod[]): (readonly [Service, readonly TrimmedPod[]])[] => {
     const selected = new Map<Service, TrimmedPod[]>()

@@ -1,14 +1,20 @@
-/** A stateful pod has moved only once another pod is Ready with its volume. Until then the next one stays. */
+/**
+ * Tracks the volumes of evicted pods. A stateful pod counts as moved only once another pod is Ready with its volume,
+ * and the next stateful pod is not evicted before then.
+ */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { lastingClaimsOf, podFilter } from './pod.ts'
 
-/** Other controllers, such as Jobs, may never start a successor. */
+/** The kinds of controller that always replace an evicted pod. Others, such as Jobs, may never start a replacement. */
 const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])
 
-/** `namespace/claim` of the volumes that a successor takes over. Empty unless the pod is serving now. */
+/**
+ * Returns the `namespace/name` of the claims that the pod's replacement would take over. The list is empty unless the
+ * pod is Ready and not terminating.
+ */
 export function servedClaims(pod: TrimmedPod): readonly string[] {
   const claims = lastingClaimsOf(pod)
   if (claims.length === 0 || !RECREATING.has(controllerOf(pod)?.kind) || !hasReadyCondition(pod) || isDeleting(pod))
@@ -18,7 +24,7 @@ export function servedClaims(pod: TrimmedPod): readonly string[] {
 
 const podsWithClaims = podFilter((pod) => lastingClaimsOf(pod).length > 0)
 
-/** The moved claims that no Ready pod uses. One whose pod still waits on the drained node has not moved yet. */
+/** Returns the claims in `moved` that no Ready pod uses. A claim whose pod is still waiting for eviction on a draining node is left out. */
 export function unservedClaims(
   moved: readonly string[],
   allPods: readonly TrimmedPod[],

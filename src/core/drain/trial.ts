@@ -1,6 +1,6 @@
 /**
- * Dry-run evictions pass through budgets and admission webhooks without effect. This picks the pods to try and turns the
- * responses into findings.
+ * Picks the pods for dry-run evictions and turns the responses into findings. A dry run is checked by
+ * PodDisruptionBudgets and admission webhooks, but evicts nothing.
  */
 
 import { someOf } from '../../base/some-of.ts'
@@ -13,17 +13,20 @@ import { workloadOf } from './returning-pods.ts'
 /** The maximum number of dry-run evictions in one preview. */
 const MAX_TRIALS = 50
 
-/** By UID of the pod. */
+/** The responses to the dry-run evictions, by pod UID. */
 export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
 
-/** Returns one pod of each workload first, in node order, because its other pods usually share budgets and webhooks. The rest follow. */
+/**
+ * Returns at most `most` pods to try, in node order. One pod of each workload comes first, because a workload's pods
+ * usually share their budgets and webhooks.
+ */
 export function podsToTry(previews: readonly NodePreview[], most = MAX_TRIALS): readonly PodRef[] {
   const pods = previews.flatMap(({ evicts }) => evicts)
   const firstOfEach = [...Map.groupBy(pods, workloadOf).values()].flatMap((own) => own.slice(0, 1))
   return [...new Set([...firstOfEach, ...pods])].slice(0, most).map(refOfPod)
 }
 
-/** Responses that say something about the pod itself. */
+/** The finding for each kind of response that is specific to the pod. Other responses, such as throttling, produce no finding. */
 const KINDS: Partial<Readonly<Record<Answer, FindingKind>>> = {
   Budget: 'ClosedBudget',
   Denied: 'Denied',
@@ -31,7 +34,7 @@ const KINDS: Partial<Readonly<Record<Answer, FindingKind>>> = {
   ServerError: 'ServerError',
 }
 
-/** Findings from the objects that make the same finding from a dry run redundant. */
+/** For each finding from a dry run, the findings of the preview that already report the same problem. */
 const SAME: Partial<Readonly<Record<FindingKind, readonly FindingKind[]>>> = {
   ClosedBudget: ['ClosedBudget', 'ZeroBudget'],
   ServerError: ['SeveralBudgets'],
