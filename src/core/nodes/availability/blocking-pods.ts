@@ -1,4 +1,4 @@
-/** Finds the pods that keep their node out of a batch. */
+/** Finds the pods that must not be evicted, and that therefore keep their node out of the next batch. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -33,8 +33,9 @@ export const mustStay = (pod: TrimmedPod, why: string): Problem => ({
 })
 
 /**
- * Returns true in a plan if the operation that holds the cluster has evicted pods of a healthy workload, and waits for their successors.
- * That operation starts no batch until they are Ready, so they block none of its later nodes, and nobody has to repair them.
+ * Returns true if another operation, the one that is running on the cluster, has evicted pods of this healthy workload
+ * and is waiting for their replacements. This happens when a plan is previewed. The running operation starts no batch
+ * until the replacements are Ready, so they block none of its later nodes and need no repair.
  */
 function isBeingMoved(facts: RunFacts, workload: Workload | undefined): boolean {
   const running = lockOf(facts.observed.cluster)
@@ -46,7 +47,7 @@ function isBeingMoved(facts: RunFacts, workload: Workload | undefined): boolean 
 
 const ordinalOf = ({ metadata }: TrimmedPod): number => Number(metadata.name.split('-').at(-1))
 
-/** The Ready members that a StatefulSet would not recreate, because an earlier member on another node is not Ready. */
+/** Returns the Ready pods that a StatefulSet would not recreate, because a pod with a lower ordinal on another node is not Ready. */
 export function irreplaceableMembers(facts: RunFacts, workload: Workload): TrimmedPod[] {
   if (workload.kind !== 'StatefulSet' || workload.object.spec.podManagementPolicy === 'Parallel') return []
   if (isBeingMoved(facts, workload)) return []
@@ -56,7 +57,10 @@ export function irreplaceableMembers(facts: RunFacts, workload: Workload): Trimm
   )
 }
 
-/** Returns the floor that a drain of the pod's node would reach. While new pods are refused, no eviction gains a successor. */
+/**
+ * Returns the floor (a minimum number of Ready pods) that draining the pod's node would break, if any. A workload whose
+ * new pods are refused gets no replacements, so its floor is broken if all of its Ready pods are on that node.
+ */
 function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
   const isReached = ({ floor, ready, awaitedSuccessors }: PodSet): boolean =>
     floor?.kind === 'Refusal'
@@ -69,13 +73,16 @@ function reachedFloor(facts: RunFacts, pod: TrimmedPod): PodSet['floor'] {
   return isEvicted && (floor.kind === 'Refusal' || !startsFirst(facts, pod)) ? floor : undefined
 }
 
-/** Why the pod's node cannot go down until the pod's owner changes something; undefined if it can. */
+/** Returns why the pod's node cannot go down until the pod's owner changes something, or undefined if it can. */
 export function whyHeld(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
   const why = reachedFloor(facts, pod)?.why ?? doomedDaemons(facts).get(pod) ?? stuckRestart(facts, pod)
   return why === undefined ? undefined : mustStay(pod, why)
 }
 
-/** Keeps a blocked node from being cordoned in vain. A node that also runs an unready member goes, because that may restore the majority. */
+/**
+ * Returns why these nodes cannot be drained, so that they are not cordoned in vain. A pod that a majority needs does
+ * not block a node that also runs an unready member of its workload, because draining that node may restore the member.
+ */
 export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   if (isForced(facts)) return undefined
   const refusal = facts.requires.readyPods ? ownPodsRefusal(facts) : undefined
@@ -91,7 +98,7 @@ export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
   return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held.sort()) }
 }
 
-/** The nodes that must go in a later batch, because pods of one set would wait for several nodes at once. */
+/** Returns the nodes to postpone to a later batch, because pods of one workload or Service would be Pending for several nodes at once. */
 export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodPlacement[]): string[] {
   const entries = [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {
@@ -109,7 +116,7 @@ export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodP
   })
 }
 
-/** The nodes that must go in a later batch, because a DaemonSet would have no Ready pod left. */
+/** Returns the nodes to postpone to a later batch, because a DaemonSet would otherwise have no Ready pod left. */
 export function nodesSharingDaemons(facts: RunFacts, members: readonly ClusterNode[]): string[] {
   const names = new Set(members.map(({ name }) => name))
   return awaitedDaemonSets(facts).flatMap(({ metadata }) => {

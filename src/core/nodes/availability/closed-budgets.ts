@@ -1,7 +1,10 @@
 /**
- * An operator may close its budget after each move, as Elasticsearch's does while it rebalances. A budget that was open when an earlier
- * batch began is therefore waited for. Other operators move their primary and open their budget only when they see a cordon. Such a
- * budget is closed when a batch begins, so it is never stored or waited for.
+ * Decides when an operation waits for a closed PodDisruptionBudget, which is one that allows no eviction.
+ *
+ * An operator may close its budget after each move, as Elasticsearch's does while it rebalances. Kobe therefore records
+ * the budgets that are open when a batch begins, and waits for those. Other operators move their primary and open their
+ * budget only when they see a cordon. Such a budget is closed when a batch begins, so it is never recorded or waited
+ * for.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -27,11 +30,18 @@ const evictablePods = (facts: RunFacts, members: readonly ClusterNode[]): Trimme
 const openBudgets = ({ lock, observed }: RunFacts): string[] | undefined =>
   lock.openBudgets ?? observed.cluster.status?.openBudgets
 
-/** What a repeat inherits. A budget that has stayed closed for `nodeTimeout` may open only through a cordon, so the repeat tries that. */
+/**
+ * Returns the recorded PodDisruptionBudgets that the next attempt of a failed operation should also wait for. There are
+ * none if this attempt failed waiting for one, because that budget may open only after a cordon, so the next attempt
+ * cordons first.
+ */
 export const openBudgetsAfter = (facts: RunFacts, { phase, reason }: Outcome): string[] | undefined =>
   phase === 'Succeeded' || reason === NodeReason.BudgetClosed ? undefined : openBudgets(facts)
 
-/** Returns `status.operation.openBudgets` for the claim of these nodes. */
+/**
+ * Returns `status.operation.openBudgets` for a new batch of these nodes: the recorded budgets, plus those of their pods
+ * that are open now.
+ */
 export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]): string[] {
   const open = evictablePods(facts, members)
     .flatMap((pod) => budgetsCovering(facts, pod))
@@ -39,7 +49,10 @@ export function openBudgetsWith(facts: RunFacts, members: readonly ClusterNode[]
   return [...new Set([...open.map(budgetName).sort(), ...(openBudgets(facts) ?? [])])]
 }
 
-/** Whoever has chosen to skip or force a blocked drain does not want the wait. */
+/**
+ * Returns true if the operation waits for this PodDisruptionBudget to allow evictions again. It does not wait if the
+ * user has chosen to skip or force blocked drains.
+ */
 export const isAwaitedBudget = (facts: RunFacts, name: string): boolean =>
   facts.spec.drain.onTimeout === 'Fail' &&
   !isForced(facts) &&
@@ -59,7 +72,10 @@ const problemOf = (budget: DisruptionBudget, pod: TrimmedPod): Problem => ({
   message: `PodDisruptionBudget ${budgetName(budget)} has closed since it allowed an eviction, so ${podName(pod)} stays on ${nodeNameOf(pod)} until it opens again`,
 })
 
-/** Why these nodes are not cordoned yet. They go regardless if the pods that close the budget are broken on them, or lack a node. */
+/**
+ * Returns the closed PodDisruptionBudget that delays cordoning these nodes, as a problem. A budget is ignored if one of
+ * its pods is unschedulable or is not Ready on these nodes, because going ahead may repair that pod.
+ */
 export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   if (openBudgets(facts) === undefined) return undefined
   const mayBeMended = (budget: DisruptionBudget): boolean =>
@@ -76,7 +92,10 @@ export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode
   return undefined
 }
 
-/** A budget may also change to allow no disruption during a drain. The pod then waits, unless the user has set a drain timeout. */
+/**
+ * Returns a problem if the pod's PodDisruptionBudget has changed during the drain to allow no disruption at all. The
+ * pod then waits for the budget, unless the user has set a drain timeout.
+ */
 export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
   const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')
   return budget && drainPolicyOf(facts.observed.cluster).maxTimeoutMs ? problemOf(budget, pod) : undefined

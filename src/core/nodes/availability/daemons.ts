@@ -1,4 +1,7 @@
-/** A restarted or upgraded node is back once the DaemonSet pods that were Ready on it, and that it should still run, are Ready again. */
+/**
+ * Tracks DaemonSet pods across node restarts and upgrades. A node counts as back once the DaemonSet pods that were
+ * Ready on it, and that it should still run, are Ready again.
+ */
 
 import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
@@ -32,10 +35,13 @@ import {
   REVISION_HASH,
 } from './workloads.ts'
 
-/** Nodes of earlier batches whose daemons are still watched. */
+/** The maximum number of nodes from earlier batches whose DaemonSet pods are still watched. */
 const KEPT_NODES = 50
 
-/** The pods of Kobe's own DaemonSets use their readiness as a signal, and serve nobody. */
+/**
+ * Returns the DaemonSets whose pods an operation waits for. Kobe's own are left out, because their pods use readiness
+ * as a signal and serve no traffic.
+ */
 export const awaitedDaemonSets = ({ observed }: RunFacts): DaemonSet[] =>
   (observed.scheduling?.daemonSets ?? []).filter(
     (set) => !isDeleting(set) && !optsOut(set) && set.metadata.labels?.[Label.managedBy] !== OPERATOR_NAME,
@@ -47,7 +53,7 @@ const podsOfSet = (pods: readonly TrimmedPod[], { metadata }: DaemonSet): Trimme
 const startsOf = ({ status }: TrimmedPod): string[] =>
   (status?.containerStatuses ?? []).flatMap(({ state }) => state?.running?.startedAt ?? [])
 
-/** Returns those of the DaemonSets that the node should run, and that have no pod there which `works`. */
+/** Returns the DaemonSets among `sets` that should run on the node but have no pod there that passes `works`. */
 export function absentDaemons(
   facts: RunFacts,
   name: string,
@@ -60,12 +66,12 @@ export function absentDaemons(
   const pods = podsOn(facts, name)
   return sets.filter((set) => {
     const own = podsOfSet(pods, set)
-    // Right after a boot, the node still has taints that keep new daemon pods away.
+    // The node is judged without the temporary taints that it has right after a boot, which keep new DaemonSet pods away.
     return own.length > 0 ? !own.some(works) : daemonRunsOn(set.spec?.template?.spec ?? {}, restartedNode(node))
   })
 }
 
-/** Returns `status.operation.daemons` for the claim of these nodes. */
+/** Returns `status.operation.daemons` for a new batch of these nodes, which records the state of their DaemonSet pods before the change. */
 export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): OperationLock['daemons'] {
   const { daemons, type } = facts.lock
   const awaited = awaitedDaemonSets(facts)
@@ -85,7 +91,7 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
     revised.length === 0
       ? node
       : { ...node, unready: [...new Set([...(node.unready ?? []), ...revised])].slice(-MAX_RECORDED) }
-  // Also of those that run only on later nodes, whose owners may change them meanwhile.
+  // Generations are also recorded for DaemonSets that run only on later nodes, because their owners may change them in the meantime.
   const generations = awaited
     .toSorted((a, b) => Number(sets.has(a.metadata.uid)) - Number(sets.has(b.metadata.uid)))
     .map((set) => provenGeneration(facts, set))
@@ -96,7 +102,10 @@ export function daemonsWith(facts: RunFacts, members: readonly ClusterNode[]): O
   }
 }
 
-/** A DaemonSet updates the pods of restarting nodes first, so a generation stays new until it has reached every node. */
+/**
+ * Returns the generation to record for a DaemonSet. The recorded one is kept until a rollout has reached every node,
+ * because a DaemonSet updates the pods of restarting nodes first, before the new generation is known to work.
+ */
 function provenGeneration({ lock }: RunFacts, { metadata: { uid, generation = 0 }, status }: DaemonSet) {
   const isRollingOut = (status?.updatedNumberScheduled ?? 0) < (status?.desiredNumberScheduled ?? 0)
   return (isRollingOut && lock.daemons?.generations?.find((one) => one.uid === uid)) || { uid, generation }
@@ -107,14 +116,18 @@ const hasNewGeneration = ({ lock }: RunFacts, { metadata }: DaemonSet): boolean 
     ({ uid, generation }) => uid === metadata.uid && generation !== (metadata.generation ?? 0),
   ) === true
 
-/** A new generation has never run on an unchanged node, so its failure proves nothing. The running batch still lets it start. */
+/**
+ * Returns true if the operation does not wait for the DaemonSet on this node: its pod was not Ready before, or the
+ * DaemonSet has a new generation. That generation's failure may have nothing to do with the node. On a node of the
+ * running batch, the operation still waits for such a pod unless it fails.
+ */
 function isExcused(facts: RunFacts, set: DaemonSet, { name, unready }: DaemonNode): boolean {
   if (unready?.includes(set.metadata.uid)) return true
   if (!hasNewGeneration(facts, set)) return false
   return !facts.entries.has(name) || podsOfSet(podsOn(facts, name), set).some((pod) => failureOf(pod, facts.now))
 }
 
-/** However a container ended with the shutdown, that was no crash. */
+/** Returns the pod without the container exits that the node's shutdown caused, so that they do not count as crashes. */
 function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): TrimmedPod {
   const containerStatuses = containerStatusesOf(pod).map(({ lastState = {}, ...container }) =>
     (lastState.terminated?.startedAt ?? '') > lastStart ? { ...container, lastState } : container,
@@ -125,7 +138,8 @@ function withoutShutdown({ lastStart = '' }: DaemonNode, pod: TrimmedPod): Trimm
 function isBack(facts: RunFacts, record: DaemonNode, pod: TrimmedPod): boolean {
   const { name, lastStart = '' } = record
   const entry = facts.entries.get(name)
-  // A node leaves its batch with Ready daemons, so a pod from after that succeeds one that somebody else deleted.
+  // A node leaves its batch only with Ready DaemonSet pods. A pod that is starting after that replaces one that
+  // somebody else deleted, so it is not waited for.
   if (isUnready(withoutShutdown(record, pod), facts.now))
     return (
       entry === undefined &&
@@ -133,12 +147,13 @@ function isBack(facts: RunFacts, record: DaemonNode, pod: TrimmedPod): boolean {
       createdAt(pod) > momentOf(facts.batch?.startedAt ?? facts.lock.lastBatchAt, facts.now)
     )
   if (entry === undefined || entry.bootId === facts.byName.get(name)?.node?.bootId) return true
-  // A kubelet reports its new boot ID before it updates the statuses of its pods.
+  // A kubelet reports its new boot ID before it updates its pods, so Ready is trusted only if the containers have
+  // started since the reboot.
   const stoppedAt = entry.stopRequestedAt ?? facts.batch?.startedAt ?? ''
   return startsOf(pod).every((startedAt) => startedAt > lastStart || startedAt >= stoppedAt)
 }
 
-/** The DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. */
+/** Returns the DaemonSets that are not Ready again on the recorded nodes that `concerns` selects. */
 export function lostDaemons(
   facts: RunFacts,
   concerns: (node: string) => boolean,
@@ -154,7 +169,10 @@ export function lostDaemons(
     })
 }
 
-/** By default, it judges the nodes of earlier batches. */
+/**
+ * Returns a problem if a DaemonSet is not Ready again on a node that `concerns` selects. By default, those are the
+ * nodes of earlier batches.
+ */
 export function daemonsProblem(
   facts: RunFacts,
   concerns = (node: string): boolean => !facts.entries.has(node),
@@ -174,8 +192,9 @@ export function daemonsProblem(
 const generationOfPod = ({ metadata }: TrimmedPod): number => Number(metadata.labels?.['pod-template-generation'] ?? 0)
 
 /**
- * The Ready pods that their nodes would exchange for a revision that fails on every node that has it. A DaemonSet updates a pod that is
- * not Ready at once, whatever its `maxUnavailable` says, so each restart would break one more node.
+ * Returns the Ready DaemonSet pods that a restart of their node would replace with a revision that fails everywhere,
+ * each with an explanation. A DaemonSet updates a pod that is not Ready at once, whatever its `maxUnavailable` says, so
+ * each restart would break one more node.
  */
 export const doomedDaemons = memoize((facts: RunFacts): ReadonlyMap<TrimmedPod, string> => {
   const { observed, lock, now } = facts

@@ -1,6 +1,7 @@
 /**
- * Tracks evicted pods, whatever owns them. Their successors are recognized by their controller, which is stored
- * in the lock before the eviction, so an operator that takes over knows them too.
+ * Tracks the replacements of evicted pods, whatever kind of controller owns them. A replacement is recognized by its
+ * controller, whose UID is stored in `status.operation` before the eviction, so this also works after the operator
+ * restarts.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -19,7 +20,10 @@ import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController, podsOn }
 
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
-/** The rules below concern only pods that are not simply Ready on a node. */
+/**
+ * Selects the pods that have no node, are terminating, are not Ready, or have crashed before. The checks in this file
+ * can skip all others.
+ */
 const unsettledIn = podFilter(
   (pod) =>
     !pod.spec?.nodeName ||
@@ -42,7 +46,7 @@ function belongsToRevised(facts: RunFacts, uid: string): boolean {
   return workload !== undefined && isRevised(facts, workload)
 }
 
-/** Returns what to store about these controllers before an eviction. */
+/** Returns the records to store before an eviction: how many pods of each of these controllers are scheduled, pending and not Ready. */
 export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evicted[] {
   const known = new Map(facts.lock.evicted?.map((record) => [record.uid, record]))
   const waiting = byController(facts, lacksNode)
@@ -50,7 +54,8 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
   return uids.map((uid) => {
     const record = known.get(uid)
     const placed = placedCount(facts, uid)
-    // A pod that was only starting at the first eviction must not excuse a failure for the rest of the operation.
+    // The record is taken again once all of the controller's pods are healthy. Otherwise a pod that was merely starting
+    // at the first eviction would let one failing pod go unnoticed for the rest of the operation.
     const isWhole = !waiting.has(uid) && !unready.has(uid) && placed >= (record?.placed ?? 0) + (record?.pending ?? 0)
     if (record === undefined || isWhole || belongsToRevised(facts, uid))
       return omitUndefined<Evicted>({
@@ -64,8 +69,9 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
 }
 
 /**
- * Returns the pods that have lacked a node only since the eviction. As many as the controller has lost are `displaced`. Any further ones come
- * from a scale-up, and are `surplus`. Pods are counted, because an older pod may take the place that a successor needs.
+ * Returns, for each controller, the pods that have been without a node only since the eviction. As many as the
+ * controller has lost are `displaced`. Any further ones come from a scale-up, and are `surplus`. Pods are counted
+ * rather than identified, because an older Pending pod may take the room that a replacement needs.
  */
 const podsWithoutNode = memoize((facts: RunFacts): { displaced: TrimmedPod[]; surplus: TrimmedPod[] }[] => {
   const { evicted = [] } = facts.lock
@@ -85,11 +91,11 @@ export const displacedPods = memoize((facts: RunFacts) => podsWithoutNode(facts)
 
 export const surplusPods = (facts: RunFacts): TrimmedPod[] => podsWithoutNode(facts).flatMap(({ surplus }) => surplus)
 
-/** Only the end of the running batch can give these pods a node again. */
+/** Returns true if a batch is running and replacements of evicted pods have no node. They may have to wait for the batch to end. */
 export const hasDisplacedPods = (facts: RunFacts): boolean =>
   facts.batch !== undefined && displacedPods(facts).length > 0
 
-/** Pods that the running batch evicted are still shutting down. */
+/** Returns true if pods that the running batch has evicted are still terminating. */
 export function isEvicting(facts: RunFacts): boolean {
   const { lock, entries } = facts
   const evicted = new Set<string | undefined>(lock.evicted?.map(({ uid }) => uid))
@@ -98,7 +104,7 @@ export function isEvicting(facts: RunFacts): boolean {
   )
 }
 
-/** The preempted pods that are not stored yet, and whose node has gone to a successor of an evicted pod. They count as evicted. */
+/** Returns the pods that replacements of evicted pods have preempted, and that are not recorded yet. They are treated as evicted too. */
 export function newVictims(facts: RunFacts): TrimmedPod[] {
   const { preempted: stored = [], evicted = [], batch, lastBatchAt } = facts.lock
   const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>

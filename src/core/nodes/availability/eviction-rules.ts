@@ -1,4 +1,7 @@
-/** The rules 1 to 4 of `index.ts`, each of which keeps pods on a node that is being drained. */
+/**
+ * Implements four of the rules that keep pods on a node that is being drained: for admission webhooks, for rolling
+ * updates, for the order of a StatefulSet, and for closed PodDisruptionBudgets. `index.ts` lists all rules.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoize } from '../../../base/memoize.ts'
@@ -16,7 +19,7 @@ import { leavingNodes, leavingWorkloads, nodeNameOf, type Workload } from './wor
 
 export interface Kept {
   readonly pod: TrimmedPod
-  /** Says what the pod waits for. It is undefined if the pod only lets another pod go first. */
+  /** What the pod waits for, or undefined if the pod only lets another pod be evicted first. */
   readonly problem: Problem | undefined
 }
 
@@ -31,21 +34,24 @@ export const isLeaving = (facts: RunFacts, pod: TrimmedPod): boolean => leavingN
 const podsToMove = (facts: RunFacts, workload: Workload): TrimmedPod[] =>
   workloadHealth(facts, workload).ready.filter((pod) => isLeaving(facts, pod) && needsNewPlace(pod))
 
-/** Returns true if the batch holds a member that its StatefulSet would not recreate, and no budget decides about it. */
+/** Returns true if the batch would evict a pod that its StatefulSet would not recreate, and the StatefulSet has no PodDisruptionBudget. */
 function wouldLoseMember(facts: RunFacts, workload: Workload): boolean {
   if (!hasUnbudgetedMembers(facts, workload)) return false
   const moving = podsToMove(facts, workload)
   return irreplaceableMembers(facts, workload).some((pod) => moving.includes(pod))
 }
 
-/** Returns the Ready pods that only an eviction can move. Rules 2 and 3 decide about whole workloads, so their pods are left out. */
+/**
+ * Returns the Ready pods that the batch has to evict. It leaves out workloads whose pods are all kept anyway: those
+ * that a rolling update moves, and StatefulSets that would not recreate a pod.
+ */
 export const evictionCandidates = memoize((facts: RunFacts): readonly TrimmedPod[] =>
   leavingWorkloads(facts)
     .filter((workload) => awaitingRestart(facts, workload) === undefined && !wouldLoseMember(facts, workload))
     .flatMap((workload) => podsToMove(facts, workload)),
 )
 
-/** Rule 1 keeps a pod whose successor would be created while its admission webhook is down, and the webhook's pod that must go last. */
+/** Keeps a pod whose replacement would be created while its admission webhook is down, and the webhook's own pod if that must go last. */
 export function keptForWebhooks(facts: RunFacts): Kept[] {
   return webhookOrder(facts).kept.map(({ pod, awaited }) => ({
     pod,
@@ -53,7 +59,7 @@ export function keptForWebhooks(facts: RunFacts): Kept[] {
   }))
 }
 
-/** Rule 2 keeps the pods that a rolling update replaces, because an eviction would stop them before the new pod is Ready. */
+/** Keeps the pods that a rolling update replaces, because an eviction would stop them before the new pod is Ready. */
 export function keptForRollingUpdates(facts: RunFacts): Kept[] {
   return leavingWorkloads(facts).flatMap((workload) => {
     const pods = awaitingRestart(facts, workload) ?? []
@@ -61,7 +67,7 @@ export function keptForRollingUpdates(facts: RunFacts): Kept[] {
   })
 }
 
-/** Rule 3 keeps the members of a StatefulSet that creates no pod while an earlier member is not Ready. */
+/** Keeps the pods of a StatefulSet that would not recreate them, because a pod with a lower ordinal is not Ready. */
 export function keptForEarlierMembers(facts: RunFacts): Kept[] {
   return leavingWorkloads(facts)
     .filter((workload) => wouldLoseMember(facts, workload))
@@ -70,7 +76,10 @@ export function keptForEarlierMembers(facts: RunFacts): Kept[] {
     )
 }
 
-/** Rule 4 keeps the pods of a budget that has closed for a while, because their refused evictions would fail the drain. */
+/**
+ * Keeps the pods whose PodDisruptionBudget has temporarily stopped allowing evictions, because the refused evictions
+ * would fail the drain.
+ */
 export function keptByClosedBudgets(facts: RunFacts): Kept[] {
   return evictionCandidates(facts).flatMap((pod) => {
     const problem = closedDuringDrain(facts, pod)

@@ -1,17 +1,24 @@
 /**
- * Decides whether a pod may be evicted now. The pod that a controller creates in place of an evicted one is its successor.
- * `pod-state.ts` gives each pod a state, `workload-health.ts` counts the states of a workload, and `pod-sets.ts` turns counts into limits.
- * What an operation must remember, such as each workload's Ready pods before the evictions, is stored in `facts.lock` (`records/`).
+ * Decides whether a pod may be evicted now. The pod that a controller creates in place of an evicted one is its
+ * successor.
  *
- * No batch starts until the workloads of earlier batches (`recovery.ts`) and operations (`records/damage.ts`) are Ready again. A node is not
- * cordoned if its drain would break a floor (`blocking-pods.ts`). During a drain, a pod stays if one of these rules keeps it:
+ * `pod-state.ts` gives each pod a state, and `workload-health.ts` counts the states of a workload. `pod-sets.ts` turns
+ * those counts into two limits for each set, which is a workload or a Service: `mustStay` Ready pods remain while more
+ * are expected to become Ready, and the `floor` is a number of Ready pods that always remain. What an operation must
+ * remember, such as each workload's Ready pods before the evictions, is stored in `facts.lock` (`records/`).
  *
- * 1. The last pod of an admission webhook for this pod is moving, or this is such a pod, and has to go last (`webhook-order.ts`).
+ * No batch starts until the workloads of earlier batches (`recovery.ts`) and operations (`records/damage.ts`) are Ready
+ * again. A node is not cordoned if its drain would break a floor (`blocking-pods.ts`). During a drain, a pod stays if
+ * one of these rules keeps it:
+ *
+ * 1. The last pod of an admission webhook that selects this pod is moving, or this pod serves such a webhook and has to
+ *    go last (`webhook-order.ts`).
  * 2. Its Deployment has opted to start the new pod first, so a rolling update replaces the pod (`start-first.ts`).
- * 3. Its StatefulSet has no PodDisruptionBudget, and would not recreate it, because an earlier member on another node is not Ready.
- * 4. Its budget was open earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
- * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that a successor will preempt counts
- *    as evicted (`preempted-pods.ts`), so the pod also stays while its successor's victims would take a set below its `mustStay`.
+ * 3. Its StatefulSet has no PodDisruptionBudget and would not recreate it, because a pod with a lower ordinal on
+ *    another node is not Ready.
+ * 4. Its budget allowed evictions earlier in the operation, and now allows no disruption at all (`closed-budgets.ts`).
+ * 5. Its eviction would leave one of its sets with fewer Ready pods than the table demands. A pod that its successor
+ *    will preempt counts as evicted too (`preempted-pods.ts`).
  * 6. Moved pods fail on changed nodes, or the first of them has yet to stay Ready there for the soak time (`proof/`).
  *
  *   set                                      `mustStay`, while pods are expected     `floor`, always
@@ -24,15 +31,21 @@
  *   a Service over several workloads         one endpoint
  *   the Service of a webhook                                                         the pod that must admit its own successor
  *
- * Rules 2 to 6 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts whatever no rule keeps,
- * and the API server still enforces budgets. A forced drain cordons despite floors, and skips rule 4 and the soak. Repairs and rollbacks
- * go ahead despite damage. `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not expected. `allowPendingPods`
- * clears all of `facts.requires`: no rule waits for a Failing successor either, and recovery, the floors, and rules 1, 3 and 6 are off.
- * The plain drain of `kobe node drill` clears them too, and skips all six rules, so that a missing budget shows.
+ * Rules 2 to 6 keep only Ready pods. No set keeps the pods of Jobs, or of workloads that opt out. A drain evicts
+ * whatever no rule keeps, and the API server still enforces budgets. These are the exceptions:
  *
- * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so pod A is evicted and
- * pod B is kept. While A's successor is Pending, Starting or Failing, it is expected, and B stays. Once it is Ready, B is evicted. If it
- * fits only on the drained node, it is not expected: B is evicted, and the plan has warned of that gap.
+ * - A forced drain cordons despite floors, and skips rule 4 and the soak.
+ * - Repairs and rollbacks go ahead even if an earlier operation has left workloads with too few Ready pods.
+ * - `allowNoRoom` clears `facts.requires.room`, so an Unschedulable successor is not waited for.
+ * - `allowPendingPods` clears all of `facts.requires`. A Failing successor is not waited for either, and the wait for
+ *   recovery, the floors, and rules 1, 3 and 6 are off.
+ * - The plain drain of `kobe node drill` also clears `facts.requires` and skips all six rules, so that the drill shows
+ *   the outage that a missing budget causes.
+ *
+ * Example: a Deployment without a budget wants two pods, and both run on the node that is drained. One must stay, so
+ * pod A is evicted and pod B is kept. While A's successor is Pending, Starting or Failing, it is expected, and B stays.
+ * Once it is Ready, B is evicted. If the successor fits only on the drained node, it is not expected: B is evicted, and
+ * the plan has warned of that outage.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -56,10 +69,13 @@ import { soakingPod } from './proof/proof.ts'
 import { keptByDrain } from './start-first.ts'
 import { isEndpoint, leavingWorkloads, nodeNameOf, podsOfController } from './workloads.ts'
 
-/** A rule returns the pods that it keeps. It is told what the rules before it keep, because those pods are not lost to their sets. */
+/**
+ * A rule returns the pods that must not be evicted yet. It receives the pods that earlier rules keep, because those
+ * still count as available.
+ */
 type Rule = (facts: RunFacts, keptEarlier: readonly Kept[]) => readonly Kept[]
 
-/** All rules apply, in the order of the list above. If several keep a pod, the last one gives the reason. */
+/** The rules that keep pods. All of them are applied, in this order. If several keep the same pod, the last one gives the reason. */
 const RULES: readonly Rule[] = [
   keptForWebhooks,
   keptForRollingUpdates,
@@ -82,19 +98,22 @@ export function isKeptNow(facts: RunFacts, pod: TrimmedPod): boolean {
   return member !== undefined && keptByDrain(member).includes(podName(pod)) && keptPods(facts).has(pod.metadata.uid)
 }
 
-/** Whether the drains wait for pods, rather than for evictions. */
+/** Returns true if the drains are waiting for replacement pods or another condition, rather than for their own evictions. */
 export const awaitsSuccessors = (facts: RunFacts): boolean =>
   [...keptPods(facts).values()].some(({ problem }) => problem)
 
-/** What the node's drain waits for, if it keeps a pod. */
+/** Returns what the node's drain is waiting for, or undefined if no pod on the node is waiting. */
 export function keptProblem(facts: RunFacts, member: ClusterNode): Problem | undefined {
-  // An operator that has just taken over has not planned the drain yet.
+  // `member.drain` is undefined if the operator has just started and has not planned this drain yet. The pod's node decides then.
   const isKept = (pod: TrimmedPod): boolean =>
     member.drain === undefined ? nodeNameOf(pod) === member.name : keptByDrain(member).includes(podName(pod))
   return [...keptPods(facts).values()].find(({ pod, problem }) => problem && isKept(pod))?.problem
 }
 
-/** Returns the Ready pods that allow the eviction of the pods with these UIDs. No API server checks them, so Kobe's view must be recent. */
+/**
+ * Returns the pods that must still be Ready for the eviction of the pods with these UIDs to be safe. The API server
+ * does not check them during an eviction, so Kobe's view of them must be recent.
+ */
 export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): TrimmedPod[] {
   const isEvicted = ({ metadata }: TrimmedPod): boolean => evicted.has(metadata.uid)
   const going = evicted.size === 0 ? [] : leavingWorkloads(facts).flatMap(({ pods }) => pods.filter(isEvicted))
@@ -104,7 +123,10 @@ export function podsReliedOn(facts: RunFacts, evicted: ReadonlySet<string>): Tri
   return [...new Set([...staying, ...siblingsOfTestedPods(facts)].concat(soakingPod(facts) ?? []))]
 }
 
-/** The test of a change evicts Ready pods outside of any drain, and relies on the other replicas meanwhile. */
+/**
+ * Returns the serving pods of the workloads that Kobe is about to move to test a changed node. That test evicts Ready
+ * pods outside of any drain, and relies on the other replicas meanwhile.
+ */
 function siblingsOfTestedPods(facts: RunFacts): TrimmedPod[] {
   const { raisedBy, controllers = [], movedAt } = facts.lock.suspicion ?? {}
   if (raisedBy !== 'ServiceCheck' || movedAt !== undefined) return []

@@ -1,4 +1,7 @@
-/** Rule 5 of `index.ts` goes through the pods in the order of their eviction, and lets each one go that its sets can still spare. */
+/**
+ * Keeps the pods whose eviction would leave a set (a workload or a Service) with too few Ready pods. It goes through
+ * the pods in the order of their eviction, and allows each one that its sets can still spare.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { memoizePair } from '../../../base/memoize.ts'
@@ -14,12 +17,12 @@ import { type PodSet, setsOf } from './pod-sets.ts'
 import { pendingVictims, readyVictimsOf } from './preempted-pods.ts'
 import { budgetsCovering } from './workloads.ts'
 
-/** Describes a set after the evictions and preemptions that are already decided. */
+/** The state of a workload or Service after the evictions and preemptions that are already decided. */
 interface Remainder {
   readonly set: PodSet
-  /** Counts the available pods that the set still has then. */
+  /** The number of available pods that remain. */
   readonly left: number
-  /** Is true if the set loses a pod through those decisions. */
+  /** Whether the decided evictions and preemptions take at least one pod from the set. */
   readonly isLosing: boolean
 }
 
@@ -38,8 +41,9 @@ export function keptBySets(facts: RunFacts, keptEarlier: readonly Kept[]): Kept[
 }
 
 /**
- * A primary goes after its replicas, so that it does not hand its role to one that is about to go. Among the others, pods under a budget
- * go first, and then those of higher priority.
+ * Orders pods for eviction. A database's primary goes after its replicas, so that it does not hand its role to a pod
+ * that is about to be evicted. Among the other pods, those with a PodDisruptionBudget go first, and then those of
+ * higher priority.
  */
 function comparePreference(facts: RunFacts, a: TrimmedPod, b: TrimmedPod): number {
   return (
@@ -51,7 +55,7 @@ function comparePreference(facts: RunFacts, a: TrimmedPod, b: TrimmedPod): numbe
 
 const hasBudget = (facts: RunFacts, pod: TrimmedPod): boolean => budgetsCovering(facts, pod).length > 0
 
-/** Keeps the pod if one of its own sets is at its floor, or has to wait for an expected pod. */
+/** Keeps the pod if its workload or one of its Services is at its minimum of Ready pods, or must first wait for another pod to be Ready. */
 function keptByOwnSets(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<TrimmedPod>): Kept | undefined {
   const tight = setsOf(facts, pod)
     .map((set) => remainderOf(facts, set, going))
@@ -59,7 +63,7 @@ function keptByOwnSets(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<Trim
   return tight && { pod, problem: problemOf(facts, pod, tight) }
 }
 
-/** Keeps the pod if a set cannot spare it together with the pods that its successor would preempt. */
+/** Keeps the pod if a workload or Service cannot spare it together with the pods that its replacement would preempt. */
 function keptForVictims(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<TrimmedPod>): Kept | undefined {
   const touched = lostWith(facts, pod).flatMap((lost) => setsOf(facts, lost))
   const tight = touched
@@ -69,7 +73,7 @@ function keptForVictims(facts: RunFacts, pod: TrimmedPod, going: ReadonlySet<Tri
   return { pod, problem: problemOf(facts, pod, tight, `; its own successor would preempt a pod of ${tight.set.name}`) }
 }
 
-/** Returns the Ready pods that the eviction of this one costs. */
+/** Returns the Ready pods that are lost if this pod is evicted: the pod itself, and those that its replacement would preempt. */
 const lostWith = (facts: RunFacts, pod: TrimmedPod): TrimmedPod[] => [pod, ...readyVictimsOf(facts, pod)]
 
 /** Counts the set's Ready pods that no drain evicts, and that go down with the batch's nodes. */
@@ -85,7 +89,10 @@ function remainderOf(facts: RunFacts, set: PodSet, going: ReadonlySet<TrimmedPod
 
 const isAtFloor = ({ set, left }: Remainder): boolean => set.floor !== undefined && left <= set.floor.count
 
-/** Returns true if the set cannot spare `count` more pods now, but may later. A set that expects no pod would wait forever. */
+/**
+ * Returns true if the set cannot spare `count` more pods now, but may later. A set that expects no further Ready pod
+ * does not wait, because it would wait forever.
+ */
 const mustWait = ({ set, left, isLosing }: Remainder, count: number): boolean =>
   set.mustStay > 0 && left - count < set.mustStay && (isLosing || set.expected > 0)
 

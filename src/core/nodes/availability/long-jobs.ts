@@ -1,4 +1,7 @@
-/** Nodes that run long jobs are postponed until the jobs finish or their deadline passes. They are cordoned once it is their turn. */
+/**
+ * Postpones nodes that run long jobs until the jobs finish or their deadline passes. Such a node is cordoned as soon as
+ * it is next in line.
+ */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -20,7 +23,10 @@ import { holding, POLL_MS, type Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { pendingProblem } from './recovery.ts'
 
-/** Epoch milliseconds; undefined if the operation does not postpone nodes. Neither new jobs nor a new operation extend it. */
+/**
+ * Returns until when the node's long jobs may run, in epoch milliseconds, or undefined if the operation does not
+ * postpone nodes. Neither new jobs nor a new operation extend this deadline.
+ */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain
   if (waitCompleted === undefined && !isReplace(facts.observed)) return undefined
@@ -28,20 +34,23 @@ export function jobDeadline(facts: RunFacts, member: ClusterNode): number | unde
   return since + (parseDuration(waitCompleted?.timeout ?? DEFAULT_JOB_TIMEOUT) ?? 0)
 }
 
-/** A wait from before the node's last boot, or for another target, was for work that is no longer due. */
+/**
+ * Returns when the node began to wait for its long jobs. A wait from before the node's last boot, or before the
+ * policy's target changed, is ignored, because it was for a different change.
+ */
 function waitingSince({ observed }: RunFacts, { name, node }: ClusterNode): string | undefined {
   const { jobWaits, policy } = observed.cluster.status ?? {}
   const { since = '', bootId = '' } = jobWaits?.find((one) => one.name === name) ?? {}
   return policy !== undefined && policy.targetSince <= since && bootId === node?.bootId ? since : undefined
 }
 
-/** Returns `status.jobWaits` for the write that releases the cluster. `next` are the nodes whose turn has come. */
+/** Returns the `status.jobWaits` to write when the operation ends. `next` lists the nodes that are next in line. */
 export function jobWaitsAfter(facts: RunFacts, next: readonly ClusterNode[]): ManagedClusterStatus['jobWaits'] {
   const { observed, lock } = facts
   const waiting = new Set(isAutomatic(observed.operation) ? next.filter((member) => isPostponed(facts, member)) : [])
   const waits = observed.members.flatMap((member) => {
     const since = waitingSince(facts, member) ?? (waiting.has(member) ? lock.startedAt : undefined)
-    // An upgrade need not change the boot ID.
+    // An upgraded node may keep its boot ID, so its wait is dropped as soon as the node needs no more work.
     if (since === undefined || (lock.type === 'Upgrade' && !isWork(facts, member))) return []
     return { name: member.name, since, ...(member.node?.bootId && { bootId: member.node.bootId }) }
   })
@@ -54,7 +63,10 @@ export const isCordonedForJobs = (facts: RunFacts, member: ClusterNode): boolean
   jobDeadline(facts, member) !== undefined &&
   isWork(facts, member)
 
-/** A job that started on a waiting node would get only the rest of the deadline. No more nodes are cordoned than a batch may have. */
+/**
+ * Cordons the next nodes if they run long jobs, because a job that started there now would get only the rest of the
+ * deadline. Other nodes that were cordoned in advance are released, so that no more are cordoned than fit in one batch.
+ */
 function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeAction[] {
   if (facts.observed.operation.spec.cordonAllOld || emptiesNodes(facts)) return []
   const nodesOf = (members: readonly ClusterNode[]): NodeFacts[] => members.flatMap(({ node }) => node ?? [])
@@ -70,7 +82,7 @@ function cordonForJobs(facts: RunFacts, next: readonly ClusterNode[]): NodeActio
 export const isPostponed = (facts: RunFacts, member: ClusterNode): boolean =>
   (member.workload?.longJobs.length ?? 0) > 0 && isServing(member) && facts.now < (jobDeadline(facts, member) ?? 0)
 
-/** Undefined if none of these nodes is postponed. */
+/** Returns a problem that names the long jobs on these nodes and their deadline, or undefined if no node is postponed. */
 export function jobsProblem(facts: RunFacts, members: readonly ClusterNode[]): Problem | undefined {
   const busy = members.filter((member) => isPostponed(facts, member))
   if (busy.length === 0) return undefined
@@ -79,7 +91,7 @@ export function jobsProblem(facts: RunFacts, members: readonly ClusterNode[]): P
   return { reason: NodeReason.WaitingForJobs, message: `${jobs} on ${named(busy)} may run until ${until}` }
 }
 
-/** This wait has its own deadline: `nodeTimeout` does not apply. */
+/** Returns the step that waits for the long jobs on these nodes. The wait has its own deadline, so `nodeTimeout` does not apply. */
 export function awaitJobs(
   facts: RunFacts,
   { members }: { readonly members: readonly ClusterNode[] },

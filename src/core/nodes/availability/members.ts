@@ -1,4 +1,7 @@
-/** Members are pods with an identity, such as those of a database. Unlike replicas, they have a majority, and one may be the primary. */
+/**
+ * Recognizes workloads whose pods are members: pods with an identity, such as those of a database. Unlike
+ * interchangeable replicas, members need a majority, and one of them may be the primary.
+ */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -20,7 +23,7 @@ function isPinned({ spec }: TrimmedPod): boolean {
   )
 }
 
-/** Whether each of an operator's pods has a volume claim of its own, or is pinned to its node. */
+/** Returns true if each of an operator's pods has a PersistentVolumeClaim of its own, or is pinned to its node. */
 export function areMembers(pods: readonly TrimmedPod[]): boolean {
   const users = Map.groupBy(pods.flatMap(lastingClaimsOf), (claim) => claim)
   return pods.every((pod) => isPinned(pod) || lastingClaimsOf(pod).some((claim) => users.get(claim)?.length === 1))
@@ -31,10 +34,10 @@ export const hasMembers = memoize(
     kind === 'StatefulSet' || (kind === 'Other' && areMembers(pods.filter(isLive))),
 )
 
-/** 0 for a group that is too small to keep one. */
+/** Returns the majority of this many members, or 0 for fewer than three, which cannot lose a member and still have a majority. */
 export const majorityAmong = (members: number): number => (members >= 3 ? Math.floor(members / 2) + 1 : 0)
 
-/** Whether the Service is the address of this one member. No order of nodes could spare it a gap. */
+/** Returns true if the Service selects this one pod by name or index. Such a Service is down while the pod moves, in any order of nodes. */
 export const namesMember = ({ spec }: Service, { metadata }: TrimmedPod): boolean =>
   Object.entries(spec?.selector ?? {}).some(
     ([key, value]) => value === metadata.name || key === 'apps.kubernetes.io/pod-index',
@@ -42,7 +45,10 @@ export const namesMember = ({ spec }: Service, { metadata }: TrimmedPod): boolea
 
 const OF_REPLICAS = /replica|secondary|standby|slave/i
 
-/** The Services whose only endpoint is this pod, among several Ready members. One for replicas may be down to one endpoint too. */
+/**
+ * Returns the Services that identify this pod as a primary, because it is their only endpoint although other members
+ * are Ready. Services that select a replica role are ignored, because they too may be down to one endpoint.
+ */
 export function primaryServices(facts: RunFacts, pod: TrimmedPod): Service[] {
   const { scheduling } = facts.observed
   const workload = workloadOfPod(facts, pod)

@@ -1,4 +1,4 @@
-/** Pods that serve under a controller that Kobe does not know. */
+/** Finds the pods that serve traffic under a kind of controller that Kobe does not know, such as a custom resource. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf, type OwnerReference } from '../../../api/resource.ts'
@@ -18,7 +18,10 @@ function hasOtherOwner(pod: TrimmedPod): boolean {
 
 export const podsOfOtherOwners = podFilter(hasOtherOwner)
 
-/** Whether the pod serves, under a controller such as the operator of a database. CI runners serve nothing. */
+/**
+ * Returns true if the pod is long-running, is selected by a Service, and has an unknown kind of controller, such as a
+ * database operator. This leaves out pods such as CI runners.
+ */
 export const servesForOtherOwner = (pod: TrimmedPod, services: SchedulingFacts['services']): boolean =>
   hasOtherOwner(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always' && servicesOf(pod, services).length > 0
 

@@ -1,4 +1,4 @@
-/** Reads a pod's own status. `pod-state.ts` combines that with what the operation has done. */
+/** Judges a pod's health from its own status. `pod-state.ts` combines the result with what the operation has done. */
 
 import { type ContainerStatus, containerStatusesOf, isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
@@ -7,11 +7,14 @@ import { isDeleting } from '../../../api/resource.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { isOverdue } from '../../drain/pod.ts'
 
-/** A pod that the scheduler has not tried yet counts too. One with a scheduling gate does not, because it is not asking for a node. */
+/**
+ * Returns true if the pod is waiting for a node, even if the scheduler has not tried it yet. A pod with a scheduling
+ * gate does not count.
+ */
 export const lacksNode = (pod: TrimmedPod): boolean =>
   !pod.spec?.nodeName && !isFinished(pod) && !isDeleting(pod) && causesOf(pod)[0]?.kind !== 'Gated'
 
-/** A container without a readiness probe is Ready between two crashes, so it must run this long to count as recovered. */
+/** How long a container must run after a crash to count as recovered. Without a readiness probe, it is Ready between two crashes. */
 const RECOVERY_MS = 30_000
 /** The kubelet reports this exit code for a container that went down with its node. */
 const NODE_RESTARTED = 255
@@ -26,7 +29,7 @@ const isRecovering = (container: Container, now: number): boolean =>
 
 const FLAPPING_MS = 15 * 60_000
 
-/** Whether a container has failed at least twice lately: the run that failed last was itself a restart. */
+/** Returns true if a container has failed repeatedly: its last failed run was itself a restart, and began within the last 15 minutes. */
 export const isFlapping = (pod: TrimmedPod, now: number): boolean =>
   containerStatusesOf(pod).some((container) => {
     const { restartCount = 0, state, lastState } = container
@@ -50,14 +53,14 @@ export const isUnready = (pod: TrimmedPod, now: number): boolean =>
   !isDeleting(pod) &&
   (!hasReadyCondition(pod) || containerStatusesOf(pod).some((container) => isRecovering(container, now)))
 
-/** How long the successor of a pod that somebody else deleted may take to become Ready. */
+/** How long a new pod may take to become Ready and still count as starting. */
 const MAX_START_MS = 120_000
 
 export const createdAt = ({ metadata }: TrimmedPod): number => parseTimestamp(metadata.creationTimestamp) ?? 0
 
-/** For a pod that is not Ready: whether it is new, and has not failed. */
+/** Returns true if the pod is new and has not failed. The caller must already know that it is not Ready. */
 export const isStarting = (pod: TrimmedPod, now: number): boolean =>
   now - createdAt(pod) < MAX_START_MS && failureOf(pod, now) === undefined
 
-/** For a pod that is terminating: whether its successor can still be expected in time. */
+/** Returns true unless a terminating pod has overrun its grace period by `MAX_START_MS`. Until then, its replacement is still expected. */
 export const isStoppingInTime = (pod: TrimmedPod, now: number): boolean => !isOverdue(pod, now - MAX_START_MS)

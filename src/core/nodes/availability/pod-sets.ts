@@ -1,4 +1,7 @@
-/** Computes how many Ready pods of a workload or a Service must stay. `index.ts` has the table. */
+/**
+ * Computes how many Ready pods a set, which is a workload or a Service, must keep during a drain. `index.ts` lists the
+ * limits in a table.
+ */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -23,25 +26,28 @@ import {
   workloadsBehind,
 } from './workloads.ts'
 
-/** A number of Ready pods below which no drain goes, however long it has to wait. */
+/** The minimum number of Ready pods that a drain must leave, however long it has to wait. */
 interface Floor {
   readonly kind: 'Majority' | 'Refusal' | 'Webhook' | 'Sick' | 'Starting'
   readonly count: number
-  /** The rest of a sentence that begins with the name of the pod that stays. */
+  /** The explanation for users, as the rest of a sentence that begins with the name of the pod that stays. */
   readonly why: string
 }
 
 export interface PodSet extends Pick<WorkloadHealth, 'ready' | 'available' | 'expected' | 'awaitedSuccessors'> {
-  /** `Kind namespace/name`. */
+  /** The workload or Service, as `Kind namespace/name`. */
   readonly name: string
-  /** A workload of the set that has expected pods. */
+  /** A workload of the set that has pods which are expected to become Ready. */
   readonly awaited: Workload | undefined
-  /** How many Ready pods stay while more are expected. If none is expected, waiting would change nothing, so one pod at a time goes. */
+  /**
+   * How many pods must stay Ready while more are expected to become Ready. If none is expected, waiting would change
+   * nothing, so pods are evicted below this number, one at a time.
+   */
   readonly mustStay: number
   readonly floor?: Floor | undefined
 }
 
-/** The set of the pod's workload, and those of its Services. */
+/** Returns the sets that the pod belongs to: one for its workload, and one for each Service that selects it. */
 export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
   const { scheduling } = facts.observed
   const workload = workloadOfPod(facts, pod)
@@ -58,7 +64,10 @@ export const workloadSet = memoizePair((facts: RunFacts, workload: Workload): Po
   return { name: workload.name, ready, available, awaitedSuccessors, expected, awaited, mustStay, floor }
 })
 
-/** A budget decides only if no Ready pod is without one. That of a database often covers just the primary. */
+/**
+ * Returns the workload's PodDisruptionBudget, or undefined if any Ready pod has none. A database's budget often covers
+ * only its primary, and so does not protect the whole workload.
+ */
 export function budgetOfWorkload(facts: RunFacts, workload: Workload): DisruptionBudget | undefined {
   const alike = new Map(workloadHealth(facts, workload).ready.map((pod) => [pod.metadata.labels, pod]))
   const budgets = [...alike.values()].map((pod) => budgetsCovering(facts, pod)[0])
@@ -68,7 +77,7 @@ export function budgetOfWorkload(facts: RunFacts, workload: Workload): Disruptio
 export const hasUnbudgetedMembers = (facts: RunFacts, workload: Workload): boolean =>
   hasMembers(workload) && budgetOfWorkload(facts, workload) === undefined
 
-/** `whole` is the number of Ready pods once all expected pods are Ready. */
+/** Returns how many of the workload's pods must stay Ready. `whole` is the number of Ready pods once all expected pods are Ready. */
 function mustStayOf(facts: RunFacts, workload: Workload, whole: number): number {
   const budget = budgetOfWorkload(facts, workload)
   if (budget === undefined) return Math.max(1, whole - evictedAtOnce(workload))
@@ -84,10 +93,11 @@ function evictedAtOnce(workload: Workload): number {
   return Math.max(1, resolveIntOrPercent(rollingUpdate?.maxUnavailable ?? '25%', workload.wanted, 'down'))
 }
 
-/** 0 for a workload that has no majority to keep. */
+/** Returns how many members the workload needs for a majority, or 0 if Kobe does not protect its majority. */
 export function majorityOf(facts: RunFacts, workload: Workload): number {
   if (workload.optsOut || !hasUnbudgetedMembers(facts, workload)) return 0
-  // An unknown controller seems to shrink while it recreates an unready member, so the number of pods before the evictions counts.
+  // A workload of an unknown kind seems to shrink while it recreates an unready member, so its number of pods before
+  // the evictions is used.
   const record =
     workload.kind === 'Other' && !isRevised(facts, workload)
       ? facts.lock.evicted?.find(({ uid }) => uid === workload.uid)
@@ -96,8 +106,9 @@ export function majorityOf(facts: RunFacts, workload: Workload): number {
 }
 
 /**
- * A majority that is already lost has no floor. Evicted members that the drain does not await, mostly because they fit only on their own
- * node, lower the floor. Otherwise a node that holds most members could never be drained.
+ * Returns the minimum of Ready members that keeps the workload's majority, or undefined if it has none or has already
+ * lost it. Evicted members that the drain does not wait for, mostly because they fit only on their own node, lower the
+ * minimum. Otherwise a node that runs most of the members could never be drained.
  */
 function majorityFloor(facts: RunFacts, workload: Workload): Floor | undefined {
   const majority = majorityOf(facts, workload)

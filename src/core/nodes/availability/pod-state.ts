@@ -1,4 +1,4 @@
-/** Gives each pod one state in a pass. The rules of this folder read that state instead of the pod's status. */
+/** Assigns each pod one state for the current reconcile. The rules in this folder read that state instead of the pod's status. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
@@ -15,28 +15,34 @@ import { createdAt, failureOf, isStarting, isUnready, lacksNode } from './pod-he
 import { isLive, isReadyPod, nodeNameOf, type Workload, workloadOfPod, workloadRecords } from './workloads.ts'
 
 type Condition =
-  /** `NodeDown` still reports Ready, but its machine is down. `Finished` has succeeded or failed for good. */
+  /** A `NodeDown` pod still reports Ready, but its machine is down. A `Finished` pod has succeeded or failed for good. */
   | { readonly kind: 'Ready' | 'NodeDown' | 'Terminating' | 'Finished' }
-  /** The pod has no node, and the scheduler has not tried it. `Gated` has a scheduling gate. */
+  /** The pod has no node. A `Pending` pod has not been tried by the scheduler yet, and a `Gated` pod has a scheduling gate. */
   | { readonly kind: 'Pending' | 'Gated' }
-  /** The pod has a node and does not fail. It is `Starting` for its first two minutes, and `NotReady` after them. */
+  /** The pod has a node and is neither Ready nor failing. It is `Starting` for its first two minutes, and `NotReady` after them. */
   | { readonly kind: 'Starting' | 'NotReady' }
-  /** `Failing` has a container that crashes or cannot start. `message` is the scheduler's or the kubelet's reason. */
+  /** A `Failing` pod has a container that crashes or cannot start. `message` is the reason that the scheduler or the kubelet gives. */
   | { readonly kind: 'Unschedulable' | 'Failing'; readonly message: string }
 
-/** Why the operation goes on although a pod is not Ready. */
+/** A reason why the operation does not wait for a pod that is not Ready. */
 type Excuse =
   /** The user has chosen to discard the volume that the pod needs. */
   | 'VolumeDiscarded'
-  /** The displaced pod fits only on a node that somebody else has cordoned. */
+  /** The pod replaces an evicted one, and fits only on a node that somebody else has cordoned. */
   | 'ForeignCordon'
-  /** The displaced pod fits only once the batch's Nodes are deleted, because they count as domains of its spread constraint. */
+  /**
+   * The pod replaces an evicted one, and fits only once the batch's Nodes are deleted, because they still count as
+   * domains of its topology spread constraint.
+   */
   | 'NodeRemoval'
-  /** The pod succeeds one that somebody else deleted after its workload had recovered. A busy cluster always has such pods. */
+  /**
+   * The pod replaces one that somebody else deleted after its workload had recovered. A busy cluster always has such
+   * pods, so waiting for them would never end.
+   */
   | 'Churn'
 
 export type PodState = Condition & {
-  /** The pod succeeds one that the operation has evicted, and has no node. */
+  /** Whether the pod replaces one that the operation has evicted, and has no node yet. */
   readonly isDisplaced?: boolean
   readonly excuse?: Excuse | undefined
 }
@@ -72,10 +78,13 @@ function excuseOf(facts: RunFacts, pod: TrimmedPod, state: PodState): Excuse | u
   return elsewhere?.excuse ?? (isChurn(facts, pod, state) ? 'Churn' : undefined)
 }
 
-/** Each entry tests whether a pod that fits nowhere now would fit in a changed cluster. */
+/**
+ * Returns tests for whether a pod that fits on no node now would fit if other people's cordons were lifted, or the
+ * batch's Nodes were deleted.
+ */
 const placementExcuses = memoize(({ observed, batch, lock, byName, entries }: RunFacts) => {
   const { scheduling } = observed
-  // The cordoned nodes of a retirement are never going to take the pod.
+  // No test applies while nodes are being retired, because the cordoned nodes will never take pods again.
   if (scheduling === undefined || isRetirement(observed.cluster)) return []
   const entry = (excuse: Excuse, changed: SchedulingFacts, options = {}) => ({
     excuse,
@@ -96,12 +105,13 @@ const NEVER = Number.POSITIVE_INFINITY
 
 const batchEndedAt = ({ lock, batch }: RunFacts): number => (batch ? NEVER : momentOf(lock.lastBatchAt, NEVER))
 
-/** Returns the time after which a new pod of the workload cannot be the successor of an evicted one. */
+/** Returns the time after which a new pod of the workload cannot be the replacement of a pod that the operation evicted. */
 const settledAt = memoizePair((facts: RunFacts, { uid, kind, pods }: Workload): number => {
   const record = workloadRecords(facts.lock).get(uid)
   if (record === undefined) return NEVER
   const recoveredAt = record.recovered ? momentOf(record.recoveredAt ?? facts.lock.recoveriesAt, NEVER) : NEVER
-  // A large workload may never have all pods Ready. A ReplicaSet creates successors at once, so none is newer than its first pod after the batch.
+  // A large workload may never have all pods Ready, and so never be recorded as recovered. A ReplicaSet creates
+  // replacements at once, so none of them is newer than its first Ready pod that was created after the batch ended.
   const ready = kind === 'Deployment' || kind === 'ReplicaSet' ? pods.filter((pod) => isReadyPod(facts, pod)) : []
   return ready.map(createdAt).reduce((first, at) => (at > batchEndedAt(facts) && at < first ? at : first), recoveredAt)
 })

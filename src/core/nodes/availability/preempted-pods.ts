@@ -1,4 +1,7 @@
-/** Finds the Ready pods that successors are going to preempt. The scheduler takes them without an eviction, so a drain must not rely on them. */
+/**
+ * Finds the Ready pods that the replacements of evicted pods will preempt. The scheduler deletes them without an
+ * eviction, so a drain must not count on them.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { priorityOf } from '../../placement/find-place.ts'
@@ -16,12 +19,12 @@ export function readyVictimsOf(facts: RunFacts, pod: TrimmedPod): TrimmedPod[] {
   return victimsOfPod(scheduling, pod, facts.entries.keys()).filter((victim) => isReadyPod(facts, victim))
 }
 
-/** Returns the victims of earlier evictions that the scheduler has yet to delete. */
+/** Returns the Ready pods that replacements of already evicted pods will preempt, and that the scheduler has not deleted yet. */
 export function pendingVictims(facts: RunFacts): TrimmedPod[] {
   const mayStillPreempt = (pod: TrimmedPod): boolean => {
     const { kind, isDisplaced } = podState(facts, pod)
     if (kind === 'Terminating') return facts.entries.has(nodeNameOf(pod)) && !!healthOfPod(facts, pod)?.uncreated
-    // A scheduler that has nominated no node in time has decided against a preemption.
+    // If the scheduler has nominated no node within `SCHEDULING_MS`, it is assumed to have decided against preemption.
     return !!isDisplaced && (!!pod.status?.nominatedNodeName || facts.now < createdAt(pod) + SCHEDULING_MS)
   }
   return unsettledPods(facts)

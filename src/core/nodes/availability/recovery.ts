@@ -1,6 +1,7 @@
 /**
- * What was Ready before the operation touched it must be Ready again before the next batch starts, a drained machine is terminated, or
- * the operation succeeds. The most specific cause is reported: no node, a crash, too few Ready pods, a DaemonSet.
+ * Checks that what was Ready before the operation is Ready again, which must be so before the next batch starts, a
+ * drained machine is terminated, or the operation succeeds. The most specific cause is reported, in this order: pods
+ * without a node, crashing pods, too few Ready pods, DaemonSets.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -29,7 +30,10 @@ export function recoveryProblem(facts: RunFacts, acceptsNoRoom = false): TimedPr
   )
 }
 
-/** Checked before the operation ends or terminates a drained machine. With `allowNoRoom`, pods without a node are expected then. */
+/**
+ * Returns what has not recovered yet, for the check before the operation ends or terminates a drained machine. With
+ * `allowNoRoom`, pods without a node are accepted.
+ */
 export const strandedProblem = (facts: RunFacts): TimedProblem | undefined =>
   recoveryProblem(facts, !facts.requires.room)
 
@@ -41,14 +45,17 @@ export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
   return { reason: NodeReason.PodsPending, message, since: oldest(pods.map((pod) => healthOfPod(facts, pod))) }
 }
 
-/** A bad node image often shows only in pods that are scheduled and then crash. Such pods do not matter while their workload has its baseline. */
+/**
+ * Returns a problem if replacements of evicted pods are scheduled but fail, which is often the only sign of a bad node
+ * image. They are ignored while their workload has as many Ready pods as before the eviction.
+ */
 function failingProblem(facts: RunFacts): TimedProblem | undefined {
   if (facts.lock.evicted === undefined) return undefined
   const failing = byController(facts, (pod) => {
     const { kind, excuse } = podState(facts, pod)
     return kind === 'Failing' && excuse === undefined
   })
-  // As many pods as were not Ready before the eviction may fail now.
+  // Each controller may have as many failing pods as it had pending or unready ones before the eviction.
   const added = facts.lock.evicted.flatMap(
     ({ uid, pending = 0, unready = 0 }) => failing.get(uid)?.slice(pending + unready) ?? [],
   )
@@ -71,6 +78,9 @@ function shortageProblem(facts: RunFacts, acceptsNoRoom: boolean): TimedProblem 
   }
 }
 
-/** Each shortage has its own clock, so that short ones in turn never add up to a timeout. */
+/**
+ * Returns when the oldest of these shortages of Ready pods began. Each is timed separately, so that a series of brief
+ * ones never adds up to a timeout.
+ */
 const oldest = (short: readonly (WorkloadHealth | undefined)[]): number =>
   short.reduce((first, health) => Math.min(first, health?.shortage?.since ?? 0), Number.POSITIVE_INFINITY)

@@ -1,6 +1,6 @@
 /**
- * A workload is sick if it wants two or more pods, has one Ready pod, and another that is not Ready although its node is. A successor of
- * the Ready pod would probably fail in the same way, so that pod stays.
+ * Finds sick workloads: those that want two or more pods, and have one Ready pod and another that is not Ready although
+ * its node is. A replacement of the Ready pod would probably fail in the same way, so that pod is not evicted.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -15,23 +15,29 @@ import type { WorkloadHealth } from './workload-health.ts'
 import { isNodeDown, nodeNameOf, workloadRecords } from './workloads.ts'
 
 export interface Sickness {
-  /** The other pods may only be starting. A drain can then begin, and wait for them. */
+  /** Whether the unready pods may only be starting. A drain can then begin, and wait for them. */
   readonly mayPass: boolean
-  /** Why the Ready pod stays. It follows that pod's name. */
+  /** Why the Ready pod is not evicted, as the rest of a sentence that begins with that pod's name. */
   readonly why: string
 }
 
 const unreadyOnReadyNodes = (facts: RunFacts, { unreadyOnNodes }: WorkloadHealth): TrimmedPod[] =>
   unreadyOnNodes.filter((pod) => !isNodeDown(facts, nodeNameOf(pod)))
 
-/** Whether a pod has failed to become Ready. The operation stores that, because the pod's successor looks like any starting pod. */
+/**
+ * Returns true if a pod of the workload has failed to become Ready on a working node. The operation remembers that,
+ * because the pod's replacement looks like any starting pod.
+ */
 export function hasSickPod(facts: RunFacts, health: WorkloadHealth): boolean {
   const { workload, ready } = health
   if (workloadRecords(facts.lock).get(workload.uid)?.sick && ready.length < workload.wanted) return true
   return unreadyOnReadyNodes(facts, health).some((pod) => podState(facts, pod).kind !== 'Starting')
 }
 
-/** Pods that can all run on only one node have a gap in any case, and the node's restart may repair them. */
+/**
+ * Returns true if all of these pods can run on only one node. The workload has an outage then in any case, and
+ * restarting the node may repair it.
+ */
 function arePinnedTogether(facts: RunFacts, last: TrimmedPod, others: readonly TrimmedPod[]): boolean {
   const { scheduling } = facts.observed
   const home = nodeNameOf(last)
@@ -39,7 +45,7 @@ function arePinnedTogether(facts: RunFacts, last: TrimmedPod, others: readonly T
   return isPinnedToItsNode(scheduling, last)
 }
 
-/** Whether a pod is between its predecessor's eviction and its own node. */
+/** Returns true if a replacement pod has yet to be created, or to be tried by the scheduler. */
 const isRecreating = (facts: RunFacts, { workload, uncreated, unready }: WorkloadHealth): boolean =>
   (uncreated > 0 && !creationRefusal(facts, workload)) || unready.some((pod) => podState(facts, pod).kind === 'Pending')
 

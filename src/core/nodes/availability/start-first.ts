@@ -1,8 +1,9 @@
 /**
- * A Deployment that opts in, and whose Ready pods are all in the batch, is restarted instead of evicted. Its own rolling update then
- * stops the old pods once the new ones are Ready. Unlike a raised number of replicas, a restart leaves nothing to undo.
+ * Moves a Deployment's pods by restarting it instead of evicting them, if it opts in and all of its Ready pods are on
+ * the batch's nodes. Its own rolling update then stops the old pods once the new ones are Ready. Unlike raising the
+ * number of replicas, a restart leaves nothing to undo.
  *
- *   nodes cordoned -> restart stored in the batch -> template annotated -> the old pods go
+ *   nodes are cordoned -> the restart is stored in the batch -> the pod template is annotated -> the old pods stop
  */
 
 import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -37,7 +38,10 @@ import {
 
 export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
 
-/** Kobe's own Deployments never opt in: each runs a leasable cluster, and a second pod would be a second cluster. */
+/**
+ * Returns true if the workload is a Deployment that has opted to start its new pod before the old one stops. Kobe's own
+ * Deployments never do: each runs a leasable cluster, and a second pod would be a second cluster.
+ */
 export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
   if (workload.kind !== 'Deployment' || drainsPlainly({ spec })) return false
   const { annotations, labels } = workload.object.metadata
@@ -47,7 +51,7 @@ export function optsIn({ spec }: RunFacts, workload: Workload): workload is Depl
   return spec.policy.startFirst !== undefined && selectsObject(spec.policy.startFirst, workload.object)
 }
 
-/** Why the Deployment cannot start a new pod while these nodes are drained; undefined if it can. */
+/** Returns why the Deployment cannot start a new pod while these nodes are drained, or undefined if it can. */
 export function whyNotFirst(
   facts: RunFacts,
   workload: DeploymentWorkload,
@@ -72,7 +76,7 @@ function specObstacle({ object: { spec }, wanted }: DeploymentWorkload): string 
   return spec.template.spec.nodeName ? 'its pod template names a node' : undefined
 }
 
-/** A claim of the pod that only one node at a time can mount. */
+/** Returns a PersistentVolumeClaim of the pod that is not known to be mountable on several nodes at once, if there is one. */
 export const exclusiveClaim = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined =>
   lastingClaimsOf(pod).find(
     (claim) =>
@@ -85,7 +89,7 @@ function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): st
   if (toleratesCordon(pod)) return 'its pods tolerate the cordon'
   const exclusive = exclusiveClaim(facts, pod)
   if (exclusive !== undefined) return `only one node at a time can mount its claim ${exclusive}`
-  // A rolling update ignores budgets, so one that an additional pod would not satisfy has to be honoured here.
+  // A rolling update ignores PodDisruptionBudgets, so Kobe checks here for one that would allow no disruption even with an additional pod.
   const closed = budgetsCovering(facts, pod).find(({ spec: { maxUnavailable = 1, minAvailable = 0 }, status }) => {
     const pods = Math.max(wanted, status?.expectedPods ?? 0) + 1
     return (
@@ -95,7 +99,10 @@ function podObstacle(facts: RunFacts, { wanted }: Workload, pod: TrimmedPod): st
   return closed && `PodDisruptionBudget ${budgetName(closed)} allows no disruption`
 }
 
-/** The old pod still runs meanwhile, so it counts for affinities and spread constraints. */
+/**
+ * Returns a message if no other node has room for a second pod. The old pod is still running then, so it counts for
+ * affinities and spread constraints.
+ */
 function roomObstacle(facts: RunFacts, pod: TrimmedPod, nodes: readonly string[]): string | undefined {
   const { scheduling } = facts.observed
   const going = nodes.flatMap((name) => facts.byName.get(name) ?? [])
@@ -114,7 +121,10 @@ function isRollingOut({ object: { metadata, status = {} } }: DeploymentWorkload)
   return observedGeneration < (metadata.generation ?? 0) || updatedReplicas < replicas
 }
 
-/** Why a stored restart will not replace the pods. Two new generations without it mean that a tool such as Argo CD has reverted it. */
+/**
+ * Returns why a recorded restart will not replace the pods, or undefined if it will. If the Deployment is two
+ * generations further and lacks the restart annotation, a tool such as Argo CD has reverted it.
+ */
 function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: StartFirst): string | undefined {
   if (isRestarted(workload, record)) return undefined
   if ((workload.object.metadata.generation ?? 0) < record.generation + 2)
@@ -122,7 +132,7 @@ function whyAbandoned(facts: RunFacts, workload: DeploymentWorkload, record: Sta
   return isRollingOut(workload) ? undefined : 'something else has reverted its restart'
 }
 
-/** The pods that a rolling update has to replace, because the drain leaves them alone. Undefined if the ordinary drain applies. */
+/** Returns the pods that the drain leaves for a rolling update to replace, or undefined if the workload is evicted as usual. */
 export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod[] | undefined {
   if (!optsIn(facts, workload) || skipsRestart(facts, workload)) return undefined
   const nodes = leavingNodes(facts)
@@ -135,13 +145,16 @@ export function awaitingRestart(facts: RunFacts, workload: Workload): TrimmedPod
   return old.length === 0 || whyAbandoned(facts, workload, record) ? undefined : old
 }
 
-/** With `allowPendingPods`, the drain does not wait for a new pod that is refused, has no node or fails. */
+/**
+ * Returns true if the drain gives up on the restart. With `allowPendingPods`, it does not wait for a new pod that is
+ * refused, has no node or fails.
+ */
 const skipsRestart = (facts: RunFacts, workload: Workload): boolean =>
   !facts.requires.readyPods &&
   (creationRefusal(facts, workload) !== undefined ||
     causeOfShortage(facts, workload).reason !== NodeReason.PodsNotReady)
 
-/** `namespace/name` of the pods that the node's drain would evict if it did not have to keep them. */
+/** Returns the `namespace/name` of the pods whose eviction the node's drain is holding back until replacement pods are Ready. */
 export const keptByDrain = ({ drain }: ClusterNode): readonly string[] =>
   drain?.blockers?.find(({ cause }) => cause === 'AwaitsSuccessor')?.pods ?? []
 
@@ -150,11 +163,12 @@ export const optedInWorkloads = (
   among: readonly Workload[] = leavingWorkloads(facts),
 ): DeploymentWorkload[] => among.filter((workload) => optsIn(facts, workload))
 
-/** The Deployments whose restart is due. A rollout that is under way replaces their pods anyway. */
+/** Returns the Deployments to restart now. One that is already rolling out is left out, because that rollout replaces its pods anyway. */
 function dueRestarts(facts: RunFacts): { workload: DeploymentWorkload; pod: TrimmedPod }[] {
   const members = [...leavingNodes(facts).values()]
   if (members.some(({ node }) => node?.cordon === 'none')) return []
-  // A restart must not stop a pod that the drain itself would leave running.
+  // A Deployment is restarted only if the drain wants to evict all of these pods, because a restart must not stop a pod
+  // that the drain would leave running.
   const kept = new Set(members.flatMap(keptByDrain))
   return optedInWorkloads(facts).flatMap((workload) => {
     const pods = awaitingRestart(facts, workload) ?? []
@@ -194,7 +208,10 @@ export const restartNotes = (facts: RunFacts): Note[] =>
     return record === undefined ? [] : startFirstNote(workload, whyAbandoned(facts, workload, record))
   })
 
-/** Whether a drain of the pod's node would restart its Deployment, so that its budget is no obstacle. */
+/**
+ * Returns true if draining the pod's node would restart its Deployment instead of evicting the pod, so its
+ * PodDisruptionBudget does not block the drain.
+ */
 export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
   const workload = workloadOfPod(facts, pod)
   if (workload === undefined || !optsIn(facts, workload)) return false
@@ -205,10 +222,13 @@ export function startsFirst(facts: RunFacts, pod: TrimmedPod): boolean {
   )
 }
 
-/** Why the restart of the pod's Deployment would never finish. An eviction would cause the gap that its owner has opted to avoid. */
+/**
+ * Returns a message if a full ResourceQuota would keep the restart of the pod's Deployment from ever finishing. Kobe
+ * does not evict the pod instead, because its owner has opted to avoid that outage.
+ */
 export function stuckRestart(facts: RunFacts, pod: TrimmedPod): string | undefined {
   const workload = workloadOfPod(facts, pod)
-  // A further pod is already counted in the quota.
+  // If the Deployment already has an extra pod, the quota has counted it, and needs no room for another.
   if (
     workload === undefined ||
     !optsIn(facts, workload) ||

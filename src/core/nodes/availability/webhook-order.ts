@@ -1,9 +1,11 @@
 /**
- * When the last pod of a webhook for pods leaves its node. A pod that is created while the webhook is down is refused, or starts without
- * what the webhook would have added, such as a sidecar.
+ * Decides when the last Ready pod of an admission webhook leaves its node. A pod that is created while the webhook is
+ * down is refused, or starts without what the webhook would have added, such as a sidecar.
  *
- *   it can run elsewhere      it goes first, and the pods that it selects stay until its successor is Ready
- *   it must wait for its node it goes last, when their successors have been created
+ * - If the webhook's pod can run elsewhere, it is evicted first, and the pods that the webhook selects stay until its
+ *   replacement is Ready.
+ * - If it can run only on its own node, it is evicted last, after the replacements of the selected pods have been
+ *   created.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -23,7 +25,10 @@ import { disturbedWorkloads, healthOfPod } from './workload-health.ts'
 import { leavingNodes, nodeNameOf, podsOn, type Workload } from './workloads.ts'
 
 interface WebhookOrder {
-  /** `awaited` is the workload whose successor the pod waits for. Without it, the pod only lets others go first. */
+  /**
+   * The pods that must not be evicted yet. `awaited` is the workload whose replacement pod they wait for. Without it, a
+   * pod only lets others go first.
+   */
   readonly kept: readonly { readonly pod: TrimmedPod; readonly awaited?: Workload | undefined }[]
   readonly first: readonly TrimmedPod[]
   readonly last: readonly TrimmedPod[]
@@ -66,7 +71,10 @@ export const webhookOrder = memoize((facts: RunFacts): WebhookOrder => {
   }
 })
 
-/** Undefined if the webhook stays up anyway, or if waiting would not bring it back. */
+/**
+ * Returns whether a webhook's last pod is already moving, or must be evicted first or last. Returns undefined if the
+ * webhook stays up anyway, or if waiting would not bring it back.
+ */
 function turnOf(
   facts: RunFacts,
   scheduling: SchedulingFacts,
@@ -85,7 +93,10 @@ function turnOf(
   return ready.length + expected === 1 ? 'first' : undefined
 }
 
-/** A StatefulSet or an operator creates a successor only after its predecessor is gone. */
+/**
+ * Returns true if an evicted pod's replacement has yet to be created. A StatefulSet or an operator creates it only
+ * after the old pod is gone.
+ */
 const isCreating = (facts: RunFacts): boolean =>
   disturbedWorkloads(facts).some(
     ({ workload, awaitedSuccessors, uncreated }) =>

@@ -1,4 +1,4 @@
-/** Admission webhooks that see pods. */
+/** Finds the admission webhooks that are called for pods. */
 import type { Service } from '../../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../../api/builtin/extensions.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -12,7 +12,7 @@ type Webhook = NonNullable<WebhookConfiguration['webhooks']>[number]
 export const allWebhooks = ({ webhooks = [] }: SchedulingFacts): Webhook[] =>
   webhooks.flatMap((configuration) => configuration.webhooks ?? [])
 
-/** Whether the webhook is called when this resource of the core group is created. */
+/** Returns true if the webhook is called when this resource of the core API group is created. */
 export function intercepts({ rules = [] }: Webhook, resource: string): boolean {
   const has = (values: readonly string[] = [], ...wanted: string[]): boolean =>
     wanted.some((one) => values.includes(one))
@@ -25,15 +25,18 @@ export function intercepts({ rules = [] }: Webhook, resource: string): boolean {
 
 export interface PodWebhook {
   readonly webhook: Webhook
-  /** `namespace/name`. */
+  /** The `namespace/name` of the webhook's Service. */
   readonly serviceName: string
-  /** Undefined if it does not exist. */
+  /** The webhook's Service, or undefined if it does not exist. */
   readonly service: Service | undefined
-  /** No pod that it selects is created while it is down. */
+  /** Whether the API server rejects the pods that the webhook selects while the webhook is down. */
   readonly isGate: boolean
 }
 
-/** The webhooks that see new pods. One with a URL, or with a Service without a selector, is left out: its pods are unknown. */
+/**
+ * Returns the webhooks that are called for new pods. One with a URL, or with a Service without a selector, is left out,
+ * because Kobe cannot tell which pods serve it.
+ */
 export const podWebhooks = memoize((scheduling: SchedulingFacts): PodWebhook[] =>
   allWebhooks(scheduling).flatMap((webhook) => {
     const { namespace, name } = webhook.clientConfig.service ?? {}
@@ -42,7 +45,8 @@ export const podWebhooks = memoize((scheduling: SchedulingFacts): PodWebhook[] =
       ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
     )
     if (service !== undefined && Object.keys(service.spec?.selector ?? {}).length === 0) return []
-    // Match conditions are not evaluated. They are the usual way to exempt the webhook's own pods.
+    // Kobe does not evaluate match conditions, and assumes that a webhook with any blocks no pods. They are the usual
+    // way to exempt the webhook's own pods.
     const isGate = webhook.failurePolicy !== 'Ignore' && !webhook.matchConditions?.length
     return { webhook, service, isGate, serviceName: `${namespace}/${name}` }
   }),
@@ -64,7 +68,7 @@ export const selectsByLabel = ({
   objectSelector: { matchLabels = {}, matchExpressions = [] } = {},
 }: Webhook): boolean => Object.keys(matchLabels).length + matchExpressions.length > 0
 
-/** The name of a webhook behind this Service that would have to admit the pod's successor. */
+/** Returns the name of a webhook behind this Service that would have to admit the pod's own replacement, if there is one. */
 export const ownGatekeeper = (scheduling: SchedulingFacts, service: Service, pod: TrimmedPod): string | undefined =>
   podWebhooks(scheduling).find(
     (one) => one.service === service && one.isGate && selectsPod(scheduling, one.webhook, pod.metadata),

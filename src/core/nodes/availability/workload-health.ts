@@ -1,6 +1,6 @@
 /**
- * How a workload compares with its state before the operation. The drain, the choice of a batch, the plan and the result read this value,
- * and do not count pods themselves.
+ * Compares a workload with its state before the operation. The drain, the choice of a batch, the plan and the result
+ * all read this comparison, and do not count pods themselves.
  */
 
 import type { Service } from '../../../api/builtin/core.ts'
@@ -39,9 +39,9 @@ interface PodsByState {
   readonly ready: readonly TrimmedPod[]
   /** How many Ready pods have stayed Ready for `minReadySeconds`, which load balancers often need to add them. */
   readonly available: number
-  /** Pods in any state but Ready, Terminating and Finished. */
+  /** The pods in any state but Ready, Terminating and Finished. */
   readonly unready: readonly TrimmedPod[]
-  /** Pods that are Starting, NotReady or Failing. */
+  /** The pods that have a node but are not Ready: those that are Starting, NotReady or Failing. */
   readonly unreadyOnNodes: readonly TrimmedPod[]
   readonly terminating: readonly TrimmedPod[]
   /** How many pods the workload wants but has not created. */
@@ -49,22 +49,28 @@ interface PodsByState {
 }
 
 export interface WorkloadHealth extends PodsByState {
-  /** How many pods were Ready before the evictions. That many must be Ready again. */
+  /** How many pods were Ready before the evictions. The workload has recovered once that many are Ready again. */
   readonly baseline: number
-  /** A Service whose primary the operation has evicted, and for which no member has taken over yet. */
+  /** A Service whose primary pod the operation has evicted, if no other pod has taken over that role yet. */
   readonly withoutPrimary: Service | undefined
-  /** Set while the workload lacks a primary, or is below its baseline without an excuse. The next batch waits for that. */
+  /**
+   * The workload's lack of a primary or of Ready pods, compared with `baseline`, if any. The next batch waits until it
+   * is over. Pods that the operation has a reason not to wait for do not count.
+   */
   readonly shortage: Shortage | undefined
-  /** How many evicted pods lack a Ready successor, and could get one while the batch is cordoned. A Failing successor counts. */
+  /**
+   * How many evicted pods lack a Ready replacement, and could get one while the batch's nodes are cordoned. A Failing
+   * replacement counts.
+   */
   readonly awaitedSuccessors: number
-  /** How many more Ready pods a drain can wait for: the awaited successors or the starting pods, whichever are more. */
+  /** How many more Ready pods a drain can wait for: the awaited replacements or the starting pods, whichever are more. */
   readonly expected: number
-  /** Whether the workload's pods may block a node. An opt-out or `allowPendingPods` turns this off. */
+  /** Whether the workload's pods may keep a node from being drained. It is false if the workload opts out, or with `allowPendingPods`. */
   readonly mayBlock: boolean
 }
 
 interface Shortage {
-  /** Nothing is wrong except that pods have no node. */
+  /** Whether the only cause is that replacement pods have no node. */
   readonly isForRoom: boolean
   /** When the shortage began, in epoch milliseconds. It is 0 if an eviction caused it. */
   readonly since: number
@@ -87,7 +93,7 @@ export function healthOfPod(facts: RunFacts, pod: TrimmedPod): WorkloadHealth | 
   return workload && workloadHealth(facts, workload)
 }
 
-/** The workloads that the operation has evicted from, and that still exist. */
+/** Returns the health of the workloads from which the operation has evicted pods, and that still exist. */
 export const disturbedWorkloads = (facts: RunFacts): WorkloadHealth[] =>
   (facts.lock.workloads ?? [])
     .flatMap(({ uid }) => findWorkload(facts, uid) ?? [])
@@ -111,7 +117,7 @@ function podsByState(facts: RunFacts, workload: Workload): PodsByState {
 const countReplacing = ({ uncreated, terminating }: PodsByState, now: number): number =>
   Math.min(uncreated, terminating.filter((pod) => isStoppingInTime(pod, now)).length)
 
-/** How many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
+/** Returns how many Ready pods the workload lacks, compared with `before` or with what it wants now, whichever is fewer. */
 export function shortfall(
   { workload, available, unready, uncreated }: PodsByState,
   before: number,
@@ -120,12 +126,15 @@ export function shortfall(
   const lacking = Math.min(before, workload.wanted) - available
   if (workload.optsOut || lacking <= 0) return 0
   const excused = unready.filter(isExcused).length
-  // A StatefulSet creates no further member while an earlier one is not Ready.
+  // A StatefulSet creates no further pod while an earlier one is not Ready, so the pods queued behind an excused pod are excused too.
   const queued = workload.kind === 'StatefulSet' && excused > 0 ? uncreated : 0
   return Math.max(0, lacking - excused - queued)
 }
 
-/** All members can be Ready while nothing promotes one, for example because their operator is down. */
+/**
+ * Returns a Service among `uids` that selected the workload's primary and has no Ready pod now. All members can be
+ * Ready while none is promoted, for example because their operator is down.
+ */
 export function serviceWithoutPrimary(
   facts: RunFacts,
   { optsOut, wanted }: Workload,
@@ -140,7 +149,8 @@ export function serviceWithoutPrimary(
 function shortageOf(facts: RunFacts, pods: PodsByState, baseline: number): Shortage | undefined {
   const { recovered, shortSince } = workloadRecords(facts.lock).get(pods.workload.uid) ?? {}
   const isExcused = (pod: TrimmedPod): boolean => podState(facts, pod).excuse !== undefined
-  // Churn also has a time before the successor exists, and one in which it is Ready but not yet available.
+  // Somebody else may delete pods of a workload that has recovered. That is tolerated even before the new pod exists,
+  // and while it is Ready but not yet available.
   const churning = countReplacing(pods, facts.now) + pods.ready.length - pods.available
   const tolerated = recovered && !creationRefusal(facts, pods.workload) ? churning : 0
   if (shortfall(pods, baseline, isExcused) <= tolerated) return undefined
@@ -155,7 +165,7 @@ function countStarting(facts: RunFacts, pods: PodsByState): number {
   return Math.min(shortfall(pods, pods.workload.wanted), starting.length + countReplacing(pods, facts.now))
 }
 
-/** How long a successor may take to be created and scheduled, where a drain must not wait for it indefinitely. */
+/** How long a drain waits for a replacement pod to be created and scheduled, in the cases where it must not wait indefinitely. */
 export const SCHEDULING_MS = 30_000
 
 function countAwaitedSuccessors(facts: RunFacts, pods: PodsByState, baseline: number): number {
@@ -165,7 +175,7 @@ function countAwaitedSuccessors(facts: RunFacts, pods: PodsByState, baseline: nu
   return !creationRefusal(facts, pods.workload) && facts.now < drainStart(facts) + SCHEDULING_MS ? count : 0
 }
 
-/** Whether a drain waits for this unready pod. It does not if an override says so, or if the wait could never end. */
+/** Returns true if a drain waits for this unready pod. It does not if an override says so, or if the wait could never end. */
 function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
   const { kind, isDisplaced, excuse } = podState(facts, pod)
   if (leavingNodes(facts).has(nodeNameOf(pod)) && !needsNewPlace(pod)) return false
@@ -175,7 +185,10 @@ function isAwaited(facts: RunFacts, pod: TrimmedPod): boolean {
   return kind === 'Pending' || (facts.requires.room && !waitsForBatch(facts, pod))
 }
 
-/** Whether the pod fits only on a node of the batch. After a scale-down, a retirement or a surge, no such node comes back. */
+/**
+ * Returns true if the pod fits only on a node of the batch, and so stays Pending until that node is back. It is false
+ * for a scale-down, a surge or a retirement without replacements, whose nodes never come back.
+ */
 export function waitsForBatch({ observed, lock, batch, entries }: RunFacts, pod: TrimmedPod): boolean {
   const { scheduling, cluster } = observed
   if (scheduling === undefined || lock.type === 'Scale' || batch?.surge || emptiesNodes(cluster)) return false
@@ -195,7 +208,7 @@ export function describeShortage(facts: RunFacts, health: WorkloadHealth, before
   return `${workload.name} has ${count} Ready (${causeOfShortage(facts, workload).message})`
 }
 
-/** Why the workload's successors are not Ready. */
+/** Returns why the workload's replacement pods are not Ready. */
 export function causeOfShortage(facts: RunFacts, workload: Workload): Problem {
   const { ready, available, unready, uncreated } = workloadHealth(facts, workload)
   const notReady = (message: string): Problem => ({ reason: NodeReason.PodsNotReady, message })

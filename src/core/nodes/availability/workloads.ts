@@ -1,4 +1,4 @@
-/** Workloads: Deployments, StatefulSets, ReplicaSets, and any other controller of pods that serve. */
+/** Groups pods into workloads: Deployments, StatefulSets, ReplicaSets, and any other controller whose pods serve a Service. */
 
 import type { Deployment, ReplicaSet, StatefulSet } from '../../../api/builtin/apps.ts'
 import type { Service } from '../../../api/builtin/core.ts'
@@ -26,13 +26,13 @@ import { isUnready } from './pod-health.ts'
 
 export type Workload = {
   readonly uid: string
-  /** `Kind namespace/name`. */
+  /** The workload's `Kind namespace/name`. */
   readonly name: string
   readonly wanted: number
   readonly pods: readonly TrimmedPod[]
-  /** Undefined if it cannot be read. */
+  /** The workload's current revision, or undefined if it cannot be read. */
   readonly revision: string | undefined
-  /** Operations need not wait for its pods to be Ready. */
+  /** Whether the workload is annotated to say that operations need not wait for its pods to be Ready. */
   readonly optsOut: boolean
 } & (
   | { readonly kind: 'Deployment'; readonly object: Deployment }
@@ -50,7 +50,7 @@ const ownerOfGroup = memoize(([pod]: readonly TrimmedPod[]): string => (pod ? ow
 const NO_PODS: readonly TrimmedPod[] = []
 const joined = (groups: (readonly TrimmedPod[])[] = []): readonly TrimmedPod[] =>
   groups.length > 1 ? groups.flat() : (groups[0] ?? NO_PODS)
-/** A workload stays the same value while neither its object nor its pods change. */
+/** The Workload last built for each object. It is reused, and so keeps its identity, while neither the object nor its pods change. */
 const lastWorkloads = new WeakMap<KubeObject, BuiltInWorkload>()
 
 function builtInWorkload(
@@ -68,7 +68,7 @@ function builtInWorkload(
   return { kind, object, uid: metadata.uid, name, wanted, revision, optsOut: optsOut(object), pods } as BuiltInWorkload
 }
 
-/** Each workload under its name and its UID. */
+/** Indexes the Deployments, StatefulSets and ReplicaSets both by `Kind namespace/name` and by UID. */
 const indexOf = memoize(({ pods, deployments = [], statefulSets = [], replicaSets = [] }: SchedulingFacts) => {
   const owned = Map.groupBy(podsByController(pods).values(), ownerOfGroup)
   const index = new Map<string, Workload>()
@@ -90,7 +90,10 @@ export const workloadRecords = memoize(
   (lock: OperationLock): ReadonlyMap<string, WorkloadRecord> => new Map(lock.workloads?.map((one) => [one.uid, one])),
 )
 
-/** An unknown controller does not say how many pods it wants. Kobe assumes the pods that it has, or that it had before the evictions. */
+/**
+ * Returns the workload of an unknown kind of controller. Such a controller does not say how many pods it wants, so Kobe
+ * assumes as many as it has now, or had before the evictions.
+ */
 const otherWorkload = memoizePair((facts: RunFacts, uid: string): Workload | undefined => {
   const { services = [], owners } = facts.observed.scheduling ?? {}
   const pods = podsOfController(facts, uid)
@@ -111,13 +114,19 @@ const otherWorkload = memoizePair((facts: RunFacts, uid: string): Workload | und
 const unrecoveredBaseline = ({ ready = 0, ...record }: Partial<WorkloadRecord> = {}, revision?: string): number =>
   record.recovered || isNewRevision(record.revision, revision) ? 0 : ready
 
-/** An operator needs a moment to recreate a sick pod. Meanwhile, its last Ready pod must not look like the only one that it wants. */
+/**
+ * How long an operator is given to recreate a failing pod. Meanwhile that pod still counts as wanted, so that the last
+ * Ready pod does not look like the only one that the workload needs.
+ */
 const RECREATION_MS = 30_000
 
 const withSickPod = ({ now }: RunFacts, { sick, ready = 0, recoveredAt }: Partial<WorkloadRecord> = {}): number =>
   sick && now < momentOf(recoveredAt, now) + RECREATION_MS ? ready + 1 : 0
 
-/** Without the right to read an owner, its Services show whether it still exists. */
+/**
+ * Returns true if one of the workload's recorded Services exists. If Kobe may not read the owner itself, that is how it
+ * tells whether the owner still exists.
+ */
 const hasService = (services: readonly Service[], record: Partial<WorkloadRecord> | undefined): boolean =>
   services.some(({ metadata }) => record?.services?.includes(metadata.uid))
 
@@ -129,13 +138,16 @@ function ownerOf(pod: TrimmedPod | undefined): WorkloadRecord['owner'] {
 /** The label with the revision of a StatefulSet's or a DaemonSet's pod. */
 export const REVISION_HASH = 'controller-revision-hash'
 
-/** How a revision that could not be read is stored where one is required. */
+/** The value that is stored where a revision is required but could not be read. */
 export const UNKNOWN_REVISION = 'unknown'
 
 export const isNewRevision = (before: string | undefined, now: string | undefined): boolean =>
   before !== undefined && before !== UNKNOWN_REVISION && now !== undefined && before !== now
 
-/** `uid` is that of the workload or of one of its ReplicaSets. Returns undefined for pods that are no workload, and after a deletion. */
+/**
+ * Returns the workload with this UID, or the Deployment that owns the ReplicaSet with this UID. Returns undefined if
+ * the controller is not a workload, such as a Job, or has been deleted.
+ */
 export function findWorkload(facts: RunFacts, uid: string | undefined): Workload | undefined {
   const { scheduling } = facts.observed
   if (scheduling === undefined || !uid) return undefined
@@ -144,7 +156,7 @@ export function findWorkload(facts: RunFacts, uid: string | undefined): Workload
   return builtIn ?? otherWorkload(facts, uid)
 }
 
-/** Finds a Deployment, StatefulSet or ReplicaSet even if it has no pod. */
+/** Finds a Deployment, StatefulSet or ReplicaSet by `Kind namespace/name`, even if it has no pod. */
 export const workloadNamed = (scheduling: SchedulingFacts, name: string): Workload | undefined =>
   indexOf(scheduling).get(name)
 
@@ -158,7 +170,10 @@ export const allWorkloads = memoize((facts: RunFacts): readonly Workload[] => {
   return [...new Set([...indexOf(scheduling).values(), ...others])]
 })
 
-/** A revision that was made after the workload had recovered is its owner's doing, so the stored number no longer applies. */
+/**
+ * Returns true if the workload got a new revision after it had recovered, or at any time if its kind is unknown. Its
+ * owner made that change, so the stored number of Ready pods does not apply.
+ */
 export function isRevised({ lock }: RunFacts, { uid, kind, revision }: Workload): boolean {
   const record = workloadRecords(lock).get(uid)
   return (record?.recovered === true || kind === 'Other') && isNewRevision(record?.revision, revision)
@@ -177,7 +192,10 @@ export const nodeNameOf = ({ spec }: TrimmedPod): string => spec?.nodeName ?? ''
 
 export const isLive = (pod: TrimmedPod): boolean => !isFinished(pod) && !isDeleting(pod)
 
-/** A pod keeps its Ready condition for a while after its machine has gone down. */
+/**
+ * Returns true if the node is not Ready, or its machine is stopped or still booting. Its pods may keep their Ready
+ * condition for a while.
+ */
 export function isNodeDown({ byName, entries }: RunFacts, name: string): boolean {
   const { node, machine } = byName.get(name) ?? {}
   const entry = entries.get(name)
@@ -185,7 +203,7 @@ export function isNodeDown({ byName, entries }: RunFacts, name: string): boolean
   return isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')
 }
 
-/** Whether Services send requests to the pod. */
+/** Returns true if Services send requests to the pod. */
 export const isEndpoint = (pod: TrimmedPod): boolean => isLive(pod) && hasReadyCondition(pod)
 
 export const isReadyPod = (facts: RunFacts, pod: TrimmedPod): boolean =>
@@ -194,7 +212,7 @@ export const isReadyPod = (facts: RunFacts, pod: TrimmedPod): boolean =>
 export const budgetsCovering = ({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): readonly DisruptionBudget[] =>
   budgetsOf(pod, scheduling?.budgets ?? [])
 
-/** The nodes of the batch that are still to be drained, Ready or not. */
+/** Returns the nodes of the batch that are still to be drained, whether they are Ready or not. */
 export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
   (batch?.nodes ?? []).flatMap(({ name, bootId, failed, skipped, withdrawn }) => {
     const member = byName.get(name)
@@ -204,7 +222,10 @@ export const nodesToDrain = ({ batch, byName }: RunFacts): ClusterNode[] =>
     return member !== undefined && isLeaving ? member : []
   })
 
-/** The nodes to drain that are up. The pods of a node that is down serve nobody. */
+/**
+ * Returns the nodes that are still to be drained and are up, by name. Nodes that are down are left out, because their
+ * pods serve nobody.
+ */
 export const leavingNodes = memoize(
   (facts: RunFacts): ReadonlyMap<string, ClusterNode> =>
     new Map(
@@ -230,7 +251,10 @@ interface WorkloadSelector {
 export const selectsObject = ({ namespaces, matchLabels }: WorkloadSelector, { metadata }: KubeObject): boolean =>
   namespaces?.includes(metadata.namespace ?? '') !== false && labelsMatch(matchLabels, metadata.labels)
 
-/** A list that failed must not pass for deleted workloads. A missing permission lasts, so the plan names it instead. */
+/**
+ * Returns a problem if listing workloads, Services or webhooks has failed, so that they are not mistaken for deleted. A
+ * missing permission is not returned, because waiting would not fix it, and the plan reports it instead.
+ */
 export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined {
   const failed = observed.scheduling?.unreadable.find(
     ({ resource, forbidden }) =>
@@ -239,7 +263,7 @@ export function unreadableWorkloads({ observed }: RunFacts): Problem | undefined
   return failed && { reason: NodeReason.NoData, message: `${failed.resource} could not be listed: ${failed.message}` }
 }
 
-/** The workloads behind a Service, including those that are waiting for their only pod to be recreated. */
+/** Returns the workloads behind a Service, including those that are waiting for their only pod to be recreated. */
 export function workloadsBehind(facts: RunFacts, service: Service): Workload[] {
   const recorded = facts.lock.workloads?.filter(({ services }) => services?.includes(service.metadata.uid)) ?? []
   const present = podsOfService(facts, service).map((pod) => workloadOfPod(facts, pod))

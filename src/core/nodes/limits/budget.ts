@@ -1,4 +1,4 @@
-/** How many nodes of a group may be unavailable at a time, whatever the cause, and how many are. */
+/** Computes how many nodes of a group may be unavailable at a time, for whatever cause, and which ones are. */
 import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
@@ -10,8 +10,8 @@ export const resolveAmount = (amount: number | string, of: number): number =>
   Math.max(1, resolveIntOrPercent(amount, of, 'down'))
 
 /**
- * 1 for control and etcd nodes; `min(maxUnavailable, workers - 1)` for workers, at least 1. `left-out.ts` protects a single
- * worker.
+ * Returns how many nodes of the group may be unavailable at once: 1 for control and etcd nodes, and for workers
+ * `min(maxUnavailable, workers - 1)`, but at least 1. A cluster's only worker is protected in `left-out.ts` instead.
  */
 export function budgetOf(facts: RunFacts, groupName: string): number {
   return groupBudget(facts.groups.get(groupName), {
@@ -24,7 +24,7 @@ export function budgetOf(facts: RunFacts, groupName: string): number {
 interface GroupNumbers {
   /** The operation's `maxUnavailable`, which overrides that of the group. */
   readonly asked: number | string | undefined
-  /** The number of members in the group. */
+  /** The number of nodes in the group. */
   readonly members: number
   /** The number of workers in the cluster. */
   readonly workers: number
@@ -35,7 +35,10 @@ export function groupBudget(group: NodeGroup | undefined, { asked, members, work
   return Math.max(1, Math.min(resolveAmount(asked ?? group.maxUnavailable, members), workers - 1))
 }
 
-/** Members of the group that do not serve: a stale Ready of a node that this run took down does not count. */
+/**
+ * Returns the group's nodes that are not serving. That includes a node that this operation has taken down and whose
+ * Ready condition is merely stale.
+ */
 export const unavailableIn = (facts: RunFacts, group: string): ClusterNode[] =>
   (facts.byGroup.get(group) ?? []).filter((member) => !isServing(member) || isComingBack(facts, member))
 

@@ -1,4 +1,7 @@
-/** Why a node cannot be replaced safely. Such nodes are left out and named; the others are still replaced. */
+/**
+ * Returns why a node cannot be replaced safely, or undefined if it can. The operation skips and reports such nodes, and
+ * still replaces the others.
+ */
 
 import type { ClusterNode } from '../model.ts'
 import { isInLedger, scalingGroupOf } from '../state/ledger.ts'
@@ -20,7 +23,10 @@ export function cannotReplace(facts: RunFacts, member: ClusterNode): string | un
   return isInGroup ? undefined : `it is not in the scaling group of node group ${member.group}`
 }
 
-/** A machine in the ledger is a replacement that never joined. Any other may be a Node under another name, or of another cluster. */
+/**
+ * Returns true if a running machine has no Node, but may run pods under another Node name or for another cluster. A
+ * machine that Kobe itself requested as a replacement is excluded, because it has simply never joined.
+ */
 const mayRunUnseenPods = ({ observed }: RunFacts, member: ClusterNode): boolean =>
   member.type !== 'etcd' &&
   member.machine?.state === 'Running' &&

@@ -1,10 +1,16 @@
-/** Why no Job can restart or upgrade a node. It is asked before the cordon, because the Job would fail only after the drain. */
+/**
+ * Predicts why a Job cannot restart or upgrade a node. This is checked before the cordon, because the Job would fail
+ * only after the drain.
+ */
 import { DEFAULT_REBOOT_SETTINGS } from '../../../api/v1alpha1/provider-settings.ts'
 import type { ClusterNode, NodeFacts } from '../model.ts'
 import { runsCommands } from '../state/command.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-/** Bottlerocket's SELinux policy forbids even privileged pods to command systemd, and Talos has no systemd. */
+/**
+ * The remedy for each operating system on which a pod cannot use systemctl. Bottlerocket's SELinux policy forbids even
+ * privileged pods to control systemd, and Talos has no systemd.
+ */
 const WITHOUT_SYSTEMCTL = {
   Bottlerocket: 'set provider.reboot.command to [apiclient, reboot]',
   Talos: 'use provider webhook',

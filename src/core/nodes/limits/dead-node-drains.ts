@@ -15,22 +15,26 @@ const isStuck = ({ outcome, blockers = [] }: DrainFacts): boolean =>
     : outcome !== 'Drained'
 
 /**
- * Returns the dead nodes of the batch that are restarted with their pods on them. An eviction would make the scheduler preempt protected
- * pods for the successors, whereas a pod that stays runs again as soon as its node is back.
+ * Returns the dead nodes of the batch that are restarted without a drain. Evicting their pods would make the scheduler
+ * preempt protected pods for the replacements, whereas a pod that stays runs again as soon as its node is back.
  */
 function restartedUndrained(facts: RunFacts): ClusterNode[] {
   if (facts.lock.type !== 'Rollout' || isReplace(facts.observed)) return []
   const dead = (facts.batch?.nodes ?? []).flatMap(({ name, stopRequestedAt }) => {
     const member = facts.byName.get(name)
     if (member === undefined || member.drain?.outcome === 'Drained') return []
-    // A stop can change the node's Ready condition, after which the node no longer counts as dead.
+    // A node that is being stopped is included too, because the stop can change its Ready condition, after which
+    // `isDead` would not match it.
     const isStopping = stopRequestedAt !== undefined && !isServing(member)
     return isStopping || isDead(facts, member) ? member : []
   })
   return dead.length > 0 && preemptsProtectedPods(facts, dead) ? dead : []
 }
 
-/** A dead node is drained as far as that works. Its own pods use up their disruption budgets, and it detaches no volume. */
+/**
+ * Returns the facts with the stuck drains of dead nodes marked as finished. Such a drain may never end, because the
+ * node's own unready pods use up their PodDisruptionBudgets, and the node detaches no volume.
+ */
 export function withDeadNodesDrained(facts: RunFacts): RunFacts {
   const { observed, lock, now } = facts
   const undrained = restartedUndrained(facts)

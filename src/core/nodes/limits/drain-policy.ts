@@ -1,4 +1,4 @@
-/** The drain policy of a cluster, as the planner takes it. */
+/** Converts a ManagedCluster's drain settings into the policy that the drain planner takes. */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { DRAIN_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
@@ -12,7 +12,8 @@ import { drainTimeoutOf } from '../state/timeouts.ts'
 export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
   const { retryInterval, gracePeriodSeconds, deleteEmptyDirData, force, onTimeout } = spec.drain
   const timeoutMs = parseDuration(drainTimeoutOf(spec)) ?? DEFAULT_DRAIN_POLICY.timeoutMs
-  // Whoever has chosen a timeout means it.
+  // A timeout that the user has chosen is never extended. It counts as chosen if it differs from the default or is set
+  // in the CloudStack configuration.
   const isChosen =
     timeoutMs !== DEFAULT_DRAIN_POLICY.timeoutMs || spec.provider.cloudstack?.configuration?.[DRAIN_TIMEOUT_SETTING]
   return {

@@ -1,4 +1,4 @@
-/** What a preview expects of the health checks. */
+/** Predicts the results of the health checks for the preview of an operation. */
 
 import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -7,7 +7,10 @@ import type { NodesObserved } from '../model.ts'
 import { isCommandCheck } from '../state/checks.ts'
 import { note } from '../state/step.ts'
 
-/** A check that passes now will have passed as often as it has to; Jobs and commands run only during an operation. */
+/**
+ * Returns the results that a preview assumes. A check that passes now is assumed to pass as often as required. Job and
+ * command checks run only during an operation, and are assumed to pass.
+ */
 export function foreseenHealth({
   cluster,
   health,
@@ -27,12 +30,18 @@ export const jobCheckNotes = ({ spec }: NodesObserved['cluster']): Note[] =>
       note(NodeReason.NoData, `health check ${name} is not part of this plan: its Job runs only during the operation`),
     )
 
-/** In a shared cluster, something is nearly always broken. A check that selects its workloads names those that must work. */
+/**
+ * Returns true if a `workloads` check ignores workloads that were unavailable before the operation. That is the
+ * default, because something is nearly always broken in a shared cluster, unless the check selects specific workloads.
+ */
 export const toleratesUnavailable = ({ type, workloads = {} }: NodeHealthCheck): boolean =>
   type === 'workloads' &&
   (workloads.tolerateUnavailable ?? (workloads.namespaces ?? workloads.matchLabels) === undefined)
 
-/** A check that tolerates unavailable workloads passes when an operation begins, even if it fails on the idle cluster. */
+/**
+ * Returns the results that the checks are expected to have when an operation begins. A check that tolerates unavailable
+ * workloads passes then, even if it fails on the idle cluster.
+ */
 export function healthAtStart(observed: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
   const tolerant = observed.cluster.spec.healthChecks.filter(toleratesUnavailable).map(({ name }) => name)
   return foreseenHealth(observed).map((one) =>

@@ -1,4 +1,4 @@
-/** Overall health and capacity of a cluster. */
+/** Computes the overall health and capacity of a cluster. */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -9,7 +9,10 @@ import { hasNode, isRunning, isServing } from '../state/run-facts.ts'
 import { isBehind, kubeletIsAt } from '../state/version.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
-/** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */
+/**
+ * Returns what is wrong with the cluster, or undefined if every machine is running, every node is Ready and etcd is
+ * healthy. Missing data counts as a problem.
+ */
 export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   const wrong = (message: string): Problem => ({ reason: NodeReason.Unhealthy, message })
   if (facts.tooLarge !== undefined) return memoryProblem(facts)
@@ -31,7 +34,10 @@ export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   return facts.etcd.ready ? undefined : wrong('etcd does not report ready')
 }
 
-/** A Job that failed may have left its node half upgraded, however healthy it looks. That needs attention until the upgrade is resumed. */
+/**
+ * Returns a problem if an upgrade Job has failed on a node and the upgrade has not been resumed. The node may be half
+ * upgraded, however healthy it looks.
+ */
 export function halfUpgraded(
   { spec, status }: ManagedCluster,
   members: readonly ClusterNode[],
@@ -47,7 +53,7 @@ export function halfUpgraded(
   }
 }
 
-/** Cores and memory of the machines of control and worker nodes, as they are now: offerings change under a run. */
+/** Sums the current cores and memory of the control and worker machines. An operation may change their sizes. */
 export function capacityOf(members: readonly ClusterNode[]): { cpu: number; memory: string } {
   let cpu = 0
   let memoryMiB = 0

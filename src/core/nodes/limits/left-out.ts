@@ -1,4 +1,7 @@
-/** The nodes that an operation skips, and why. It rolls all others, and reports these in `lastError` at the end. */
+/**
+ * Decides which nodes an operation skips, and why. The operation changes all others, and reports the skipped ones in
+ * `lastError` at the end.
+ */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { ClusterNode } from '../model.ts'
@@ -26,13 +29,16 @@ export interface LeftOut {
   readonly message: string
 }
 
-/** The end of a window leaves out all remaining nodes, and their number says enough. */
+/**
+ * Returns false for nodes that were skipped because the maintenance window closed. That skips all remaining nodes, so
+ * only their number is reported.
+ */
 export const isWorthNaming = ({ reason }: LeftOut): boolean => reason !== NodeReason.WindowClosed
 
 const reasonOfProvider = ({ machine }: ClusterNode): NodeReason =>
   machine?.command?.isPostponed ? NodeReason.WindowClosed : NodeReason.Unsupported
 
-/** Why a node with work is left out of the whole run. */
+/** Returns why the operation skips a node that needs a change, or undefined if it does not. */
 export function leavesOut(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
@@ -53,7 +59,7 @@ function protection(facts: RunFacts, member: ClusterNode): Omit<LeftOut, 'name'>
   const reason = member.node?.inMaintenance ? NodeReason.MaintenanceUnfinished : NodeReason.DoNotDisrupt
   if (veto !== undefined) return { reason, message: `it ${veto}` }
   const data = dataAtRisk(facts.observed, [member])
-  // The caller puts the name of the node before this message.
+  // The node's name is replaced with "it", because the caller puts the name before this message.
   return data && { ...data, message: data.message.replace(member.name, 'it') }
 }
 
@@ -83,7 +89,7 @@ function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {
 const skipMessage = ({ lock }: RunFacts, { name }: ClusterNode): string =>
   lock.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
-/** Whether an earlier run left the node stopped, dead or marked, and this run is going to bring it back. */
+/** Returns true if the node is stopped, dead or still marked by an earlier operation, and this operation is going to bring it back. */
 export const isLeftover = (facts: RunFacts, member: ClusterNode): boolean =>
   (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
   isWork(facts, member) &&
@@ -92,7 +98,7 @@ export const isLeftover = (facts: RunFacts, member: ClusterNode): boolean =>
 const isBeyondRepair = (facts: RunFacts, member: ClusterNode): boolean =>
   isReplace(facts.observed) && (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
 
-/** Nodes of the group for which the provider cannot tell whether they need a restart. */
+/** Returns the group's nodes for which the provider cannot tell whether they need a restart. */
 export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
   if (!isRestart(facts)) return []
   return (facts.byGroup.get(group) ?? []).flatMap((member) => {

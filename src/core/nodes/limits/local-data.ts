@@ -1,4 +1,7 @@
-/** No machine is terminated that holds the only copy of a volume, unless the operation names that volume. Destroy is exempt. */
+/**
+ * Prevents the termination of a machine that has the only copy of a volume, unless the user has chosen to discard that
+ * volume. Destroy operations are exempt.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { claimsOf, podName } from '../../drain/pod.ts'
@@ -17,11 +20,14 @@ import { isReplace } from '../state/strategy.ts'
 const terminates = (observed: NodesObserved): boolean =>
   observed.operation.spec.type === 'Scale' || isReplace(observed) || isRetirement(observed.cluster)
 
-/** A provider's list may be incomplete, so a machine counts as gone only when its Node is silent too. */
+/**
+ * Returns true if the machine still exists and is not terminating. One that the provider does not list still counts
+ * while its Node is Ready, because the list may be incomplete.
+ */
 const canLoseData = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined ? node?.ready === true : machine.state !== 'Terminating'
 
-/** What the operation would lose with these machines, if they go together. */
+/** Returns the volumes that would be lost if these machines were terminated together, except those that the user has chosen to discard. */
 export function copiesAtRisk(observed: NodesObserved, going: readonly ClusterNode[]): OnlyCopy[] {
   const { scheduling } = observed
   if (scheduling === undefined || !terminates(observed)) return []
@@ -40,7 +46,10 @@ export function dataAtRisk(observed: NodesObserved, going: readonly ClusterNode[
   return { reason: NodeReason.LocalData, message: `${describeOnlyCopies(copies)}: ${advice}` }
 }
 
-/** Like `dataAtRisk`, but volumes that cannot be listed are a problem too. That may be temporary, so no node is skipped for it. */
+/**
+ * Returns a problem if terminating these machines would lose data, or if the PersistentVolumes cannot be listed. The
+ * second may be temporary, so it pauses the operation rather than skipping a node.
+ */
 export function dataProblem(observed: NodesObserved, going: readonly ClusterNode[]): Problem | undefined {
   const { scheduling } = observed
   if (scheduling === undefined || scheduling.volumes !== undefined) return dataAtRisk(observed, going)
@@ -51,7 +60,7 @@ export function dataProblem(observed: NodesObserved, going: readonly ClusterNode
   return { reason: NodeReason.NoData, message }
 }
 
-/** A warning about released volumes that are lost with these nodes. */
+/** Returns a warning about the released volumes with the reclaim policy Retain that would be lost with these nodes. */
 export function retainedDataNotes(observed: NodesObserved, nodes: readonly string[]): Note[] {
   const copies = observed.scheduling && terminates(observed) ? retainedOn(observed.scheduling, nodes) : []
   if (copies.length === 0) return []
@@ -59,7 +68,10 @@ export function retainedDataNotes(observed: NodesObserved, nodes: readonly strin
   return [note(NodeReason.LocalData, message, 'Warning')]
 }
 
-/** `namespace/name` of the pods that mount a discarded volume. They are not expected to be scheduled afterwards. */
+/**
+ * Returns the `namespace/name` of the pods that mount a volume which the user has chosen to discard. They are not
+ * expected to be scheduled again.
+ */
 export function podsGivenUp(observed: NodesObserved): Set<string> {
   const { discardVolumes } = overridesOf(observed)
   if (discardVolumes === undefined || !terminates(observed)) return new Set()
@@ -68,7 +80,10 @@ export function podsGivenUp(observed: NodesObserved): Set<string> {
   return new Set(pods.filter((pod) => claimsOf(pod).some((claim) => claims.has(claim))).map(podName))
 }
 
-/** The last check before any termination, whichever planner requests it. The executor plans again on a fresh list of volumes. */
+/**
+ * Removes from the step any termination that would lose a volume's only copy, and pauses the operation. This is the
+ * last check, whichever planner requested the termination. The executor plans again on a fresh list of volumes.
+ */
 export function protectData({ observed, byName, now }: RunFacts, step: Step): Step {
   const problemOf = (action: NodeAction): Problem | undefined => {
     const member =

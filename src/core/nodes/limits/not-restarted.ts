@@ -1,6 +1,7 @@
 /**
- * A provider may report a stop, a change and a start while the node never boots anew. Its settings then look right, so only
- * `status.notRestarted` keeps later operations from calling it up to date.
+ * Tracks nodes whose settings were changed without a reboot. A provider may report a stop, a change and a start
+ * although the node never booted again. Its settings then look right, so only `status.notRestarted` keeps later
+ * operations from calling it up to date.
  */
 import type { BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -15,7 +16,7 @@ type Records = NonNullable<ManagedClusterStatus['notRestarted']>
 const openRecords = ({ observed, byName }: RunFacts): Records =>
   (observed.cluster.status?.notRestarted ?? []).filter(({ name, bootId }) => byName.get(name)?.node?.bootId === bootId)
 
-/** `status.notRestarted` after a batch in which these nodes failed. */
+/** Returns the `status.notRestarted` to write after a batch in which these nodes failed. */
 export function notRestartedAfter(facts: RunFacts, failed: readonly BatchNode[]): Records | undefined {
   if (facts.lock.type !== 'Rollout' || isRestart(facts)) return facts.observed.cluster.status?.notRestarted
   const added = failed.flatMap(({ name, bootId, stopRequestedAt }) => {

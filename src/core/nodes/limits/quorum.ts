@@ -1,4 +1,4 @@
-/** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
+/** Decides whether etcd can lose one member, and whether a cluster has enough control or etcd nodes for one of them to go down. */
 import { plural } from '../../../base/plural.ts'
 import type { ClusterFacts, ClusterNode, EtcdMemberFacts } from '../model.ts'
 import type { RunFacts } from '../state/run-facts.ts'
@@ -17,11 +17,11 @@ export function cannotLose(type: ClusterNode['type'], counts: RunFacts['counts']
   return undefined
 }
 
-/** Whether etcd runs on it. */
+/** Returns true if etcd runs on nodes of this type. */
 export const holdsEtcd = (facts: RunFacts, { type }: Pick<ClusterNode, 'type'>): boolean =>
   type === (facts.externalEtcd ? 'etcd' : 'control')
 
-/** Returns why taking this member down would risk the quorum, if it would. Missing data counts as a risk. */
+/** Returns why taking this node down would risk etcd's quorum, or undefined if it would not. Missing data counts as a risk. */
 export function quorumRisk(facts: RunFacts, member: ClusterNode): string | undefined {
   const { etcd } = facts.observed
   if (etcd === undefined) return etcdUnknown(facts.observed)
@@ -39,13 +39,16 @@ export function quorumRisk(facts: RunFacts, member: ClusterNode): string | undef
 export const etcdUnknown = ({ etcdError }: Pick<ClusterFacts, 'etcdError'>): string =>
   `the health of etcd is unknown${etcdError === undefined ? '' : `: ${etcdError}`}`
 
-/** What the provider says about the first unhealthy member, to append to a message. */
+/** Returns the provider's message about the first unhealthy etcd member, in parentheses, or an empty string. */
 export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string {
   const unhealthy = members.find(({ healthy, message }) => !healthy && message)
   return unhealthy === undefined ? '' : ` (${unhealthy.name}: ${unhealthy.message})`
 }
 
-/** The members of etcd must match the machines by ID. A new machine with an old name is not a member yet. */
+/**
+ * Returns a message if etcd's members do not match the machines that should run etcd. They are compared by ID, because
+ * a new machine with an old name is not a member yet.
+ */
 function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leaving?: ClusterNode): string | undefined {
   const ids = new Set(members.flatMap(({ machineId, voter }) => (machineId !== undefined && voter ? [machineId] : [])))
   const stranger = members.find(({ machineId }) => machineId === undefined || !isOurs(facts, machineId))
@@ -59,7 +62,7 @@ function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leavin
 const isOurs = (facts: RunFacts, machineId: string): boolean =>
   facts.observed.members.some((member) => member.machine?.id === machineId && holdsEtcd(facts, member))
 
-/** Whether all members of etcd are healthy, except those that are down and will be brought back next. */
+/** Returns true if all etcd members are healthy, except those whose nodes are down and will be brought back next. */
 export function etcdHealthy({ observed }: RunFacts, comesNext: (member: ClusterNode) => boolean): boolean {
   const { etcd, members } = observed
   if (etcd === undefined || !etcd.ready) return false

@@ -1,6 +1,6 @@
 /**
- * Dead nodes. Repairing one costs no capacity, so it needs no healthy neighbours and no free budget. Local data, the
- * quorum of etcd and freezes still hold.
+ * Recognizes dead nodes and the operations that repair them. Such a repair costs no capacity, so it needs no healthy
+ * neighbours and is not limited by `maxUnavailable`. It still respects local data, etcd's quorum and freezes.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -15,7 +15,11 @@ import { named, type Problem } from '../state/problem.ts'
 import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
-/** An upgrade repairs nothing: it needs every node. */
+/**
+ * Returns true if the node has been NotReady for at least `repair.deadAfter`. A NotReady node is dead at once if its
+ * machine is gone, the operation names it, or its image is being rolled back. In an upgrade no node counts as dead,
+ * because an upgrade needs every node.
+ */
 export function isDead(facts: RunFacts, member: ClusterNode): boolean {
   const { node, machine } = member
   if (node?.ready !== false || facts.lock.type === 'Upgrade' || !facts.observed.machinesKnown) return false
@@ -25,20 +29,23 @@ export function isDead(facts: RunFacts, member: ClusterNode): boolean {
   return facts.now >= momentOf(since, Number.POSITIVE_INFINITY) + deadAfterMs
 }
 
-/** Whether the operation names this node explicitly. */
+/** Returns true if the operation names this node explicitly. */
 export function isNamed({ observed }: RunFacts, { name, machine }: ClusterNode): boolean {
   const { selector, nodes = selector?.names ?? [] } = observed.operation.spec
   return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)
 }
 
-/** Whether the member has the last rotation's image, and this rotation returns to the previous image. */
+/** Returns true if the node has the image of the last rotation, and this rotation returns it to the previous image. */
 export function isRolledBack(facts: RunFacts, member: ClusterNode): boolean {
   const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
   if (change === undefined || change.to !== member.machine?.settings.image) return false
   return change.from === replacementTarget(facts, member).settings.image
 }
 
-/** `status.imageChanges` once this node is claimed. A rollback leaves the record as it is, since its later batches need it. */
+/**
+ * Returns the `status.imageChanges` to write when this node joins a batch. A rollback leaves the record as it is,
+ * because its later batches need it.
+ */
 export function imageChangesWith(
   facts: RunFacts,
   member: ClusterNode | undefined,
@@ -53,18 +60,24 @@ export function imageChangesWith(
   return [...others, { group, from, to }]
 }
 
-/** Whether these nodes are dead, or replacements that never went into service. One that is still booting may be among them. */
+/**
+ * Returns true if none of these nodes is in service, and at least one is dead or is a replacement that failed to join.
+ * The others may still be booting.
+ */
 export const isRepair = (facts: RunFacts, going: readonly ClusterNode[]): boolean =>
   going.every((member) => notInService(facts.observed, member) !== undefined) &&
   going.some((member) => isDead(facts, member) || (isReplace(facts.observed) && hasFailedToJoin(facts, member)))
 
 const MAX_DOWN_SHARE = 0.2
 
-/** Nodes that are down but not dead yet count too: in a partition, one of them is always the first. */
+/**
+ * Returns a problem if too many nodes of a group are down for an automatic repair, which suggests a network partition.
+ * Nodes that are not dead yet count too, because in a partition one node always reaches the timeout before the others.
+ */
 export function tooManyDead(facts: RunFacts): Problem | undefined {
   if (!isAutomatic(facts.observed.operation)) return undefined
   for (const [group, members] of facts.byGroup) {
-    // Replacements that never became Ready point to their image, not to the network.
+    // Replacement machines that never became Ready are not counted, because they point to a bad image rather than to the network.
     const down = members.filter((member) => member.node?.ready === false && !isInLedger(facts.observed, member))
     if (down.length <= Math.max(1, members.length * MAX_DOWN_SHARE)) continue
     if (!down.some((member) => isDead(facts, member))) continue
@@ -75,14 +88,17 @@ export function tooManyDead(facts: RunFacts): Problem | undefined {
   return undefined
 }
 
-/** Whether the operation has taken down a node that was not dead. Only then does its success depend on the rest of the cluster. */
+/** Returns true if the operation has taken down a node that was not dead. Only then does its success depend on the rest of the cluster. */
 export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs
 
-/** Like `hasDisrupted`, but it includes the earlier parts of a resumed run, which may have no batch of its own. */
+/**
+ * Returns true if the operation has taken down a working node. Unlike `hasDisrupted`, it also counts the earlier parts
+ * of a resumed `kobe node maintain` run, which may have no batch of its own.
+ */
 export const hasDisruptedService = (facts: RunFacts): boolean =>
   hasDisrupted(facts) || (runsCommands(facts) && Boolean(facts.lock.done))
 
-/** Whether the operation has only repaired dead nodes, or returns a group to its previous image. */
+/** Returns true if the operation has only repaired dead nodes, or returns a group to its previous image. */
 export function isUndoing(facts: RunFacts): boolean {
   const { imageChanges = [] } = facts.observed.cluster.status ?? {}
   const isRollback =

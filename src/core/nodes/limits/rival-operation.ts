@@ -1,7 +1,8 @@
 /**
- * One Kubernetes cluster may be registered twice, but only one operation may work on it at a time. Registrations of this operator
- * see each other's claims. Those of another operator are seen by their marks: each side marks a node and lists all nodes before it
- * takes that node down, so at least one of them sees the other.
+ * Ensures that only one operation works on a Kubernetes cluster, even if it is registered as two ManagedClusters. Two
+ * registrations with this operator see each other's `status.operation`. One with another operator is seen through
+ * annotations on the Nodes: each side annotates a node and then lists all nodes before it takes that node down, so at
+ * least one sees the other.
  */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -12,11 +13,14 @@ import { lockOf } from '../state/held-cluster.ts'
 import type { Problem } from '../state/problem.ts'
 import { memoryProblem } from '../state/problem.ts'
 
-/** Why the operation must take no more nodes down, return those that it holds, and fail. */
+/**
+ * Returns why the operation must take no more nodes down, release those that it has, and fail: another operation is
+ * working on the cluster, or the cluster is too large for the operator's memory.
+ */
 export const reasonToYield = (observed: NodesObserved): Problem | undefined =>
   rivalOperation(observed) ?? memoryProblem(observed)
 
-/** The operation of another ManagedCluster that this one must yield to. */
+/** Returns a problem if an operation of another ManagedCluster, or `kobe node maintain`, was working on the same cluster first. */
 export function rivalOperation({ cluster, duplicates = [], foreignMark }: NodesObserved): Problem | undefined {
   const busy = (message: string): Problem => ({
     reason: NodeReason.ClusterBusy,

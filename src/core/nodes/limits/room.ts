@@ -1,6 +1,7 @@
 /**
- * A place first: no pod is evicted unless it fits on a node that is in service outside the batch. In a restart in place, or a
- * replacement without surge, it may also wait for its node or the successor. What the filters cannot judge is let through.
+ * Checks that evicted pods have somewhere to go: no pod is evicted unless it fits on a node that is in service outside
+ * the batch. In a restart in place, or a replacement without surge, it may also stay Pending until its node is back or
+ * replaced. A pod whose placement Kobe cannot predict is allowed.
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'
@@ -29,7 +30,10 @@ import { isWork } from './work.ts'
 
 const hasEarlyCordon = ({ node }: ClusterNode): boolean => node !== undefined && isCordonedInAdvance(node)
 
-/** A plan asks for each of its batches. Its projection only ever returns nodes to service, so the others need no second look. */
+/**
+ * Returns the nodes that are out of service or were cordoned in advance. The list is computed once for all batches of a
+ * plan, because later batches only ever return nodes to service.
+ */
 const restrictedNodes = memoize((observed: RunFacts['observed']): string[] =>
   observed.members.filter((member) => notInService(observed, member) ?? hasEarlyCordon(member)).map(({ name }) => name),
 )
@@ -54,14 +58,15 @@ export function placementRequest(facts: RunFacts, going: readonly ClusterNode[])
     leaving: going.map(({ name }) => name),
     notInService: namesOf(restricted.filter((member) => notInService(observed, member) !== undefined)),
     uncordoned: namesOf(restricted.filter(hasEarlyCordon)),
-    // Storage operators pin their pods to a node, and lift the budget once they see its drain. The claims of a drill have no such operator.
+    // Storage operators pin their pods to a node, and relax their PodDisruptionBudget once they see its drain. That is
+    // not expected in `kobe node drill`, whose volumes have no such operator.
     budgetsMayOpen:
       going.length === 1 && !isReplace(observed) && !isRetirement(facts) && !isForced(facts) && !drillPaceOf(facts),
     ...futureRoom(facts, going),
   }
 }
 
-/** Returns the allowed taints that every changed node has. The next node is going to come back with them too. */
+/** Returns the taints from `allowTaints` that every changed node has. The next node is expected to come back with them too. */
 const taintsOfChange = memoize((facts: RunFacts): Taint[] => {
   const keys = allowedTaintKeys(overridesOf(facts.observed))
   const isChanged = (one: ClusterNode): boolean =>
@@ -75,7 +80,7 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
   const { observed, batch, lock } = facts
   const nodesOf = (members: readonly ClusterNode[]): PlacementNode[] =>
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
-  // The replacements of a running batch with surge have joined, so they are judged as they are.
+  // A scale-down brings no nodes back. In a running batch with surge, the new nodes have already joined, so nothing has to be predicted.
   if (lock.type === 'Scale' || batch?.surge) return {}
   const restarted = (member: ClusterNode): PlacementNode[] =>
     nodesOf([member])
@@ -90,8 +95,9 @@ function futureRoom(facts: RunFacts, going: readonly ClusterNode[]): Pick<Placem
 }
 
 /**
- * In a scaling group Kobe does not carry labels over, and cannot read which ones the launch settings provide. So it checks the nodes that
- * joined during this operation: a label that none of them has counts as lost.
+ * Returns the labels that the node's replacement is expected to have. In a scaling group, Kobe does not copy labels and
+ * cannot read which ones the launch settings provide. It therefore looks at the nodes that joined during this
+ * operation, and counts a label that none of them has as lost.
  */
 function withoutLostLabels(
   facts: RunFacts,
@@ -109,14 +115,17 @@ function withoutLostLabels(
   return { labels: Object.fromEntries(Object.entries(node.metadata.labels ?? {}).filter(stays)) }
 }
 
-/** Placing pods is expensive in a large cluster, so a drain that only waits does not ask. A node that is down runs no pods. */
+/**
+ * Returns true if the node is up and its drain is about to evict pods. Other nodes are not checked for room, because
+ * placing pods is expensive in a large cluster.
+ */
 const isAboutToEvict = (member: ClusterNode): boolean =>
   isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
 
-/** The choice of a batch and its preflight ask about the same nodes, one after the other. */
+/** Caches the last placement of this reconcile, because choosing a batch and checking it ask about the same nodes, one after the other. */
 const lastPlaced = memoize((_facts: RunFacts): { nodes?: string; placements: PodPlacement[] } => ({ placements: [] }))
 
-/** Where the pods would go that these nodes are about to evict. */
+/** Predicts where the pods that these nodes are about to evict would be scheduled. */
 export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): PodPlacement[] {
   const { scheduling } = facts.observed
   const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
@@ -128,7 +137,7 @@ export function placementsOf(facts: RunFacts, going: readonly ClusterNode[]): Po
   return last.placements.filter(({ from }) => evicting.has(from))
 }
 
-/** Returns those of the pods that must not be evicted, because they would have no place, or take that of a protected pod. */
+/** Returns the pods that must not be evicted, because they would fit on no node, or would preempt a pod that a budget or Service needs. */
 export function podsWithoutRoom({ observed }: RunFacts, placements: readonly PodPlacement[]): PodPlacement[] {
   const { allowNoRoom, allowPendingPods } = overridesOf(observed)
   const givenUp = podsGivenUp(observed)
@@ -138,8 +147,9 @@ export function podsWithoutRoom({ observed }: RunFacts, placements: readonly Pod
 }
 
 /**
- * Whether the replacements of these dead workers should join first, because their pods would otherwise take the place of protected ones.
- * Without room for that, the repair goes on, since it is what brings the room back.
+ * Returns true if the replacements of these dead workers should join before the drain, because their pods would
+ * otherwise preempt pods that a budget or Service needs. If the group cannot surge, the repair goes ahead anyway,
+ * because it is what restores the capacity.
  */
 export function needsRoomFirst(facts: RunFacts, going: readonly ClusterNode[]): boolean {
   const { observed } = facts
@@ -149,7 +159,10 @@ export function needsRoomFirst(facts: RunFacts, going: readonly ClusterNode[]): 
   return hasSurgeRoom && preemptsProtectedPods(facts, going)
 }
 
-/** Returns true if the successors of these nodes' pods would break a budget, or take a Service's last Ready pod. */
+/**
+ * Returns true if replacing these nodes' pods would preempt others so that a PodDisruptionBudget is violated or a
+ * Service loses its last Ready pod.
+ */
 export function preemptsProtectedPods(facts: RunFacts, going: readonly ClusterNode[]): boolean {
   const { scheduling } = facts.observed
   if (scheduling === undefined) return false
@@ -157,14 +170,17 @@ export function preemptsProtectedPods(facts: RunFacts, going: readonly ClusterNo
   return podsWithoutRoom(facts, placements).some(({ preemption }) => preemption?.harm)
 }
 
-/** More than fit on a node by default. The limit keeps a pass short when thousands of pods are pending. */
+/**
+ * The most Pending pods that a placement considers, which is more than fit on one node by default. The limit keeps a
+ * reconcile short when thousands of pods are Pending.
+ */
 const MAX_QUEUED = 250
 
 const queuedPods = memoize(({ pods }: SchedulingFacts) => pods.filter(schedulingFailureOf).slice(0, MAX_QUEUED))
 
 /**
- * The nodes whose pods would have no place once pending pods have taken the replacements. Those pods may be gone by then, so this only
- * changes the order of the nodes.
+ * Returns the nodes whose pods would not fit once pods that are already Pending have filled the new nodes. Those pods
+ * may be gone by then, so the result only changes the order of the nodes.
  */
 export function crowdedOut(facts: RunFacts, going: readonly ClusterNode[]): string[] {
   const { scheduling } = facts.observed

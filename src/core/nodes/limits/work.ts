@@ -1,4 +1,4 @@
-/** Which members an operation still has to restart or replace. */
+/** Decides which nodes an operation still has to restart, upgrade or replace. */
 
 import type { ClusterNode } from '../model.ts'
 import { runsCommands } from '../state/command.ts'
@@ -20,15 +20,24 @@ import { isDead, isNamed } from './repair.ts'
 const needsRestart = (facts: RunFacts, member: ClusterNode): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
 
-/** Only a person repeats a change that has failed. In a run of commands, the provider says which nodes are due. */
+/**
+ * Returns true if a node that an earlier change has probably broken should be changed again. Only a manual operation
+ * does that. In `kobe node maintain`, the provider decides which nodes are due instead.
+ */
 const isDueAgain = (facts: RunFacts, member: ClusterNode): boolean =>
   isSuspect(member) && !isAutomatic(facts.observed.operation) && !runsCommands(facts)
 
-/** A rotation replaces a dead node even if it is up to date: a worker always, any other node if it was named. */
+/**
+ * Returns true if a rotation replaces this node because it is dead, even if it is up to date. It replaces a dead worker
+ * that still has a machine, and any other dead node only if the operation names it.
+ */
 export const needsRepair = (facts: RunFacts, member: ClusterNode): boolean =>
   isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
 
-/** Whether this run has to roll the member, because it differs or is stopped. Marks alone are removed before any batch. */
+/**
+ * Returns true if the operation has to change this node, for example because it is outdated, stopped or due for a
+ * restart. An annotation left by an earlier operation does not count, because it is removed before any batch.
+ */
 export function isWork(facts: RunFacts, member: ClusterNode): boolean {
   if (facts.lock.type === 'Upgrade') return differs(facts, member)
   const replaces = isReplace(facts.observed)

@@ -1,4 +1,4 @@
-/** The properties of a node's pods that decide when it is rolled: long jobs, service tier and volumes. */
+/** Summarizes the properties of a node's pods that decide when the node is changed: long jobs, service tier and volumes. */
 
 import { isFinished, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf, isDeleting } from '../../../api/resource.ts'
@@ -10,7 +10,10 @@ import { belongsToNode, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
-/** Controllers matter only for the nodes of a batch. For all nodes of a large cluster, they would be megabytes in every pass. */
+/**
+ * Summarizes one node's pods. `controllers` and `jobs` are filled only for nodes in the batch, because for all nodes of
+ * a large cluster they would take megabytes in every reconcile.
+ */
 export function workloadOf(
   { order, drain }: ManagedClusterSpec,
   pods: readonly TrimmedPod[],
@@ -32,7 +35,7 @@ export function workloadOf(
   }
 }
 
-/** Whether evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
+/** Returns true if evicting the pod loses its work, as with a Job, a step of a workflow or a CI runner. */
 export function isRunningJob(pod: TrimmedPod): boolean {
   const { labels = {} } = pod.metadata
   const isOurs = labels[Label.managedBy] === OPERATOR_NAME || labels[Label.healthCheck] !== undefined

@@ -1,7 +1,7 @@
 /**
- * Limits how many clusters of a fleet are rolling or unhealthy. No object stands above the clusters, so each stores `Starting` in its
- * own status, then reads the others, and only then starts. Of two that do so at once, at least one sees the other. The one whose name
- * sorts later withdraws, and the other waits for that.
+ * Limits how many clusters of a fleet are rolling or unhealthy at once. There is no fleet object to lock, so each
+ * cluster stores `Starting` in its own status, then reads the others, and only then starts. If two do so at the same
+ * time, at least one sees the other. The one whose name sorts later withdraws, and the other waits for that.
  */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -17,7 +17,10 @@ type Observed = Omit<NodesObserved, 'operation'>
 export const storedFleetState = (cluster: ManagedCluster): FleetState =>
   lockOf(cluster) === undefined ? (cluster.status?.policy?.fleetState ?? 'Unknown') : 'Rolling'
 
-/** A cluster that is unhealthy counts already, so it has no limit. Otherwise two of them would keep each other from being repaired. */
+/**
+ * Returns the lowest `maxUnavailableClusters` in the fleet. An unhealthy cluster has no limit, because it already
+ * counts as unavailable, and two such clusters would otherwise block each other's repair.
+ */
 function limitOf(observed: Observed): number | undefined {
   const { cluster, fleet = [] } = observed
   const limits = [cluster, ...fleet].flatMap(({ spec }) => spec.policy.maxUnavailableClusters ?? [])
@@ -33,7 +36,10 @@ function limitHold(observed: Observed, counts: (state: FleetState, name: string)
   return { reason: NodeReason.FleetLimit, message }
 }
 
-/** Why a cluster that could otherwise start an operation has to wait, and whether it keeps its turn meanwhile. */
+/**
+ * Returns why a cluster that could otherwise start an operation has to wait for its fleet. `isStarting` says whether
+ * its status should announce `Starting` meanwhile.
+ */
 export function awaitTurn(observed: Observed): (Problem & { readonly isStarting: boolean }) | undefined {
   if (limitOf(observed) === undefined) return undefined
   const { cluster } = observed
@@ -49,6 +55,9 @@ export function awaitTurn(observed: Observed): (Problem & { readonly isStarting:
   return { ...hold, isStarting: hasAnnounced && ahead === undefined }
 }
 
-/** Why a running operation may start no further batch. Every cluster is `Unknown` after an operator restart, which stops nothing. */
+/**
+ * Returns why the fleet's limit lets a running operation start no further batch. Clusters in the state `Unknown` do not
+ * count, because all are `Unknown` after an operator restart.
+ */
 export const fleetHold = (observed: Observed): Problem | undefined =>
   limitHold(observed, (state) => state === 'Rolling' || state === 'Unhealthy')

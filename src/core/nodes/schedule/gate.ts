@@ -1,4 +1,7 @@
-/** Windows, waves and the limit of a fleet bind automatic operations only. A requested operation is the operator's override. */
+/**
+ * Applies maintenance windows, waves and the fleet's limit to automatic operations. An operation that a user has
+ * requested ignores them.
+ */
 
 import { plural } from '../../../base/plural.ts'
 import { isAutomatic } from '../state/operation.ts'
@@ -10,7 +13,10 @@ import { fleetHold } from './fleet-limit.ts'
 import { restartHold, waveHold } from './waves.ts'
 import { windowHold } from './windows.ts'
 
-/** Ends an operation that may start no further batch. Waiting would keep the cluster claimed and its nodes tainted for days. */
+/**
+ * Ends an automatic operation that may start no further batch, and defers its remaining nodes. Waiting instead would
+ * keep the cluster locked and its nodes tainted for days.
+ */
 export function deferred(facts: RunFacts, other?: Problem): Step | undefined {
   const { observed, lock, now } = facts
   const { operation, cluster, earlierWaves = [] } = observed
@@ -25,6 +31,9 @@ export function deferred(facts: RunFacts, other?: Problem): Step | undefined {
   return succeed(facts, `${plural(lock.done ?? 0, 'node')} done, the rest is deferred: ${hold.message}`, hold.reason)
 }
 
-/** Resuming from a freeze restarts the batch's clock, at any time of day. */
+/**
+ * Returns true if an automatic operation's batch started outside a maintenance window. That can happen after a freeze,
+ * because resuming resets the batch's start time at any time of day.
+ */
 export const missedWindow = ({ observed: { operation, cluster }, batch, now }: RunFacts): boolean =>
   isAutomatic(operation) && windowHold(cluster, momentOf(batch?.startedAt, now)) !== undefined

@@ -1,4 +1,4 @@
-/** Whether a cluster is healthy, as its fleet sees it. */
+/** Judges whether a cluster is healthy, for the decisions of its fleet. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { FleetState } from '../../../api/v1alpha1/rotation-policy.ts'
 import { foreseenHealth } from '../limits/foreseen-health.ts'

@@ -1,7 +1,7 @@
-/** UTC offsets of IANA time zones, from the runtime's time zone database. */
+/** Looks up the UTC offsets of IANA time zones in the runtime's time zone database. */
 import { DAY_MS } from '../../../base/day.ts'
 
-/** Epoch milliseconds; `end` is exclusive. */
+/** A period of time in epoch milliseconds. `end` is exclusive. */
 export interface Interval {
   readonly start: number
   readonly end: number
@@ -24,7 +24,7 @@ export function isTimeZone(timeZone: string): boolean {
   }
 }
 
-/** Such as `Sun 02:30 in Europe/Berlin`. */
+/** Formats an instant in a time zone, for example as `Sun 02:30 in Europe/Berlin`. */
 export function localTime(timeZone: string, instant: number): string {
   const format = new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', hour: '2-digit', minute: '2-digit' })
   return `${format.format(instant)} in ${timeZone}`
@@ -47,7 +47,10 @@ export function offsetIntervals(timeZone: string, range: Interval): OffsetInterv
   return intervals
 }
 
-/** Bisects; no zone changes its offset twice in a day. Returns `end` if nothing changes. */
+/**
+ * Returns the first instant at which `hasChanged` is true, or `end` if there is none. Bisection works because no time
+ * zone changes its offset twice in a day.
+ */
 function firstChange({ start, end }: Interval, hasChanged: (instant: number) => boolean): number {
   if (!hasChanged(end)) return end
   let before = start

@@ -1,4 +1,4 @@
-/** Waves: a cluster of a fleet waits for every cluster with a lower `policy.wave`. */
+/** Orders the clusters of a fleet into waves: a cluster waits for every cluster with a lower `policy.wave`. */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -16,7 +16,7 @@ export const fleetOf = ({ metadata }: ManagedCluster): string | undefined => met
 
 export const waveOf = ({ spec }: ManagedCluster): number => spec.policy.wave ?? 0
 
-/** The other clusters of the fleet, earliest wave first. */
+/** Returns the other clusters of the fleet, earliest wave first, and separately those of earlier waves with their freezes. */
 export function fleetFacts(
   cluster: ManagedCluster,
   clusters: readonly ManagedCluster[],
@@ -32,14 +32,20 @@ export function fleetFacts(
   return { fleet, earlierWaves }
 }
 
-/** First match: a frozen cluster, one that has not settled, the one that bakes longest. */
+/**
+ * Returns why the cluster must wait for an earlier wave, if it must. It reports a frozen cluster first, then one that
+ * is not up to date and healthy, and then the one whose bake time ends last.
+ */
 export function waveHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
   const peers = earlier.map((peer) => peer.cluster)
   const bakes = peers.map((peer) => bakeOf(cluster, peer, now)).filter(({ until }) => until > now)
   return [...earlier.flatMap(frozen), ...peers.flatMap(unsettled), ...bakes.sort((a, b) => b.until - a.until)][0]
 }
 
-/** What holds a restart in addition to `waveHold`. Other work does not wait for restarts, which may come every day. */
+/**
+ * Returns why an automatic restart must wait for the restarts of earlier waves, in addition to `waveHold`. Other
+ * changes do not wait for restarts, because those may happen every day.
+ */
 export function restartHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
   const peers = earlier.map((peer) => peer.cluster)
   const reason = NodeReason.WaveWaiting
@@ -48,7 +54,7 @@ export function restartHold(cluster: ManagedCluster, earlier: readonly FleetPeer
   const dueSince = momentOf(cluster.status?.policy?.waiting?.since, now)
   const holds = peers.flatMap((peer) => [
     bakeFrom(cluster, peer, momentOf(peer.status?.policy?.restartedAt, 0)),
-    // A patch that reaches all clusters at once may be noticed here first.
+    // An OS patch that reaches all clusters at once may be noticed in this cluster first, so earlier waves get a moment to notice it too.
     {
       reason,
       message: `${describe(peer)} goes first if its nodes request a restart too`,
@@ -58,7 +64,7 @@ export function restartHold(cluster: ManagedCluster, earlier: readonly FleetPeer
   return holds.filter(({ until }) => until > now).sort((a, b) => b.until - a.until)[0]
 }
 
-/** How long a change bakes on its way through the earlier waves. */
+/** Returns the sum of the bake times that a change spends in the earlier waves before it reaches this cluster. */
 export function totalBakeMs(cluster: ManagedCluster, earlier: readonly FleetPeer[]): number {
   const waves = Map.groupBy(earlier, (peer) => waveOf(peer.cluster))
   return [...waves.values()].reduce((sum, wave) => sum + bakeMsOf(cluster, ...wave.map((peer) => peer.cluster)), 0)
@@ -69,7 +75,10 @@ const bakeMsOf = (...clusters: ManagedCluster[]): number =>
 
 const describe = (peer: ManagedCluster): string => `cluster ${peer.metadata.name} of wave ${waveOf(peer)}`
 
-/** The freeze's reason is not repeated: whoever reads this status may have no access to that cluster. */
+/**
+ * Returns a reason to wait if the other cluster is frozen. The freeze's own reason is left out, because readers of this
+ * status may have no access to that cluster.
+ */
 function frozen({ cluster, freezes }: FleetPeer): Hold[] {
   if (freezeReason(cluster, freezes) === undefined) return []
   return [{ reason: NodeReason.WaveFrozen, message: `${describe(cluster)} is frozen` }]
@@ -83,8 +92,8 @@ function unsettled(peer: ManagedCluster): Hold[] {
 }
 
 /**
- * Baking starts no earlier than the change of this cluster's own target. Manifests are applied in any order, and the earlier
- * wave looks settled until its own arrives.
+ * Returns the wait for an earlier cluster's bake time, which starts no earlier than the change of this cluster's own
+ * target. Manifests are applied in any order, and the earlier cluster looks up to date until its own manifest arrives.
  */
 function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Required<Hold> {
   const starts = [peer.status?.policy?.settledSince, cluster.status?.policy?.targetSince]

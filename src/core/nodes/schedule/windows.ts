@@ -1,6 +1,7 @@
 /**
- * Maintenance windows. A window opens when the local wall clock first reaches its start and closes when it first reaches its end,
- * so it opens once a day even when daylight saving repeats an hour. A skipped hour does not exist. Windows that touch or overlap form one.
+ * Evaluates maintenance windows. A window opens when the local clock first reaches its start and closes when it first
+ * reaches its end, so it opens once a day even if daylight saving time repeats an hour. An hour that daylight saving
+ * time skips is not part of any window. Windows that touch or overlap are merged.
  */
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -13,14 +14,20 @@ import { type Interval, isTimeZone, localTime, offsetIntervals } from './time-zo
 
 /** The reason why automatic work may not start. */
 export interface Hold extends Problem {
-  /** When the hold expires. */
+  /** When this reason to wait expires, in epoch milliseconds. */
   readonly until?: number
 }
 
-/** Windows repeat weekly; the extra weeks cover one that has begun and one that daylight saving shortens. */
+/**
+ * How far ahead to search for a window. Windows repeat weekly, and the extra weeks allow for one that has already begun
+ * and one that daylight saving time shortens.
+ */
 const SEARCH_MS = 22 * DAY_MS
 
-/** A batch's deadline is `nodeTimeout` after its start, so that much of the window must be left. */
+/**
+ * Returns why the maintenance windows allow no batch to start now, or undefined if they do. A batch may take
+ * `nodeTimeout`, so that much of the window must be left.
+ */
 export function windowHold(cluster: ManagedCluster, now: number): Hold | undefined {
   const { policy, nodeTimeout } = cluster.spec
   const unknown = policy.windows?.find(({ timeZone }) => timeZone !== undefined && !isTimeZone(timeZone))
@@ -38,7 +45,7 @@ export function windowHold(cluster: ManagedCluster, now: number): Hold | undefin
   return { reason: NodeReason.WindowClosed, message, until }
 }
 
-/** In UTC, and on the clock of the window that it belongs to. */
+/** Formats the time at which a window opens, in UTC and in that window's own time zone. */
 export function describeOpening({ windows = [] }: RotationPolicy, opening: number): string {
   const instant = { start: opening, end: opening + 1 }
   const timeZone = windows.find((window) => union(occurrences(window, instant)).length > 0)?.timeZone
@@ -54,7 +61,7 @@ function whyClosed({ spec: { policy, nodeTimeout } }: ManagedCluster, now: numbe
     : 'no maintenance window is open'
 }
 
-/** The first instant from `now` on after which a window stays open for more than `neededMs`; undefined if there is none. */
+/** Returns the first instant from `now` on after which a window stays open for more than `neededMs`, or undefined if there is none. */
 export function earliestStart(policy: RotationPolicy, now: number, neededMs: number): number | undefined {
   for (const { start, end } of betweenExceptions(policy, now)) {
     const range = { start, end: Math.min(end, start + SEARCH_MS + neededMs) }
@@ -64,7 +71,7 @@ export function earliestStart(policy: RotationPolicy, now: number, neededMs: num
   return undefined
 }
 
-/** An unreadable bound widens the exception. */
+/** Returns the periods in which maintenance is suspended. A start or end that cannot be parsed is treated as unbounded. */
 const exceptionsOf = ({ exceptions = [] }: RotationPolicy) =>
   exceptions.map(({ start, end, reason }) => ({
     start: parseTimestamp(start) ?? Number.NEGATIVE_INFINITY,
@@ -92,7 +99,7 @@ const timeOfDayMs = (text: string): number => (Number(text.slice(0, 2)) * 60 + N
 function occurrences(window: MaintenanceWindow, { start, end }: Interval): Interval[] {
   const opens = timeOfDayMs(window.start)
   const length = (timeOfDayMs(window.end) - opens + DAY_MS) % DAY_MS || DAY_MS
-  // The margin covers a window that opened yesterday, in any zone.
+  // The search starts two days early, to include a window that opened yesterday in any time zone.
   const margin = 2 * DAY_MS
   const pieces = offsetIntervals(window.timeZone ?? 'UTC', { start: start - margin, end })
   const firstReached = (local: number): number => {
@@ -109,7 +116,7 @@ function occurrences(window: MaintenanceWindow, { start, end }: Interval): Inter
   return intervals
 }
 
-/** Sorted and merged, without empty intervals. */
+/** Returns the intervals sorted and merged, without the empty ones. */
 function union(intervals: readonly Interval[]): Interval[] {
   const merged: { start: number; end: number }[] = []
   for (const { start, end } of intervals.filter((one) => one.start < one.end).sort((a, b) => a.start - b.start)) {

@@ -1,10 +1,11 @@
 /**
- * What a pass may do, in this order, before the status of the operation is written. Each action is idempotent.
+ * Defines the actions that the plan of a node operation can request. They run in the plan's order, before the
+ * operation's status is written, and each is idempotent.
  *
- * Fences: `SetCluster` by the resourceVersion of the ManagedCluster; what writes to a Node by its UID and resourceVersion. All
- * but the finalizers are *guarded*: just before the effect the executor observes afresh, plans again with the same function,
- * and goes on only when the new plan asks for the same action. So a stale cache, or an operator that stood still, does nothing
- * that is not right now.
+ * `SetCluster` has the ManagedCluster's resourceVersion as a precondition, and a write to a Node has its UID and
+ * resourceVersion. Just before any action except a finalizer change, the executor reads the state afresh, plans again
+ * with the same function, and goes on only if the new plan asks for the same action. A stale cache, or an operator that
+ * was paused, therefore cannot cause an action that is out of date.
  */
 
 import type { Job } from '../../../api/builtin/batch.ts'
@@ -23,40 +24,49 @@ interface OfNode {
 }
 
 interface OfMachine {
-  /** Name of the member. */
+  /** The name of the node that the machine belongs to. */
   readonly node: string
   readonly machineId: string
 }
 
 export type Guard = 'loadBalancers' | 'scaleDown' | 'karpenter'
 
-/** The guards (`guards.ts`) that a write sets or takes off. */
+/**
+ * The protections (`guards.ts`) that a write adds to or removes from a Node: exclusion from load balancers, and
+ * protection from the cluster autoscaler and Karpenter.
+ */
 export interface GuardChange {
   readonly add?: readonly Guard[]
   readonly remove?: readonly Guard[]
-  /** Keeps the node out of the load balancers until these DaemonSets are Ready on it. */
+  /** The DaemonSets that must be Ready on the node before it returns to the load balancers. */
   readonly excludeFor?: readonly string[]
 }
 
 export type NodeAction =
-  /** Adds Kobe's finalizer to the operation. It is always the only action, and runs before the cluster is claimed. */
+  /** Adds Kobe's finalizer to the operation, before it locks the cluster. It is always the only action of its plan. */
   | { readonly kind: 'AddFinalizer' }
-  /** Removes the finalizer once the operation holds nothing. */
+  /** Removes Kobe's finalizer once the operation has released the cluster and its nodes. */
   | { readonly kind: 'RemoveFinalizer' }
-  /** Writes the status of the ManagedCluster if nobody wrote to it since. Always alone: the pass is planned again after it. */
+  /**
+   * Writes the ManagedCluster's status, if its resourceVersion is unchanged. It is always the only action, and the
+   * operation is planned again afterwards.
+   */
   | { readonly kind: 'SetCluster'; readonly resourceVersion: string; readonly status: ManagedClusterStatus }
-  /** Writes the mark with this boot ID. */
+  /** Annotates the Node with its boot ID before it is cordoned. */
   | ({ readonly kind: 'MarkNode'; readonly bootId: string } & OfNode)
-  /** Sets `spec.unschedulable` and, in the same write, whose cordon it is. */
+  /** Sets `spec.unschedulable`, and records in the same write that the cordon is Kobe's. */
   | ({ readonly kind: 'CordonNode' } & OfNode & GuardChange)
   | ({ readonly kind: 'GuardNode' } & OfNode & GuardChange)
-  /** One write: adds these labels, and sets the whole list of taints. */
+  /** Copies labels and taints to a replacement Node in one write. The labels are added, and `taints` replaces the whole list. */
   | ({
       readonly kind: 'CarryOver'
       readonly labels: Readonly<Record<string, string>>
       readonly taints: readonly Taint[]
     } & OfNode)
-  /** One pass of `core/drain`; its result becomes `ClusterNode.drain`. Both moments are epoch milliseconds. */
+  /**
+   * Runs one reconcile of the node's drain, whose result becomes `ClusterNode.drain`. `startedAt` and `deadline` are in
+   * epoch milliseconds.
+   */
   | {
       readonly kind: 'DrainNode'
       readonly node: string
@@ -65,19 +75,20 @@ export type NodeAction =
       readonly overrides?: Partial<DrainPolicy> | undefined
     }
   /**
-   * `Cordon` and `Uncordon` set and remove the cordon of a suspect node with its annotation. `Forget` removes only that annotation.
-   * `Repeat` removes the record of the node's restart, so that a repeat restarts it again.
+   * Updates a suspect node, which is one that its change has probably broken. `Cordon` and `Uncordon` set and remove
+   * its cordon together with the annotation that marks it as suspect. `Forget` removes only that annotation. `Repeat`
+   * removes the record of the node's restart, so that the next attempt restarts it again.
    */
   | ({ readonly kind: 'SuspectNode'; readonly change: 'Cordon' | 'Uncordon' | 'Forget' | 'Repeat' } & OfNode)
-  /** Evicts a pod that fails on a suspect node. Its UID is the fence. */
+  /** Evicts a pod that fails on a node which the change has probably broken. The pod's UID is a precondition. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
-  /** Starts a rolling update of the Deployment, if nobody wrote to it since. */
+  /** Starts a rolling update of the Deployment, if its resourceVersion is unchanged. */
   | {
       readonly kind: 'RestartDeployment'
       readonly deployment: Readonly<Record<'namespace' | 'name' | 'uid' | 'resourceVersion', string>>
       readonly restartedAt: string
     }
-  /** Starts a hook for this node, or the pull of an image. Idempotent by the name of the Job. */
+  /** Creates a Job for this node, such as a hook or an image pull. The Job's name makes this idempotent. */
   | {
       readonly kind: 'CreateJob'
       readonly node: string
@@ -87,46 +98,50 @@ export type NodeAction =
     }
   | { readonly kind: 'DeleteJob'; readonly metadata: NonNullable<HookJob['metadata']> }
   | ({ readonly kind: 'StopMachine' } & OfMachine)
-  /** Restarts the machine in place if it still runs this boot. */
+  /** Reboots the machine in place, if it still has this boot ID. */
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string; readonly ignoreLocks?: boolean } & OfMachine)
-  /** What an upgrade does once per cluster, on the first control node. */
+  /** Runs the part of an upgrade that is done once per cluster, on the first control node. */
   | ({ readonly kind: 'UpgradeCluster'; readonly version: string } & OfMachine)
   | ({ readonly kind: 'UpgradeMachine'; readonly version: string } & OfMachine)
   | ({ readonly kind: 'ApplySettings'; readonly settings: Settings } & OfMachine)
   | ({ readonly kind: 'StartMachine' } & OfMachine)
-  /** Irreversible. A scaling group that is larger than `shrinkTo` does not replace the machine. */
+  /** Terminates the machine, which cannot be undone. A scaling group that is larger than `shrinkTo` shrinks instead of replacing it. */
   | ({ readonly kind: 'TerminateMachine'; readonly shrinkTo?: number; readonly createdSince?: number } & OfMachine)
   | ({ readonly kind: 'RemoveEtcdMember' } & OfMachine)
-  /** Idempotent by the name of the machine. */
+  /** Creates a machine. The machine's name makes this idempotent. */
   | { readonly kind: 'CreateMachine'; readonly machine: NewMachine }
-  /** Sets the launch settings or the absolute size of a scaling group. Never terminates a machine. */
+  /** Sets the launch settings or the absolute size of a scaling group. This never terminates a machine. */
   | {
       readonly kind: 'UpdateGroup'
       readonly group: string
       readonly update: { readonly size?: number; readonly settings?: Settings; readonly createdSince?: number }
     }
   | ({ readonly kind: 'DeleteNode' } & OfNode)
-  /** One write: sets the whole list of taints, and the rotation label if there is one. */
+  /** Replaces the Node's whole list of taints, and in the same write sets its rotation label if `rotation` is given. */
   | ({ readonly kind: 'LabelNode'; readonly rotation?: RotationLabel; readonly taints: readonly Taint[] } & OfNode)
   | ({ readonly kind: 'CreateFreeze' } & Freeze)
-  /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
+  /**
+   * Deletes the ManagedCluster, if its resourceVersion is unchanged, and what its operations have left behind. It is
+   * always the only action of its plan, and the operation's last.
+   */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
   /**
-   * One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. That also withdraws
-   * the node's request for a restart, unless it has the `sameBoot`.
+   * Releases a Node in one write: it removes the boot ID annotation, removes Kobe's cordon if `uncordon` is set, and
+   * records `restartId` if that is given. Recording a restart also clears the node's restart-required annotation,
+   * unless `sameBoot` is set.
    */
   | ({
       readonly kind: 'ReleaseNode'
       readonly uncordon: boolean
       readonly restartId?: string
       readonly sameBoot?: true
-      /** Leaves the node marked with this boot ID, and its cordon recorded, for a run that can be resumed. */
+      /** The boot ID to leave in the Node's annotation, along with the record of Kobe's cordon, so that the run can be resumed. */
       readonly keepMark?: string
       readonly keepOwner?: boolean
     } & OfNode &
       GuardChange)
 
-/** The changes to a Node that need no operation. */
+/** The writes to a Node that can also be made outside of an operation. */
 export type NodeWrite = Exclude<Extract<NodeAction, OfNode>, { kind: 'MarkNode' | 'DeleteNode' }>
 
 export type MachineAction = Extract<NodeAction, OfMachine>
@@ -138,13 +153,13 @@ export type ProviderAction = MachineAction | Extract<NodeAction, { kind: 'Create
 export const isProviderAction = (action: NodeAction): action is ProviderAction =>
   isMachineAction(action) || action.kind === 'CreateMachine' || action.kind === 'UpdateGroup'
 
-/** Identifies the target of a request. Requests with the same key are sent one at a time. */
+/** Returns a key for the machine or group that a provider request is for. Requests with the same key are sent one at a time. */
 export function requestKey(action: ProviderAction): string {
   if (isMachineAction(action)) return action.machineId
   return action.kind === 'CreateMachine' ? `machine/${action.machine.name}` : `group/${action.group}`
 }
 
-/** Why this request failed the last time it was sent. */
+/** Returns how this provider request failed the last time it was sent, or undefined if it did not. */
 export function lastFailure({ requestFailures }: ClusterFacts, action: ProviderAction): MachineFailure | undefined {
   const failure = requestFailures?.get(requestKey(action))
   return failure?.request === action.kind ? failure : undefined
@@ -163,7 +178,10 @@ export const takesNodeDown = (action: NodeAction | undefined): boolean => TAKE_D
 
 export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => ({ node: name, uid, resourceVersion })
 
-/** A node that came back after its operation gave up has completed that restart all the same. */
+/**
+ * Returns the action that removes Kobe's annotations and cordon from a node. If the node has rebooted since it was
+ * annotated, the restart is recorded as complete, even if its operation had given up.
+ */
 export function releaseNode(node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> {
   const guards: GuardChange =
     node.guards?.loadBalancers === 'ours' && !node.guards.excludedFor ? { remove: ['loadBalancers'] } : {}

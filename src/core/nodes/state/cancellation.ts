@@ -1,4 +1,7 @@
-/** An operation is asked to stop by `cancel`, by `supersededBy`, or by the deletion of itself or of its ManagedCluster. */
+/**
+ * Detects and describes requests to stop an operation: `cancel`, `supersededBy`, or the deletion of the operation or of
+ * its ManagedCluster.
+ */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -10,7 +13,7 @@ export const isCancelled = ({ cluster, operation: { spec, metadata } }: NodesObs
   spec.supersededBy !== undefined ||
   (metadata.deletionTimestamp ?? cluster.metadata.deletionTimestamp) !== undefined
 
-/** Whether the operation stops only for a newer one, which will work on the same nodes. */
+/** Returns true if the operation is stopping only to make way for a newer one, which will work on the same nodes. */
 export const isSuperseded = ({ cluster, operation: { spec } }: NodesObserved): boolean =>
   spec.supersededBy !== undefined && !spec.cancel && cluster.metadata.deletionTimestamp === undefined
 
@@ -22,7 +25,10 @@ export function withCancellation(observed: NodesObserved, step: Step): Step {
     : step
 }
 
-/** `when` completes "cancelled ...". */
+/**
+ * Returns the outcome of a cancelled or superseded operation. `when` is the end of its message, after "cancelled" or
+ * "superseded by ...".
+ */
 export function cancellation(observed: NodesObserved, when: string): Outcome & { reason: NodeReason } {
   const { cluster, operation } = observed
   if (isSuperseded(observed))

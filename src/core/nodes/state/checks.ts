@@ -1,11 +1,14 @@
-/** The health checks that an operation has to respect, and their results. */
+/** Selects the health checks that an operation has to respect, and looks up their results. */
 
 import type { NodeHealthCheck } from '../../../api/v1alpha1/health-check.ts'
 import type { HealthFacts } from '../model.ts'
 import { overridesOf } from './overrides.ts'
 import type { RunFacts } from './run-facts.ts'
 
-/** The types of the checks of `kobe node maintain`, for the cluster and for each node. No CRD admits them, so no object can name a program. */
+/**
+ * The types of the checks of `kobe node maintain` that run a command, for the cluster or for each node. The CRDs do not
+ * allow these types, so no Kubernetes object can make Kobe run a program.
+ */
 export const COMMAND_CHECK_TYPES = ['command', 'nodeCommand'] as const
 
 export type CheckType = NodeHealthCheck['type'] | (typeof COMMAND_CHECK_TYPES)[number]
@@ -28,7 +31,10 @@ export const serviceChecks = (facts: RunFacts): NodeHealthCheck[] =>
 
 export const nodeChecks = (facts: RunFacts): NodeHealthCheck[] => activeChecks(facts).filter(isNodeCheck)
 
-/** A result without a node stands for all nodes, as in a preview. */
+/**
+ * Returns the check's result for the node, or a pending result if there is none. A result that names no node, as in a
+ * preview, applies to all nodes.
+ */
 export function resultOfCheck({ observed }: RunFacts, { name }: NodeHealthCheck, node?: string): HealthFacts {
   const found = observed.health.find((one) => one.name === name && (one.node === undefined || one.node === node))
   return found ?? { name, passes: 0, pending: true, message: 'no data' }
@@ -36,7 +42,7 @@ export function resultOfCheck({ observed }: RunFacts, { name }: NodeHealthCheck,
 
 export const isFailing = ({ passes, pending }: HealthFacts): boolean => passes === 0 && !pending
 
-/** Describes the result of a check that has a role, and that has not passed often enough. */
+/** Describes why a Service or Recovery check has not passed yet: it has no result, it fails, or it needs more passes in a row. */
 export function describeResult({ spec }: RunFacts, check: NodeHealthCheck, result: HealthFacts): string {
   const subject = `the ${check.role?.toLowerCase()} check ${check.name}`
   const where = result.node === undefined ? '' : ` for ${result.node}`

@@ -1,4 +1,4 @@
-/** Read-only queries about a managed cluster. The HTTP API calls them; the controllers implement them. */
+/** Defines the read-only queries about a managed cluster, which the HTTP API calls and the controllers implement. */
 import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec, RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
@@ -10,7 +10,7 @@ import type { Cordon } from '../model.ts'
 import type { MachineState } from '../provider-facts.ts'
 
 export interface ClusterInsight {
-  /** What a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */
+  /** Returns what a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */
   plan(cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan>
   /**
    * Returns every problem with the settings, and the groups as they would be stored. The cluster's state and its lock are not checked. In
@@ -18,13 +18,16 @@ export interface ClusterInsight {
    * group does not change another.
    */
   validateSettings(cluster: ManagedCluster, asked: SettingsCheck): Promise<ValidatedSettings>
-  /** Whether the rotation could start once a running one is superseded. */
+  /** Checks whether the rotation could start once any running rotation has been superseded. */
   checkRotation(cluster: ManagedCluster, request: RotateRequest): Promise<RotationCheck>
-  /** Every node and machine of the groups, in the order of the groups, then by name. What cannot be read is absent. */
+  /** Lists every node and machine of the groups, in the order of the groups and then by name. Data that cannot be read is left out. */
   nodes(cluster: ManagedCluster, options?: { readonly fresh: boolean }): Promise<readonly NodeRow[]>
 }
 
-/** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
+/**
+ * Changes to node settings, by group name or node type. A group's name takes precedence over its type. `null` removes a
+ * setting, and an absent setting is kept.
+ */
 export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
 export interface RolloutRequest
@@ -33,14 +36,14 @@ export interface RolloutRequest
       NodeOperationSpec,
       'overrides' | 'allowApiDowntime' | 'allowRemovedApis' | 'allowNewTarget' | 'group' | 'size' | 'nodes'
     > {
-  /** Default `Rollout`. */
+  /** The type of operation. The default is `Rollout`. */
   readonly type?: 'Rollout' | 'Upgrade' | 'Scale'
   readonly settings?: SettingsChanges
-  /** Names or types of the groups that are rolled. Default: all. */
+  /** The names or types of the node groups to change. The default is all groups. */
   readonly groups?: readonly string[]
-  /** Overrides the value of each group. */
+  /** How many nodes may be unavailable at once. It overrides each group's own `maxUnavailable`. */
   readonly maxUnavailable?: number | string
-  /** Default false. */
+  /** Whether the cluster's only schedulable worker may be taken down. The default is false. */
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector
   readonly restart?: RestartRequest
@@ -52,7 +55,7 @@ export interface RotateRequest
     'maxUnavailable' | 'allowLastWorker' | 'selector' | 'overrides' | keyof typeof REPLACE_FIELDS
   > {
   readonly image?: string
-  /** Names or types of the groups that get the image. Default: those with a selected node. */
+  /** The names or types of the node groups that get the image. The default is the groups that have a selected node. */
   readonly groups?: readonly string[]
 }
 
@@ -75,43 +78,43 @@ export interface ValidatedSettings {
 }
 
 export interface Refusal {
-  /** Stable code, one of `NodeReason`. */
+  /** A stable code for the refusal, which is one of `NodeReason`. */
   readonly reason: string
   readonly message: string
   readonly group?: string
-  /** The settings at fault. */
+  /** The settings that caused the refusal. */
   readonly fields?: readonly (keyof NodeSettings)[]
-  /** The provider did not answer; the same request may succeed later. */
+  /** Whether the refusal is only because the provider did not answer, so that the same request may succeed later. */
   readonly temporary?: boolean
 }
 
 export interface NodeRow {
-  /** Name of the Node; of the machine, for one without a Node. */
+  /** The name of the Node, or of the machine if it has no Node. */
   readonly name: string
   readonly group: string
   readonly type: NodeType
   readonly zone?: string
-  /** Absent if the provider does not list the machine or did not answer. */
+  /** The machine's state. It is absent if the provider does not list the machine or did not answer. */
   readonly machine?: MachineState
   readonly machineId?: string
-  /** Absent if it has no Node or the cluster did not answer. */
+  /** Whether the Node is Ready. It is absent if the machine has no Node or the cluster did not answer. */
   readonly ready?: boolean
   readonly cordon?: Cordon
-  /** It carries the mark of a run. */
+  /** Whether the Node has the boot ID annotation that an operation sets before it cordons a node. */
   readonly marked?: boolean
-  /** How it differs from the settings of its group. */
+  /** The ways in which the node differs from the settings of its group. */
   readonly outOfDate: readonly string[]
-  /** It has the settings of its group, but not the version of an unfinished upgrade. */
+  /** Whether the node has the settings of its group, but not yet the version of an unfinished upgrade. */
   readonly lacksOnlyVersion?: boolean
-  /** How it requests a restart; absent if it does not. */
+  /** How the node signals that it needs a restart. It is absent if the node does not. */
   readonly restartRequired?: string
 }
 
 export interface PlannedFinding {
   readonly kind: FindingKind
-  /** A drain would fail on it. */
+  /** Whether the finding would make the drain fail. */
   readonly blocks: boolean
-  /** `namespace/name`. */
+  /** The `namespace/name` of the pods that the finding concerns. */
   readonly pods: readonly string[]
   readonly budgets: readonly string[]
   readonly message: string
@@ -119,20 +122,20 @@ export interface PlannedFinding {
 
 export interface PlannedNode {
   readonly name: string
-  /** Why it is rolled. */
+  /** The reasons why the operation changes this node. */
   readonly reasons: readonly string[]
-  /** What an earlier run left behind: stopped, or marked. */
+  /** Whether an earlier operation left this node stopped or unfinished, so that this one takes it first. */
   readonly leftover?: boolean
-  /** The problems that its drain would run into. */
+  /** The problems that the node's drain would run into. */
   readonly findings: readonly PlannedFinding[]
-  /** Where its evicted pods would go. */
+  /** Where the node's evicted pods would be scheduled. */
   readonly pods?: (Judgement & { readonly pod: string })[]
 }
 
 export interface PlannedBatch {
   readonly group: string
   readonly nodes: readonly PlannedNode[]
-  /** One sentence for each thing that the run would wait for before this batch. */
+  /** What the operation would wait for before this batch, as one sentence each. */
   readonly waitsFor: readonly string[]
   readonly estimateMs: number
 }
@@ -146,7 +149,7 @@ export interface PlannedGroup {
   readonly skipped?: string
 }
 
-/** A node that differs, or is stopped, and is not rolled. */
+/** A node that is out of date or stopped, but that the operation skips. */
 interface LeftOutNode {
   readonly node: string
   readonly group: string
@@ -157,43 +160,43 @@ interface LeftOutNode {
 export interface RolloutPlan {
   readonly cluster: string
   readonly state: ClusterState
-  /** Why a rollout would not start now; the batches are those it would have otherwise, as far as they are known. */
+  /** Why the rollout would not start now. `batches` then shows what it would otherwise do, as far as that is known. */
   readonly refused?: { readonly reason: string; readonly message: string }
   readonly groups: readonly PlannedGroup[]
-  /** In the order in which they would go. */
+  /** The batches in the order in which they would run. */
   readonly batches: readonly PlannedBatch[]
   readonly gaps?: readonly ForeseenGap[]
-  /** Only a retirement has them. */
+  /** Where each workload's pods would move. It is set only for `kobe node retire`. */
   readonly moves?: readonly PlannedMove[]
   readonly leftOut: readonly LeftOutNode[]
   /** The duration after which a drain deletes pods despite their budgets. Absent if no drain is forced. */
   readonly forcesDrainAfter?: string
-  /** Nodes in all batches. */
+  /** The number of nodes in all batches. */
   readonly totalNodes: number
   readonly estimateMs: number
   /** A readable description of what the estimate is based on. */
   readonly estimateBasis: string
-  /** Set if the estimates are only timeouts. */
+  /** Whether the duration is unknown, so that the estimates are only the timeouts. */
   readonly estimateUnknown?: boolean
   readonly notes: readonly Note[]
 }
 
 /** Where the scheduler is expected to put the moved pods of a workload. */
 export interface PlannedMove {
-  /** `Kind namespace/name`. */
+  /** The workload's `Kind namespace/name`. */
   readonly workload: string
   readonly pods: number
   readonly to: readonly string[]
-  /** How many of the pods have no known place. */
+  /** The number of pods for which no node could be predicted. */
   readonly unplaced: number
 }
 
 export interface ForeseenGap {
-  /** `Kind namespace/name`. */
+  /** The `Kind namespace/name` of the workload that is expected to have an outage. */
   readonly workload: string
-  /** What it will be without. */
+  /** What the workload will be without during the outage: all of its Ready pods, or its majority. */
   readonly loses: 'EveryPod' | 'Majority'
   readonly cause: string
-  /** The change that would avoid it. */
+  /** The change that would avoid the outage. */
   readonly fix: string
 }

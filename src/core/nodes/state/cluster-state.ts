@@ -1,6 +1,7 @@
 /**
- * How operations move a ManagedCluster from state to state. Every move is one compare-and-set: an operation enters a state of
- * its own before it changes anything, and later moves the cluster only out of the state that it set itself.
+ * Defines how operations move a ManagedCluster from state to state. Every move is one compare-and-set. An operation
+ * enters a state of its own before it changes anything, and later moves the cluster only out of the state that it set
+ * itself.
  *
  *   Created  --Start-->   Starting             Error    --Start-->   stays Error
  *   Stopped  --Start-->   Starting             Created  --Stop-->    stays Created
@@ -11,11 +12,12 @@
  *   Alert    --Rollout--> Updating             Alert    --Upgrade--> Upgrading (to resume the same upgrade only)
  *   Running, Alert, Stopped, Error --Destroy--> Destroying
  *
- * Anything else is refused. The scanner: Alert -> Recovering -> Running, Running -> Alert, and the first look at Created.
+ * Any other operation is refused. Outside of operations, the periodic health scan moves a cluster from Running to
+ * Alert, and from Alert through Recovering to Running. It also makes the first check of a Created cluster.
  */
 import { ClusterState, type OperationOutcome, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 
-/** Runs without a change of state, and leaves the state alone at the end. */
+/** Marks a state in which the operation may run, but which it leaves unchanged both at its start and at its end. */
 const UNCHANGED = 'unchanged'
 
 type Entry = ClusterState | typeof UNCHANGED
@@ -40,7 +42,7 @@ const ENTRIES: Readonly<Record<OperationType, Partial<Readonly<Record<ClusterSta
   },
 }
 
-/** States that only an operation sets. */
+/** The states that only an operation sets. */
 export const OPERATION_STATES: ReadonlySet<ClusterState> = new Set([
   ClusterState.Updating,
   ClusterState.Upgrading,
@@ -51,10 +53,10 @@ export const OPERATION_STATES: ReadonlySet<ClusterState> = new Set([
 ])
 
 type EntryVerdict =
-  | { readonly allowed: true /** Absent: the state stays as it is. */; readonly entered?: ClusterState }
+  | { readonly allowed: true /* If `entered` is absent, the state is kept. */; readonly entered?: ClusterState }
   | { readonly allowed: false; readonly message: string }
 
-/** Whether an operation may take a cluster that is in this state, and the state it gets. */
+/** Returns whether an operation of this type may start on a cluster in this state, and which state the cluster then enters. */
 export function entryOf(type: OperationType, state: ClusterState): EntryVerdict {
   const entry = ENTRIES[type][state]
   if (entry === undefined) {
@@ -70,14 +72,17 @@ export interface End {
   /** The state that the operation set, if any. */
   readonly entered: ClusterState | undefined
   readonly present: ClusterState
-  /** State the cluster had before. */
+  /** The state that the cluster had before the operation. */
   readonly from: ClusterState
   readonly healthy: boolean
-  /** No work has started, so the cluster returns to its previous state. */
+  /** Whether the operation ends before it has started any work, so that the cluster returns to its previous state. */
   readonly giveBack: boolean
 }
 
-/** The state at the end. A cluster that is no longer in the state that the operation set is left alone. */
+/**
+ * Returns the cluster's state when the operation ends. If the cluster has left the state that the operation set, its
+ * state is not changed.
+ */
 export function endState(end: End): ClusterState {
   if (end.entered === undefined || end.present !== end.entered || end.type === 'Destroy') return end.present
   if (end.giveBack) return end.from

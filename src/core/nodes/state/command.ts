@@ -1,22 +1,34 @@
-/** How the planner sees `kobe node maintain`, in which a user's command takes the place of a node's restart. */
+/** Gives the planner its view of `kobe node maintain`, in which a user's command takes the place of a node's restart. */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
 import { named, type Problem } from './problem.ts'
 
-/** The CRD does not admit this type, and no operator has such a provider. It exists only in the process of that command. */
+/**
+ * The provider type of `kobe node maintain`. It exists only inside that CLI process: the CRD does not allow it, and no
+ * operator has such a provider.
+ */
 export const COMMAND_PROVIDER: string = 'command'
 
-/** The ManagedCluster of every run. Owner marks name it, so operators show it in their refusals. */
+/**
+ * The ManagedCluster that every run of `kobe node maintain` uses. The run writes this name in its owner annotations on
+ * Nodes, so operators show it when they refuse to start.
+ */
 export const MAINTAINED_CLUSTER = { namespace: 'default', name: 'kobe-node-maintain' } as const
 export const MAINTENANCE_OWNER = `${MAINTAINED_CLUSTER.namespace}/${MAINTAINED_CLUSTER.name}`
 
 export const runsCommands = ({ spec }: Pick<ManagedCluster, 'spec'>): boolean => spec.provider.type === COMMAND_PROVIDER
 
-/** `Plain` evicts as `kubectl drain` does, so only disruption budgets hold it. `Careful` keeps every rule of a rollout. */
+/**
+ * How `kobe node drill` drains a node. `Plain` evicts as `kubectl drain` does, so only PodDisruptionBudgets delay it.
+ * `Careful` follows every safety rule of a rollout.
+ */
 export type DrillPace = 'Plain' | 'Careful'
 
-/** Returns undefined unless the run is one of `kobe node drill`. Like the provider, the field exists only in that process. */
+/**
+ * Returns how `kobe node drill` drains nodes, or undefined for any other run. The field is not in the CRD, and exists
+ * only inside that CLI process.
+ */
 export const drillPaceOf = ({ spec }: Pick<ManagedCluster, 'spec'>): DrillPace | undefined =>
   (spec.provider as { readonly drill?: DrillPace }).drill
 
@@ -24,7 +36,7 @@ export const drainsPlainly = (cluster: Pick<ManagedCluster, 'spec'>): boolean =>
 
 export const isMaintenanceOwner = ({ cluster }: { readonly cluster: string }): boolean => cluster === MAINTENANCE_OWNER
 
-/** The time between `since` and `now` that commands have taken. Where they overlap, it counts once. */
+/** Returns how much of the time between `since` and `now` the user's commands were running. Time in which several overlap counts once. */
 export function commandTimeMs({ members }: ClusterFacts, since: number, now: number): number {
   const spans = members.flatMap(({ machine }) => machine?.command?.span ?? []).sort((a, b) => a.from - b.from)
   let total = 0
@@ -37,17 +49,20 @@ export function commandTimeMs({ members }: ClusterFacts, since: number, now: num
   return total
 }
 
-/** The finished nodes that have to stay up. With `--reboots`, there are none. */
+/** Returns the nodes whose command has finished and that must not reboot again. With `--reboots`, there are none. */
 const finishedNodes = ({ members }: ClusterFacts): ClusterNode[] =>
   members.filter(({ machine, node }) => machine?.command?.finalBootId !== undefined && node !== undefined)
 
-/** A command that reboots its node after the uncordon would do so on every other node too. */
+/** Returns a problem if a node has rebooted after it was uncordoned. A command that causes that would do so on every other node too. */
 function lateReboot(facts: ClusterFacts): Problem | undefined {
   const rebooted = finishedNodes(facts).filter(({ machine, node }) => node?.bootId !== machine?.command?.finalBootId)
   return rebooted.length === 0 ? undefined : lateRebootOf(rebooted.map(({ name }) => name))
 }
 
-/** Without a new boot ID, a late reboot cannot be told from a loss of power or of the network. */
+/**
+ * Returns a problem if a node stopped being Ready after it was uncordoned. Without a new boot ID, a late reboot cannot
+ * be told from a loss of power or of the network.
+ */
 function unreachableNode(facts: ClusterFacts): Problem | undefined {
   const down = finishedNodes(facts).filter(({ node }) => !node?.ready)
   if (down.length === 0) return undefined

@@ -1,6 +1,7 @@
 /**
- * Freeze objects: ConfigMaps labelled `kobe.kunobi.ninja/trigger: freeze`. They are stored beside the ManagedCluster, so a
- * remote cluster can be frozen while its own API is down.
+ * Reads and renders freezes, which stop operations from taking further nodes down. A freeze is a ConfigMap labelled
+ * `kobe.kunobi.ninja/trigger: freeze`. It is stored beside the ManagedCluster, so a remote cluster can be frozen while
+ * its own API is down.
  */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { type Draft, ownerReference } from '../../../api/resource.ts'
@@ -20,7 +21,10 @@ export const triggerCluster = ({ data }: ConfigMap): string | undefined => data?
 export const isTriggerFor = ({ metadata }: ManagedCluster, trigger: ConfigMap): boolean =>
   trigger.metadata.namespace === metadata.namespace && triggerCluster(trigger) === metadata.name
 
-/** Other keys are not validated: a typo must not disarm an emergency stop. */
+/**
+ * Returns the ConfigMaps that freeze this cluster. Only their label and `clusterName` are checked, so that a typo in
+ * another key cannot disable an emergency stop.
+ */
 export const freezeObjects = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>
   triggers
     .filter((trigger) => triggerKind(trigger) === 'freeze' && isTriggerFor(cluster, trigger))
@@ -47,13 +51,16 @@ export const freezesFor = (cluster: ManagedCluster, triggers: readonly ConfigMap
 
 const isRequestedBy = ({ data }: ConfigMap, identity: string): boolean => data?.['requestedBy'] === identity
 
-/** What an unfreeze lifts unless it is asked for all: the caller's own freezes, and the one that Kobe set after a failure. */
+/** Returns the freezes that an unfreeze request lifts by default: the caller's own, and the one that Kobe set after a failure. */
 export const ownFreezes = (cluster: ManagedCluster, triggers: readonly ConfigMap[], identity: string): ConfigMap[] =>
   freezeObjects(cluster, triggers).filter(
     (object) => isRequestedBy(object, identity) || object.metadata.name === freezeName(cluster, 'autofreeze'),
   )
 
-/** Each requester has an object of their own, so that one who is done does not lift the freeze of another. */
+/**
+ * Returns the name of the ConfigMap for this requester's freeze. Each requester gets a separate one, so that one who is
+ * done does not lift another's freeze.
+ */
 export const requestedFreezeName = (
   cluster: ManagedCluster,
   triggers: readonly ConfigMap[],
@@ -70,7 +77,10 @@ export interface FreezeRequest extends Freeze {
   readonly requestedBy?: string | undefined
 }
 
-/** Requested and implicit freezes have separate objects, so that neither overwrites the other's reason. */
+/**
+ * Returns the name of a freeze ConfigMap. Freezes by users and by Kobe have different names, so that neither overwrites
+ * the other's reason.
+ */
 export function freezeName({ metadata: { name, uid } }: ManagedCluster, origin: 'freeze' | 'autofreeze'): string {
   return `kobe-${origin}-${name.length > 200 ? uid : name}`
 }
@@ -90,11 +100,11 @@ export function renderFreeze(
   }
 }
 
-/** The reasons of `policy.freeze` and of the freeze objects; undefined if the cluster is not frozen. */
+/** Returns the joined reasons of `policy.freeze` and of the freeze ConfigMaps, or undefined if the cluster is not frozen. */
 export const freezeReason = ({ spec }: ManagedCluster, freezes: readonly Freeze[]): string | undefined =>
   [spec.policy.freeze, ...freezes].flatMap((freeze) => freeze?.reason ?? []).join('; ') || undefined
 
-/** `Rotate` while a rollout holds the cluster and nothing freezes it. */
+/** Returns `Rotate` while a rollout is running on the cluster and nothing freezes it, and `Freeze` otherwise. */
 export function rotationState(
   cluster: ManagedCluster,
   { operation, freezes = [] }: Pick<ManagedClusterStatus, 'operation' | 'freezes'>,

@@ -1,4 +1,4 @@
-/** Which hooks an operation runs, and how their Jobs are found. */
+/** Decides which hooks an operation runs, and defines the labels by which their Jobs are found. */
 import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { ManagedClusterSpec, OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Hook } from '../../../api/v1alpha1/node-jobs.ts'
@@ -13,10 +13,10 @@ import { withLeadingV } from './version.ts'
 
 export const HOOK_COMPONENT = 'node-hook'
 export const OPERATION_LABEL = `${GROUP}/operation-uid`
-/** The number of batches that were over when the Job was made. Only those of the last two are read. */
+/** The label with the number of batches that were complete when the Job was created. Kobe lists only the Jobs of the last two batches. */
 export const BATCHES_LABEL = `${GROUP}/batches`
 
-/** Set on a Job that changes nothing. */
+/** The annotation on a Job that only checks something and changes nothing on its node. */
 export const READ_ONLY_ANNOTATION = `${GROUP}/read-only`
 
 interface Run {
@@ -39,7 +39,10 @@ export function hooksOf(run: Run): Hook[] {
 export const afterNodeHooks = ({ observed }: Run, names: readonly string[]): Hook[] =>
   observed.cluster.spec.hooks?.filter(({ name, when }) => when === 'AfterNode' && names.includes(name)) ?? []
 
-/** The failed hooks that still exist and that nobody has accepted. The override does not cover the operation's own. */
+/**
+ * Returns the AfterNode hooks that have failed, are still configured, and whose failure nobody has accepted.
+ * `acceptDamage` covers only the failures of earlier operations.
+ */
 export function owedHooks(run: Run): OwedHooks[] {
   const { cluster, operation } = run.observed
   const isAccepted = (owed: OwedHooks): boolean =>
@@ -50,7 +53,7 @@ export function owedHooks(run: Run): OwedHooks[] {
   )
 }
 
-/** Those that the operation has to run. One that drains no node is exempt. */
+/** Returns the failed hooks that the operation has to run again. An operation that drains no node runs none. */
 export const hooksToRetry = (run: Run): OwedHooks[] => (kindOf(run) === undefined ? [] : owedHooks(run))
 
 export function isForGroup({ nodeGroups }: ManagedClusterSpec, { groups }: Hook, group: string): boolean {
@@ -63,14 +66,17 @@ export function targetVersion({ observed }: Run): string | undefined {
   return version && withLeadingV(version)
 }
 
-/** The Job with which the provider will upgrade each node, if it has one. */
+/** Returns the settings of the Job with which the provider will upgrade each node, or an empty list if there is none. */
 export function upgradeJobOf(run: Run): JobSettings[] {
   const { reboot } = run.observed.cluster.spec.provider
   if (run.lock.type !== 'Upgrade' || reboot?.upgrade === undefined) return []
   return [upgradeSettings(reboot, reboot.upgrade, targetVersion(run) ?? '')]
 }
 
-/** The Job that looks for locks before a node restarts itself, if the operation has one. */
+/**
+ * Returns the settings of the Job that checks a node for locks, such as a running installation, before it reboots. The
+ * list is empty if the operation needs no such Job.
+ */
 export function lockCheckOf(run: Run): JobSettings[] {
   const { cluster, operation } = run.observed
   const { type, reboot = DEFAULT_REBOOT_SETTINGS } = cluster.spec.provider
@@ -79,7 +85,7 @@ export function lockCheckOf(run: Run): JobSettings[] {
   return [omitUndefined<JobSettings>({ image, imagePullSecret, namespace, timeout })]
 }
 
-/** Where the operation runs hooks, checks or pulls. Empty if it has none. */
+/** Returns the namespaces in which the operation runs Jobs for hooks, lock checks or image pulls. */
 export const hookNamespaces = (run: Run): string[] => [
   ...new Set(
     [

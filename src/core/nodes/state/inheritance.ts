@@ -1,6 +1,6 @@
 /**
- * The labels and taints that a replacement takes over from its predecessor: those that people put on a node to steer pods. What
- * describes the old machine, or belongs to a controller that labels the new one by itself, stays behind.
+ * Decides which labels and taints a replacement node takes over from the old one: those that people set to steer pods.
+ * Those that describe the old machine, or that a controller sets on the new one by itself, are not copied.
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'
@@ -13,44 +13,47 @@ import { type NodeAction, nodeFence } from './action.ts'
 
 type Inheritance = Pick<Replacement, 'labels' | 'taints'>
 
-/** Kubernetes sets these domains aside for administrators. */
+/** Matches the domains that Kubernetes reserves for administrators. Their keys are copied although they are under `kubernetes.io`. */
 const ADMINISTERED = /(^|\.)node-(role|restriction)\.kubernetes\.io\//
-/** Domains, with their subdomains, whose keys a kubelet, a cloud or a controller sets. */
+/** Matches the domains, with their subdomains, whose keys a kubelet, a cloud or a controller sets. */
 const MANAGED =
   /(^|\.)(kubernetes\.io|(x-)?k8s\.io|k3s\.io|cattle\.io|amazonaws\.com|k8s\.aws|azure\.com|google\.com|gke\.io|karpenter\.sh|cilium\.io|weave\.works)\//
-/** Labels that storage and device drivers derive from the machine. */
+/** Matches the labels that storage and device drivers derive from the machine. */
 const DISCOVERED = /(^|\.)((topology|csi)\.[^/]*|nvidia\.com)\//
-/** Taints that tell the state of a node rather than its purpose. */
+/** Matches the taints that report a node's current state rather than its purpose. */
 const TRANSIENT = /^node\.(cloudprovider\.)?kubernetes\.io\/|OfClusterAutoscaler$|ByClusterAutoscaler$/
 
 const isOurs = (key: string): boolean => key.startsWith(`${GROUP}/`)
 const isPortable = (key: string): boolean => !isOurs(key) && (ADMINISTERED.test(key) || !MANAGED.test(key))
 
 function inheritsLabel({ name, type, machine }: ClusterNode, key: string, value: string): boolean {
-  // Storage drivers tie volumes to a node this way.
+  // A label whose value identifies the old node is not copied. Storage drivers use such labels to tie volumes to a node.
   if (value === name || value === machine?.name || value === machine?.id) return false
-  // A control node gets its roles when it has joined the control plane.
+  // Role labels are not copied to control nodes, which get them when they have joined the control plane.
   if (type !== 'worker' && key.startsWith('node-role.')) return false
   return isPortable(key) && !DISCOVERED.test(key)
 }
 
-/** The taints that a successor may have too. */
+/** Returns the node's taints that its replacement may have too, which excludes Kobe's own and those that report a state. */
 export const lastingTaints = (node: NodeFacts | undefined): Taint[] =>
   (node?.taints ?? [])
     .filter(({ key }) => !TRANSIENT.test(key) && !isOurs(key))
     .map(({ key, value, effect }) => omitUndefined<Taint>({ key, value, effect }))
 
-/** What the ledger records of a predecessor. */
+/** Returns the labels and taints of an old node that are stored in the cluster's status for its replacement. */
 export function inheritanceOf(member: ClusterNode): Inheritance {
   if (member.node === undefined) return {}
   const labels = Object.entries(member.node.labels ?? {}).filter(([key, value]) => inheritsLabel(member, key, value))
   return { ...(labels.length > 0 && { labels: Object.fromEntries(labels) }), taints: lastingTaints(member.node) }
 }
 
-/** Values may depend on the image, so they are not compared. */
+/** Returns true if two taints have the same key and effect. Their values may depend on the node's image, so they are not compared. */
 export const sameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
-/** Undefined if the node lacks nothing. What it registered with is never overwritten. */
+/**
+ * Returns the action that adds the inherited labels and taints that a new node lacks, or undefined if it lacks none.
+ * Those that the node registered with are never overwritten.
+ */
 export function carryOver(node: NodeFacts, { labels = {}, taints = [] }: Inheritance = {}): NodeAction | undefined {
   const own = node.taints ?? []
   const newLabels = Object.entries(labels).filter(([key]) => node.labels?.[key] === undefined)
@@ -64,7 +67,10 @@ export function carryOver(node: NodeFacts, { labels = {}, taints = [] }: Inherit
   }
 }
 
-/** For the plan: what becomes of the labels and taints of these nodes. Kobe cannot tell which machine of a scaling group succeeds which. */
+/**
+ * Describes, for a plan, what becomes of these nodes' labels and taints. In a scaling group they are lost, because Kobe
+ * cannot tell which new machine replaces which old one.
+ */
 export function describeInheritance(members: readonly ClusterNode[], inScalingGroups: boolean): string | undefined {
   const items = members
     .map(inheritanceOf)

@@ -1,9 +1,9 @@
 /**
- * The ledger is `status.replacements` and `status.surges`: the machines that a rotation asked for. A batch may end at any point,
- * and the ledger tells what that left behind:
+ * Reads the ledger, which is `status.replacements` and `status.surges`: the machines that a rotation has asked for. A
+ * batch may end at any point, and the ledger shows what it has left behind:
  *
- *   spare     a new machine whose predecessor is still there
- *   missing   the predecessor is gone and the new machine does not exist
+ *   spare     the new machine exists, and the old one is still there
+ *   missing   the old machine is gone, and the new one does not exist
  *   failed    the new machine exists but never went into service
  */
 
@@ -28,7 +28,7 @@ export const scalingGroupOf = (
   group: string,
 ): ScalingGroupFacts | undefined => scalingGroups?.find(({ name }) => name === group)
 
-/** Where the node group names no image, the one that its scaling group launches is the target. */
+/** Returns the wanted settings with the image that the scaling group launches, if the node group names no image itself. */
 export function withGroupImage(facts: Pick<ClusterFacts, 'scalingGroups'>, group: string, wanted: Settings): Settings {
   const image = scalingGroupOf(facts, group)?.settings.image
   return image === undefined ? wanted : { image, ...wanted }
@@ -58,24 +58,31 @@ export const isSpare = (view: ClusterView, replacement: Replacement): boolean =>
 export const isMissing = (view: ClusterView, replacement: Replacement): boolean =>
   !isAlive(predecessorOf(view, replacement)) && !isAlive(successorOf(view, replacement))
 
-/** The size of a scaling group without our surge. Growth beyond the peak is somebody else's, and is kept. */
+/**
+ * Returns the size of a scaling group without the machines that Kobe added for a surge. Growth beyond the surge's peak
+ * is somebody else's, and is included.
+ */
 export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): number {
   const surge = surgeOf(view, name)
   return surge === undefined ? size : size - Math.max(0, Math.min(size, surge.peak) - surge.size)
 }
 
-/** Whether the group has an extra machine that Kobe leaves, because it may be an autoscaler's. */
+/** Returns true if the group has an extra machine that Kobe leaves running, because an autoscaler may have added it. */
 export const isUnclear = ({ grownByOthers, peak, size }: Surge): boolean => grownByOthers === true && peak > size
 
-/** A scaling group does not say who asked for which machine. After growth beyond Kobe's surge, any new one may be an autoscaler's. */
+/**
+ * Returns true if the scaling group has grown beyond Kobe's surge. Any new machine may then be an autoscaler's, because
+ * a scaling group does not say who asked for which.
+ */
 export function isGrownByOthers(view: ClusterView, { name, size }: ScalingGroupFacts): boolean {
   const surge = surgeOf(view, name)
   return surge !== undefined && (surge.grownByOthers === true || size > surge.peak)
 }
 
 /**
- * Returns the view without the part of a group's surge that Kobe has taken back with these machines. If somebody else terminated one
- * first, the group has not shrunk, which looks like an autoscaler's growth. Only the provider's answer tells the two apart.
+ * Returns the view with the group's surge reduced by those of these machines whose termination the provider has
+ * accepted. If somebody else terminated one first, the group has not shrunk, which looks like an autoscaler's growth.
+ * Only the provider's answer tells the two apart.
  */
 export function afterTerminations(view: NodesObserved, group: string, machineIds: readonly string[]): ClusterView {
   const { cluster, acceptedTerminations } = view
@@ -89,7 +96,7 @@ export function afterTerminations(view: NodesObserved, group: string, machineIds
   return surges === undefined ? view : { ...view, cluster: { ...cluster, status: { ...cluster.status, surges } } }
 }
 
-/** How many machines may be added to the group. */
+/** Returns how many machines the operation may add to the group before it drains old ones. */
 export function surgeRoom(observed: NodesObserved, group: string): number {
   if (!allowsSurge(observed.operation.spec)) return 0
   const scaling = scalingGroupOf(observed, group)
@@ -97,12 +104,15 @@ export function surgeRoom(observed: NodesObserved, group: string): number {
   return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
 }
 
-/** What keeps a machine from doing its job; undefined if it is in service. */
+/** Returns why a machine is not in service, or undefined if it is. */
 export function notInService(view: ClusterView, member: ClusterNode): string | undefined {
   return notWorking(view, member) ?? (member.node && takesNoPods(view, member, member.node))
 }
 
-/** A new node is Ready long before it takes pods, and with a broken network plugin it never does. */
+/**
+ * Returns why a replacement node accepts no pods yet, if so: it has an unexpected taint, or lacks a Ready DaemonSet
+ * pod. A new node is Ready long before it can run pods, and with a broken network plugin it never can.
+ */
 function takesNoPods(view: ClusterView, member: ClusterNode, node: NodeFacts): string | undefined {
   if (!isInLedger(view, member)) return undefined
   const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints
@@ -116,7 +126,10 @@ function takesNoPods(view: ClusterView, member: ClusterNode, node: NodeFacts): s
   return missing?.length ? `it has no Ready pod of DaemonSet ${someOf(missing)}` : undefined
 }
 
-/** A cordon is somebody's decision, not a defect for which the machine should be replaced. */
+/**
+ * The taint of a cordoned node. It is ignored here, because a cordon is somebody's decision, not a defect for which the
+ * machine should be replaced.
+ */
 const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
 
 function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: ClusterNode): string | undefined {
@@ -139,7 +152,7 @@ export const replacementRecordOf = (
 export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: ClusterNode): boolean =>
   replacementRecordOf(view, member) !== undefined || isLaunchedSince(member, surgeOf(view, member.group)?.startedAt)
 
-/** An earlier batch created it, and it is not in service. */
+/** Returns true if an earlier batch created this machine, and it is not in service. */
 export function isFailedReplacement(view: ClusterView, member: ClusterNode): boolean {
   if (!isAlive(member) || !isInLedger(view, member) || notInService(view, member) === undefined) return false
   const batch = lockOf(view.cluster)?.batch
@@ -153,7 +166,7 @@ export interface Ledger {
   readonly surges: Surge[] | undefined
 }
 
-/** Returns the ledger without its completed entries. Do not store the result while a batch is running. */
+/** Returns `status.replacements` and `status.surges` without their completed entries. Do not store the result while a batch is running. */
 export function settledLedger(view: ClusterView): Ledger {
   const { replacements, surges } = view.cluster.status ?? {}
   if (!view.machinesKnown || !view.nodesKnown) return { replacements, surges }
@@ -179,7 +192,7 @@ function isOpen(view: ClusterView, replacement: Replacement): boolean {
   return predecessorOf(view, replacement) !== undefined || notInService(view, successor) !== undefined
 }
 
-/** For the final message of a rotation. */
+/** Describes the extra, missing and failed machines that a rotation leaves behind, for its final message. */
 export function describeLedger(view: ClusterView): string[] {
   const { replacements = [], surges = [] } = settledLedger(view)
   const describe = (replacement: Replacement): string => {

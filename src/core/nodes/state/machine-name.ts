@@ -1,6 +1,6 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 
-/** Leaves room for a suffix of 16 characters in a host name of 63. */
+/** The maximum length of a machine name's prefix. It leaves room for a dash and a 16-character suffix in a host name of 63 characters. */
 const MAX_PREFIX = 46
 
 export function newMachineName({ metadata }: ManagedCluster, group: string, suffix: string): string {

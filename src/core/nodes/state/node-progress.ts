@@ -4,13 +4,19 @@ import { isRestart } from './restart.ts'
 import { differs, type RunFacts } from './run-facts.ts'
 import { isSuspect } from './suspect.ts'
 
-/** Only a new boot ID proves a restart; Ready may be left over from before the stop. A user's command has its own proof. */
+/**
+ * Returns true if the node has a new boot ID. Its Ready condition proves nothing, because it may be left over from
+ * before the stop. For a user's command, the command's stage decides instead.
+ */
 export function hasRestarted(entry: BatchNode, { type, node, machine }: ClusterNode): boolean {
   if (machine?.command !== undefined) return machine.command.stage === 'Back' || machine.command.stage === 'Done'
   return type !== 'etcd' && node !== undefined && node.bootId !== entry.bootId
 }
 
-/** Changed settings prove that the machine was stopped. A plain restart changes none, so the batch records its stop. */
+/**
+ * Returns true if the node is still running as it was before its batch. Changed settings show that the machine was
+ * stopped. A plain restart changes none, so the batch's record of the stop is checked too.
+ */
 export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean =>
   member.machine?.state === 'Running' &&
   !hasRestarted(entry, member) &&

@@ -1,4 +1,4 @@
-/** What a NodeOperation says about itself. */
+/** Reads a NodeOperation's own metadata and status: whether it has ended, is automatic, or was refused. */
 import type { RemedySubject } from '../../../api/remedy.ts'
 import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
@@ -21,16 +21,19 @@ export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.la
 export const reasonOf = ({ status }: NodeOperation): string | undefined =>
   findCondition(status?.conditions, ConditionType.Ready)?.reason
 
-/** Returns true if an operation that ends for this reason has held its cluster only to store settings, and has touched no node. */
+/** Returns true if an operation that ends for this reason has locked its cluster only to store settings, and has touched no node. */
 export const endsBeforeWork = (reason: string | undefined): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
 
-/** Returns true if the request was turned down before it changed anything. Its phase is Failed, or Cancelled over its settings. */
+/**
+ * Returns true if the request was turned down before it changed anything. Its phase is then Failed, or Cancelled if it
+ * ended before its settings were stored.
+ */
 export function isRefused(operation: NodeOperation): boolean {
   const { phase, startedAt } = operation.status ?? {}
   const reason = reasonOf(operation)
   if (hasEnded(operation) && endsBeforeWork(reason)) return true
-  // With the reason Released, the operation did run, and only its status was lost.
+  // An operation with the reason Released is not refused: it did run, and only its status was lost.
   return phase === OperationPhase.Failed && startedAt === undefined && reason !== NodeReason.Released
 }
 

@@ -1,4 +1,4 @@
-/** Whether a machine differs from what its group wants. */
+/** Compares a machine with the settings that its group wants. */
 
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -8,16 +8,17 @@ import { named } from './problem.ts'
 import { isBehind, kubeletIsAt } from './version.ts'
 
 /**
- * Returns the changes that a restart would make to the machine, as text. A disk that is larger than desired is accepted, as is any setting
- * that the group omits or the provider does not report. Images are not compared, because a restart never changes them. Groups that dedicate
- * hosts are not among `affinityGroups`.
+ * Returns the changes that a restart would make to the machine, as text. A disk that is larger than desired is
+ * accepted, as is any setting that the group omits or the provider does not report. Images are not compared, because a
+ * restart never changes them. Nor are CloudStack's affinity groups for dedicated hosts, which are not listed in
+ * `affinityGroups`.
  */
 export function outOfDate(machine: MachineFacts | undefined, wanted: Settings): string[] {
   if (machine === undefined) return []
   return DIFFERENCES.flatMap((difference) => difference(machine.settings, wanted) ?? [])
 }
 
-/** Like `outOfDate`, with the image. */
+/** Returns the differences between a machine's settings and the wanted ones, as text. Unlike `outOfDate`, it compares the image too. */
 export function settingsDrift(has: Settings | undefined, wanted: Settings): string[] {
   if (has === undefined) return []
   const otherImage = wanted.image !== undefined && has.image !== undefined && has.image !== wanted.image
@@ -28,13 +29,16 @@ export function settingsDrift(has: Settings | undefined, wanted: Settings): stri
 /** The settings that a restart can change. */
 export const RESTART_SETTINGS = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 
-/** Wanted settings that the provider does not report of a running machine. It is neither out of date nor known to be up to date. */
+/**
+ * Returns the wanted settings that the provider does not report for a running machine. Such a machine is neither out of
+ * date nor known to be up to date.
+ */
 const unreportedSettings = ({ machine }: ClusterNode, wanted: Settings): string[] =>
   machine?.state === 'Running'
     ? RESTART_SETTINGS.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
     : []
 
-/** Undefined if the provider reports every setting that the groups name. */
+/** Returns a warning that names the settings which the provider does not report, or undefined if it reports all that the groups set. */
 export function describeUnreported(
   members: readonly ClusterNode[],
   groups: readonly { readonly name: string; readonly settings: Settings }[],
@@ -50,14 +54,14 @@ export function describeUnreported(
 export interface ReplacementTarget {
   readonly settings: Settings
   readonly version?: string | undefined
-  /** Epoch milliseconds. */
+  /** The time, in epoch milliseconds, before which a machine must have been created to be replaced for its age. */
   readonly createdBefore?: number | undefined
 }
 
 const createdAtOf = ({ machine, node }: ClusterNode): number | undefined =>
   machine?.createdAt ?? parseTimestamp(node?.createdAt)
 
-/** Tells the machines that a rotation caused from those that were there before. */
+/** Returns when the machine was launched, which distinguishes the machines that a rotation caused from those that were there before. */
 export const launchedAtOf = (member: ClusterNode): number | undefined =>
   member.machine?.launchedAt ?? createdAtOf(member)
 
@@ -66,14 +70,14 @@ const versionDrift = (member: ClusterNode, version: string): string =>
     ? `its upgrade to ${version} is unfinished`
     : `kubelet ${member.node?.kubeletVersion}, wanted ${version}`
 
-/** Why a rotation would replace the node; empty when it would not. */
+/** Returns the reasons why a rotation would replace the node, or an empty list if it would not. */
 export function replacementReasons(
   member: ClusterNode,
   { settings, version, createdBefore }: ReplacementTarget,
 ): string[] {
   if (member.machine === undefined) return []
   const reasons = settingsDrift(member.machine.settings, settings)
-  // Otherwise a rotation to a new image would succeed without replacing anything.
+  // A machine with an unknown image is replaced too. Otherwise a rotation to a new image would succeed without replacing anything.
   if (settings.image !== undefined && member.machine.state === 'Running' && member.machine.settings.image === undefined)
     reasons.push(`the provider reports no image, wanted ${settings.image}`)
   if (version !== undefined && isBehind(member, version)) reasons.push(versionDrift(member, version))
@@ -115,10 +119,13 @@ export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
   return outOfDate(machine, wanted).length === 0 ? {} : settings
 }
 
-/** The settings that can be restored if the machine does not start. A disk that has grown cannot shrink. */
+/**
+ * Returns the settings that can be restored if the machine does not start. The disk size is not among them, because a
+ * disk cannot shrink.
+ */
 export const restorable = ({ offering, affinityGroups }: Settings): Settings =>
   omitUndefined({ offering, affinityGroups })
 
-/** Whether it has all of these settings, disks aside. */
+/** Returns true if the machine has these settings, ignoring its disk size and image. */
 export const hasSettings = (machine: MachineFacts, settings: Settings): boolean =>
   outOfDate(machine, restorable(settings)).length === 0

@@ -1,4 +1,4 @@
-/** Steps that end an operation. They store the outcome before anything is released, so a restart cannot change it. */
+/** Builds the steps that end an operation. They store the outcome before anything is released, so an operator restart cannot change it. */
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setLock } from './held-cluster.ts'

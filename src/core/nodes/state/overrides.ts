@@ -1,4 +1,4 @@
-/** The safety rules that an operation sets aside. */
+/** Interprets an operation's overrides, which turn off individual safety rules. */
 
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -14,21 +14,27 @@ import { note } from './step.ts'
 
 export const overridesOf = ({ operation }: NodesObserved): Overrides => operation.spec.overrides ?? {}
 
-/** What an operation insists on, once its overrides are applied. `allowPendingPods` and a plain drain turn off all three. */
+/**
+ * Returns the safety requirements that remain after the operation's overrides. `allowPendingPods`, and the plain drain
+ * of `kobe node drill`, turn off all three.
+ */
 export function requirementsOf(observed: NodesObserved) {
   const { allowPendingPods, allowNoRoom, acceptDamage } = overridesOf(observed)
   const awaitsPods = !allowPendingPods && !drainsPlainly(observed.cluster)
   return {
-    /** Workloads and DaemonSets must be Ready again, and a pod whose successor would fail keeps its node up. */
+    /** Whether workloads and DaemonSets must be Ready again, and a pod whose replacement would fail keeps its node from being drained. */
     readyPods: awaitsPods,
-    /** Evicted pods must find a node. In a retirement, `allowNoRoom` only says that an autoscaler will add that node. */
+    /**
+     * Whether evicted pods must find a node. In a retirement, `allowNoRoom` does not turn this off, because there it
+     * only means that an autoscaler will add the node.
+     */
     room: awaitsPods && (isRetirement(observed.cluster) || !allowNoRoom),
-    /** What earlier operations have damaged must recover first. */
+    /** Whether workloads that earlier operations left with too few Ready pods must recover first. */
     repair: awaitsPods && !acceptDamage,
   }
 }
 
-/** A taint may also be given as kubectl or Kobe print it, with a value or an effect. */
+/** Returns the keys of the taints in `allowTaints`. Users may also give a taint as kubectl or Kobe prints it, with a value or an effect. */
 export const allowedTaintKeys = ({ allowTaints = [] }: Overrides): string[] =>
   allowTaints.map((taint) => taint.replace(/[=:].*/, ''))
 
@@ -36,7 +42,11 @@ interface Leftover {
   readonly since: string
 }
 
-/** Triggers, automatic operations and CloudStack's callers have no overrides. The time keeps the annotation from covering later failures. */
+/**
+ * Returns true if the cluster's accept-damage annotation covers a failure from this time. The annotation is for
+ * triggers, automatic operations and CloudStack's callers, which cannot set overrides. Its value is a timestamp, so
+ * that it does not cover later failures.
+ */
 export const isAcceptedByAnnotation = ({ metadata }: ManagedCluster, { since }: Leftover): boolean =>
   (parseTimestamp(since) ?? 0) <= (parseTimestamp(metadata.annotations?.[Annotation.acceptDamage]) ?? -1)
 
@@ -48,7 +58,7 @@ export function howToAccept(leftovers: readonly Leftover[]): string {
   return `go on with --accept-damage, or annotate the ManagedCluster with ${Annotation.acceptDamage}=${latest}`
 }
 
-/** One warning for each override, for the plan and for the Events of the operation. */
+/** Returns one warning for each override, for the plan and for the operation's Events. */
 export function overrideNotes(observed: NodesObserved): Note[] {
   const { acceptDamage, allowNoRoom, allowPendingPods, allowTaints, discardVolumes, ignoreLocks, skipHealthChecks } =
     overridesOf(observed)
@@ -65,7 +75,10 @@ export function overrideNotes(observed: NodesObserved): Note[] {
   ].flatMap((what) => (what ? note(NodeReason.Overridden, `override ${what}`, 'Warning') : []))
 }
 
-/** With a misspelt check, the operation would wait for the one that it was meant to skip. */
+/**
+ * Returns a problem if `skipHealthChecks` names a check that does not exist. With a misspelt name, the operation would
+ * wait for the check that it was meant to skip.
+ */
 export function overrideRefusal(observed: NodesObserved): Problem | undefined {
   const { healthChecks } = observed.cluster.spec
   const unknown = overridesOf(observed).skipHealthChecks?.find((name) => !healthChecks.some((one) => one.name === name))

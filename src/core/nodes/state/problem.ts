@@ -1,4 +1,4 @@
-/** Why a rule holds an operation back. */
+/** A reason why an operation cannot go on. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -9,14 +9,20 @@ export interface Problem {
   readonly message: string
 }
 
-/** A problem whose timeout runs from its own start, in epoch milliseconds, if that is later than the start of the hold. */
+/**
+ * A problem with its own start time, `since`, in epoch milliseconds. Its timeout counts from then, if that is later
+ * than the start of the operation's wait.
+ */
 export interface TimedProblem extends Problem {
   readonly since?: number
-  /** Set for a recovery check, whose wait has a clock of its own. It is infinite while the check has no result. */
+  /**
+   * The timeout of a health check with the role Recovery, which is timed separately from other problems. It is infinite
+   * unless the check is failing.
+   */
   readonly recoveryTimeoutMs?: number
 }
 
-/** What could not be read, and why; undefined if both nodes and machines are known. */
+/** Returns a problem that says what could not be read and why, or undefined if both the nodes and the machines are known. */
 export function missingData(facts: ClusterFacts): Problem | undefined {
   if (facts.providerMissing !== undefined) return { reason: NodeReason.Unsupported, message: facts.providerMissing }
   const failed = (what: string, why?: string): string => `the ${what} could not be read${why ? `: ${why}` : ''}`
@@ -30,7 +36,7 @@ export function missingData(facts: ClusterFacts): Problem | undefined {
 export const memoryProblem = ({ tooLarge }: ClusterFacts): Problem | undefined =>
   tooLarge === undefined ? undefined : { reason: NodeReason.TooLarge, message: tooLarge }
 
-/** Maximum number of names in a message. */
+/** The maximum number of names that a message lists. */
 const NAMED = 5
 
 export const named = (items: readonly (string | { readonly name: string })[]): string =>
@@ -39,7 +45,7 @@ export const named = (items: readonly (string | { readonly name: string })[]): s
     NAMED,
   )
 
-/** Several problems as one, with the reason of the first. */
+/** Combines several problems into one, which has the reason of the first. */
 export const allOf = (problems: readonly Problem[]): Problem => ({
   reason: problems[0]?.reason ?? NodeReason.NoData,
   message: [...new Set(problems.map(({ message }) => message))].join('; '),

@@ -1,6 +1,6 @@
 /**
- * Which nodes a rolling restart still has to restart. Progress is recorded on each Node, so the status stays small at any cluster
- * size, and a node whose request for a restart never clears is restarted only once.
+ * Decides which nodes a rolling restart still has to restart. Progress is recorded on each Node, so the status stays
+ * small at any cluster size, and a node whose request for a restart never clears is restarted only once.
  */
 
 import { parseTimestamp } from '../../../api/timestamp.ts'
@@ -9,7 +9,7 @@ import type { OperationLock } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'
 
-/** The conventional condition type for a pending restart. */
+/** The Node condition type that conventionally signals that a reboot is required. */
 const REBOOT_REQUIRED = 'RebootRequired'
 
 interface Run {
@@ -17,7 +17,7 @@ interface Run {
   readonly lock: OperationLock
 }
 
-/** Undefined unless the operation is a rolling restart. */
+/** Returns the ID of a rolling restart, which defaults to the operation's UID, or undefined for any other operation. */
 export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>): string | undefined {
   const { restart } = operation.spec
   return restart === undefined ? undefined : (restart.id ?? operation.metadata.uid)
@@ -32,7 +32,7 @@ export function completedRestart(run: Run, { name, node, machine }: ClusterNode)
   return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
 }
 
-/** Why the operation has to restart this node; undefined if it does not. */
+/** Returns why the operation has to restart this node, or undefined if it does not. */
 export function restartReason(run: Run, member: ClusterNode): string | undefined {
   const { restart } = run.observed.operation.spec
   if (restart === undefined || member.machine === undefined || completedRestart(run, member)) return undefined
@@ -40,12 +40,12 @@ export function restartReason(run: Run, member: ClusterNode): string | undefined
   if (command?.stage === 'NotChosen') return undefined
   if (restart.when === 'Required') return requestedRestart(member, restart)
   if (command !== undefined) return 'selected'
-  // Under an autoscaler, restarting nodes that joined after the start would never end.
+  // Nodes that joined after the operation started are not restarted, because under an autoscaler the operation would never end.
   const joinedLater = (parseTimestamp(member.node?.createdAt) ?? 0) > (parseTimestamp(run.lock.startedAt) ?? 0)
   return joinedLater ? undefined : 'restart requested'
 }
 
-/** How the node or its machine requests a restart; undefined if neither does. */
+/** Describes how the node or its machine signals that it needs a restart, or returns undefined if neither does. */
 export function requestedRestart(
   { machine, node }: ClusterNode,
   { conditions = [], annotations = [] }: RestartRequest = {},
@@ -62,7 +62,7 @@ export function requestedRestart(
   return key === undefined ? undefined : `annotation ${key} is set`
 }
 
-/** Why it cannot be decided whether the node needs a restart; undefined if it can. */
+/** Returns why Kobe cannot tell whether the node needs a restart, or undefined if it can. */
 export function restartUndecided(run: Run, member: ClusterNode): string | undefined {
   if (run.observed.operation.spec.restart?.when !== 'Required' || completedRestart(run, member)) return undefined
   return restartReason(run, member) === undefined ? member.machine?.restartUnknown : undefined

@@ -1,4 +1,4 @@
-/** The facts that the rules of a run share. They are computed once in each pass. */
+/** Computes the facts that all rules of a node operation share, once in each reconcile. */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
@@ -34,16 +34,19 @@ export interface RunFacts {
   readonly groups: ReadonlyMap<string, NodeGroup>
   readonly byName: ReadonlyMap<string, ClusterNode>
   readonly byGroup: ReadonlyMap<string, readonly ClusterNode[]>
-  /** Members of each type. */
+  /** The number of nodes of each type. */
   readonly counts: Readonly<Record<NodeGroup['type'], number>>
-  /** Workers that nobody else has cordoned. A selected suspect node counts, because it goes first. */
+  /**
+   * The number of workers that nobody else has cordoned. A worker that Kobe cordoned as probably broken counts if the
+   * operation selects it, because it is repaired first.
+   */
   readonly schedulableWorkers: number
   /** Whether etcd runs on machines of its own. */
   readonly externalEtcd: boolean
   readonly wanted: ReadonlyMap<string, Settings>
   readonly batch: Batch | undefined
   readonly entries: ReadonlyMap<string, BatchNode>
-  /** Names of nodes that a drain has left out in this run. */
+  /** The names of the nodes that this operation has skipped because their drain failed. */
   readonly skipped: ReadonlySet<string>
 }
 
@@ -77,17 +80,29 @@ export function countByType(members: readonly ClusterNode[]): RunFacts['counts']
   return counts
 }
 
-/** Our own cordons end with their batch, and a worker that is down is expected back. */
+/**
+ * Returns true for a worker that nobody else has cordoned. Kobe's own cordons end with their batch, and a worker that
+ * is down is expected back, so neither counts against it.
+ */
 export const isSchedulableWorker = ({ type, node }: ClusterNode): boolean =>
   type === 'worker' && node?.cordon !== 'foreign'
 
-/** Whether `cordonAllOld` set the cordon. A batch's cordon always comes with a mark. */
+/**
+ * Returns true if Kobe cordoned the node ahead of its batch, for `cordonAllOld` or for long jobs. A batch's own cordon
+ * always comes with the boot ID annotation (`mark`).
+ */
 export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
 
-/** The settings are pinned when the work starts, so a group that appears later waits for the next run. */
+/**
+ * Returns the settings that the node should have. They are fixed when the operation starts, so a group that is added
+ * later has none until the next operation.
+ */
 export const wantedOf = (facts: RunFacts, member: ClusterNode): Settings => facts.wanted.get(member.group) ?? {}
 
-/** Machines that were created before this time are outdated. An instant in the future would make the replacements outdated too. */
+/**
+ * Returns the time before which a machine must have been created to count as outdated. It is capped at the operation's
+ * start, because a later time would make the replacements outdated too.
+ */
 export function ageLimitOf({ observed, lock }: RunFacts): number | undefined {
   const { createdBefore } = observed.operation.spec
   return createdBefore === undefined ? undefined : Math.min(momentOf(createdBefore, 0), momentOf(lock.startedAt, 0))
@@ -109,7 +124,10 @@ export function reasonsToUpdate(facts: RunFacts, member: ClusterNode): string[] 
     : outOfDate(member.machine, wantedOf(facts, member))
 }
 
-/** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
+/**
+ * Returns true if this is the Node of a machine that somebody else has terminated. Kobe's rotation label shows that the
+ * provider once listed the machine.
+ */
 export const isOrphan = ({ machine, node }: ClusterNode): boolean =>
   machine === undefined && node?.ready === false && node.labels?.[Label.rotation] !== undefined
 
@@ -124,20 +142,23 @@ export const isRunning = ({ machine }: ClusterNode): boolean => machine?.state =
 
 export const isStopped = ({ machine }: ClusterNode): boolean => machine?.state === 'Stopped'
 
-/** Machines of an external etcd have no Node. */
+/** Returns false for the machines of an external etcd, which have no Node. */
 export const hasNode = ({ type }: ClusterNode): boolean => type !== 'etcd'
 
-/** Whether the machine runs and its Node is Ready. A cordoned node still serves the pods that it has. */
+/** Returns true if the machine runs and its Node is Ready. A cordoned node counts, because it still serves the pods that it has. */
 export const isServing = (member: ClusterNode): boolean =>
   isRunning(member) && (!hasNode(member) || (member.node?.ready ?? false))
 
-/** Whether the operation selects this member. */
+/** Returns true if the operation's groups and selector include this node. */
 export function isSelected(observed: NodesObserved, member: ClusterNode): boolean {
   const { selector } = observed.operation.spec
   return coversGroup(observed, member.group) && (selector === undefined || fits(selector, member))
 }
 
-/** A group that is called like a type takes precedence over the type, as it does for settings. */
+/**
+ * Returns true if the operation's `groups` include this group, by name or by type. An entry that is both a group's name
+ * and a type means the group, as it does for settings.
+ */
 export function coversGroup({ operation, cluster }: NodesObserved, group: string): boolean {
   const { groups } = operation.spec
   if (groups === undefined || groups.includes(group)) return true
@@ -152,7 +173,10 @@ export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<C
   return labelsMatch(matchLabels, member.node?.labels)
 }
 
-/** In a scaling group, a new machine may be the autoscaler's. If it is on target, it gets `nodeTimeout` to join. */
+/**
+ * Returns true if a replacement machine has failed to go into service. In a scaling group, a new machine may be an
+ * autoscaler's, so one with the wanted settings is first given `nodeTimeout` to join.
+ */
 export function hasFailedToJoin(facts: RunFacts, member: ClusterNode): boolean {
   if (!isFailedReplacement(facts.observed, member)) return false
   if (replacementRecordOf(facts.observed, member) !== undefined || member.machine?.state === 'Error') return true
@@ -166,11 +190,15 @@ export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
 
 export const momentOf = (text: string | undefined, otherwise: number): number => parseTimestamp(text) ?? otherwise
 
-/** When `nodeTimeout` has passed since a stored timestamp. */
+/** Returns the time at which `nodeTimeout` has passed since a stored timestamp. */
 export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: string | undefined): number =>
   momentOf(since, facts.now) + nodeTimeoutMs(facts)
 
-/** An operation's own `drainTimeout` comes on top once the drain has begun; a long one could never expire otherwise. */
+/**
+ * Returns when the batch times out: `nodeTimeout` after its start, plus the time spent in commands and soaks. The
+ * operation's own `drainTimeout` is added too once the drain can begin, because a long one could otherwise never
+ * expire.
+ */
 export function batchDeadline(facts: RunFacts): number {
   const { startedAt, surge, drainStartedAt, soakSeconds = 0 } = facts.batch ?? {}
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
@@ -178,10 +206,13 @@ export function batchDeadline(facts: RunFacts): number {
   return nodeDeadline(facts, startedAt) + commandMs + soakSeconds * 1000 + (parseDuration(drainTimeout ?? '') ?? 0)
 }
 
-/** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */
+/**
+ * How long the provider may be down before Kobe relies on the Nodes alone. It is longer than Kubernetes takes to mark
+ * an unreachable node NotReady, which is 50 seconds by default.
+ */
 export const PROVIDER_PATIENCE_MS = 120_000
 
-/** The provider has been down for so long that the Nodes alone show which machines are up. */
+/** Returns true if the provider has been down for so long that the Nodes alone show which machines are up. */
 export const isProviderLost = ({ observed }: RunFacts): boolean =>
   (observed.providerDownMs ?? 0) >= PROVIDER_PATIENCE_MS
 
@@ -194,12 +225,15 @@ export const notDoneInTime = (
   message: `not done within ${nodeTimeoutOf(spec)}: ${what}`,
 })
 
-/** Hooks and pulls do not count as drain time, or a forced drain would delete pods that it never tried to evict. */
+/**
+ * Returns when the drain's timeout starts, which is after the last hook or image pull has ended. If those counted as
+ * drain time, a forced drain would delete pods that it never tried to evict.
+ */
 export function drainStart({ batch, now, observed }: RunFacts): number {
   const hooksEnded = [...(observed.hookJobs?.values() ?? [])].map(({ endedAt = 0 }) => Math.min(endedAt, now))
   return Math.max(momentOf(batch?.drainStartedAt ?? batch?.startedAt, now), ...hooksEnded)
 }
 
-/** Whether the operation's drains delete what is left at their deadline. */
+/** Returns true if the operation's drains delete the remaining pods at their deadline. */
 export const isForced = ({ spec, observed }: RunFacts): boolean =>
   spec.drain.onTimeout === 'Force' || observed.operation.spec.drainTimeout !== undefined

@@ -11,16 +11,16 @@ export interface NextStep {
   readonly action?: NodeAction
   /** What the step is waiting for. */
   readonly waits?: string
-  /** It waits for the user's pods, which the operation's own message then says too. */
+  /** Whether the step is waiting for the user's pods. `waits` then also appears in the operation's own message. */
   readonly forPods?: boolean
-  /** Must be stored in the batch before anything else is done. */
+  /** The fields to store in the node's batch entry before anything else is done. */
   readonly change?: Omit<BatchNode, 'name' | 'bootId' | 'machineId' | 'before' | 'surplus'>
   readonly done?: true
-  /** Both its Node and its machine were deleted. */
+  /** Whether both the Node and its machine have been deleted. */
   readonly gone?: true
-  /** It failed or was skipped, and needs no more cleanup. */
+  /** Whether the node has failed or was skipped, and needs no more cleanup. */
   readonly settled?: true
-  /** It is still up: the next step requires the rest of the cluster to be healthy. */
+  /** Whether the node is still up, so that the next step requires the rest of the cluster to be healthy. */
   readonly beforeStop?: true
 }
 
@@ -45,6 +45,6 @@ export const failStep = (reason: NodeReason, message: string): NextStep => ({
   change: { failed: { reason, message: truncate(message) } },
 })
 
-/** Fails a step that would skip its node. */
+/** Turns a step that would skip its node into one that fails it. Other steps are returned unchanged. */
 export const withoutSkipping = (next: NextStep): NextStep =>
   next.change?.skipped === undefined ? next : failStep(NodeReason.DrainFailed, next.change.skipped)

@@ -12,9 +12,9 @@ import type { Problem } from './problem.ts'
 export interface Step {
   readonly actions?: readonly NodeAction[]
   readonly notes?: readonly Note[]
-  /** If absent, the phase follows from the claim on the cluster. */
+  /** The operation's phase. If absent, it is derived from the cluster's `status.operation`. */
   readonly phase?: OperationPhase
-  /** What is going on, for the status. */
+  /** The reason that the operation's status shows for what it is doing. */
   readonly reason: NodeReason
   readonly message: string
   readonly hold?: Omit<OperationHold, 'since'>
@@ -24,7 +24,7 @@ export interface Step {
   readonly wakeAt?: readonly (number | undefined)[]
 }
 
-/** Requeue interval while waiting for something that sends no event. */
+/** The requeue interval while the operation waits for something that sends no watch event. */
 export const POLL_MS = 5_000
 
 export const note = (reason: NodeReason, message: string, level: Note['level'] = 'Info', about?: Note['about']): Note =>
@@ -46,7 +46,7 @@ const HOLD_TITLES: Readonly<Record<OperationHold['kind'], string>> = {
 
 export const describeHold = (kind: OperationHold['kind'], cause: string): string => `${HOLD_TITLES[kind]}: ${cause}`
 
-/** Returns a step that is held by the problem. With a level, it is a note too. */
+/** Returns a step that waits or pauses because of the problem. If `level` is given, the message is also reported as a note. */
 export function holding(kind: OperationHold['kind'], { reason, message: cause }: Problem, level?: Note['level']): Step {
   const message = describeHold(kind, cause)
   return { reason, message, hold: { kind, cause }, ...(level && report(reason, message, level)) }

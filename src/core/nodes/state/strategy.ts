@@ -1,9 +1,12 @@
-/** Whether an operation replaces nodes. */
+/** Decides whether an operation replaces nodes or changes them in place. */
 
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { NodesObserved } from '../model.ts'
 
-/** Without a strategy, nodes are replaced only if the provider cannot restart them. */
+/**
+ * Returns true if the operation is a rollout that replaces nodes. If it names no strategy, it replaces them only if the
+ * provider cannot restart them.
+ */
 export function isReplace({
   operation: { spec },
   capabilities,

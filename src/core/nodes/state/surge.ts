@@ -1,4 +1,4 @@
-/** Whether a batch gets its replacements before its nodes are drained. */
+/** Decides whether a batch surges, which means that its replacement nodes join before the old ones are drained. */
 import type { ClusterNode } from '../model.ts'
 import { isAlive, notInService, predecessorOf, replacementRecordOf, surgeRoom } from './ledger.ts'
 import { differs, type RunFacts } from './run-facts.ts'
@@ -8,7 +8,10 @@ export function isSpareMember(facts: RunFacts, member: ClusterNode): boolean {
   return record !== undefined && isAlive(predecessorOf(facts.observed, record))
 }
 
-/** A node that is down is not kept until its replacement is Ready, unless `needsRoomFirst` says so. */
+/**
+ * Returns true if these nodes get their replacements before they are drained. Nodes that are down do not, except where
+ * `needsRoomFirst` decides otherwise.
+ */
 export const surges = (facts: RunFacts, members: readonly ClusterNode[]): boolean =>
   members[0] !== undefined &&
   surgeRoom(facts.observed, members[0].group) > 0 &&

@@ -1,4 +1,7 @@
-/** A node is suspect if its change has probably broken it. It stays cordoned until it is changed again, or uncordoned by hand. */
+/**
+ * Tracks suspect nodes, which are those that their change has probably broken. A suspect node stays cordoned until it
+ * is changed again, or uncordoned by hand.
+ */
 
 import type { Node } from '../../../api/builtin/node.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -17,15 +20,21 @@ export const suspectNode = (node: NodeFacts, change: SuspectNode['change']): Sus
   change,
 })
 
-/** With the annotation left in place, Kobe would take the next cordon that somebody sets for its own. */
+/**
+ * Returns the actions that remove the suspect annotation from nodes that were uncordoned by hand. If it stayed, Kobe
+ * would mistake the next cordon that somebody sets for its own.
+ */
 export const forgetUncordoned = (members: readonly ClusterNode[]): SuspectNode[] =>
   members.flatMap(({ node }) => (node?.suspect === 'UncordonedByHand' ? suspectNode(node, 'Forget') : []))
 
-/** The nodes that this operation holds to be at fault, cordoned or not. */
+/** Returns the nodes that this operation has found to be the cause of a failure, whether they are cordoned or not. */
 export const blamedNodes = ({ suspicion }: OperationLock): readonly string[] =>
   suspicion?.culprit === 'Nodes' ? suspicion.nodes : []
 
-/** `owner` is the key of a ManagedCluster. To any other, the cordon of a suspect node is somebody else's. */
+/**
+ * Returns whether the ManagedCluster with the key `owner` has marked the Node as probably broken, and whether it is
+ * still cordoned. For any other ManagedCluster, that cordon counts as somebody else's.
+ */
 export function suspicionOf({ metadata, spec }: Node, owner: string): NodeFacts['suspect'] {
   if (metadata.annotations?.[Annotation.suspectedBy] !== owner) return undefined
   return spec?.unschedulable ? 'Cordoned' : 'UncordonedByHand'

@@ -1,4 +1,7 @@
-/** The timeouts in force, as durations. A CloudStack cluster may give them under CloudStack's names. */
+/**
+ * Returns the node and drain timeouts that apply, as durations. A CloudStack cluster may override them under
+ * CloudStack's own setting names.
+ */
 import { DRAIN_TIMEOUT_SETTING, NODE_TIMEOUT_SETTING } from '../../../api/v1alpha1/cloudstack-settings.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 

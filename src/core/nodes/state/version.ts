@@ -1,6 +1,7 @@
 /**
- * Kubernetes versions. A leading `v`, build metadata and vendor suffixes (`-eks-1a2b`) are ignored; the rest compares exactly. The
- * exception is a target that names a revision of k3s or RKE2, which ship fixes that way.
+ * Parses and compares Kubernetes versions. A leading `v`, build metadata and vendor suffixes such as `-eks-1a2b` are
+ * ignored, and the rest is compared exactly. The exception is a target that names a revision of k3s or RKE2, because
+ * those ship fixes as revisions.
  */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
@@ -27,10 +28,10 @@ export function parseVersion(text: string | undefined): Version | undefined {
   }
 }
 
-/** The form that kubelets report and providers receive. */
+/** Returns the version with a leading `v`, which is the form that kubelets report and providers receive. */
 export const withLeadingV = (version: string): string => (version.startsWith('v') ? version : `v${version}`)
 
-/** Negative if `left` is older. What is not a version is older than every version. */
+/** Returns a negative number if `left` is older than `right`. Text that is not a version counts as older than every version. */
 export function compareVersions(left: string | undefined, right: string | undefined): number {
   if (left === right) return 0
   const a = parseVersion(left)
@@ -48,7 +49,10 @@ const REVISION = /\+(k3s|rke2r)(\d+)$/
 
 type Comparison = Pick<ClusterNode, 'ignoresRevision'>
 
-/** Negative if `version` is short of the target. One that names no revision, such as a provider's record, is not compared by it. */
+/**
+ * Returns a negative number if `version` is older than the target. The k3s or RKE2 revision is compared only if both
+ * have one, which a provider's record may not.
+ */
 export function compareToTarget(version: string | undefined, target: string | undefined, how: Comparison = {}): number {
   const order = compareVersions(version, target)
   const has = version?.match(REVISION)
@@ -60,17 +64,23 @@ export function compareToTarget(version: string | undefined, target: string | un
 export const sameVersion = (version: string | undefined, target: string | undefined, how?: Comparison): boolean =>
   parseVersion(version) !== undefined && compareToTarget(version, target, how) === 0
 
-/** CloudStack's own upgrades ignore every suffix. */
+/**
+ * Returns how the cluster's versions are compared. For CloudStack the k3s or RKE2 revision is ignored, as CloudStack's
+ * own upgrades ignore every suffix.
+ */
 export const comparisonOf = ({ spec }: ManagedCluster): Comparison =>
   spec.provider.type === 'cloudstack' ? { ignoresRevision: true } : {}
 
-/** The kubelet's version, and the provider's record if it keeps one. */
+/** Returns the kubelet's version, and the version that the provider records for the machine, if it does. */
 function reportedVersions({ node, machine }: ClusterNode): (string | undefined)[] {
   const recorded = machine?.kubernetesVersion
   return recorded === undefined ? [node?.kubeletVersion] : [node?.kubeletVersion, recorded]
 }
 
-/** False for a machine without a Node, such as one of an external etcd. */
+/**
+ * Returns true if the kubelet or the provider reports a version older than the target. It is false for a machine
+ * without a Node, such as one of an external etcd.
+ */
 export const isBehind = (member: ClusterNode, target: string): boolean =>
   member.node !== undefined && reportedVersions(member).some((version) => compareToTarget(version, target, member) < 0)
 

@@ -1,4 +1,4 @@
-/** Which workers a scale-down removes, and where a scale-up puts new ones. Both keep the zones balanced. */
+/** Chooses the workers that a scale-down removes, and the zones in which a scale-up adds new ones. Both keep the zones balanced. */
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { disruptionVeto } from '../limits/left-out.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
@@ -9,7 +9,7 @@ import { isServing } from '../state/run-facts.ts'
 const zoneSizes = (members: readonly ClusterNode[]): Map<string | undefined, number> =>
   new Map([...Map.groupBy(members, ({ zone }) => zone)].map(([zone, own]) => [zone, own.length]))
 
-/** Nodes that take no pods go first and the operator's own goes last. */
+/** Ranks nodes for removal, lowest first. Nodes that are down or cordoned go first, and the node that runs Kobe's operator goes last. */
 function rankOf(member: ClusterNode): number {
   if (!isServing(member) || member.node?.cordon !== 'none') return 0
   return member.node.holdsOperator ? 2 : 1
@@ -20,7 +20,10 @@ export function whyItStays(observed: NodesObserved, member: ClusterNode): string
   return veto === undefined ? dataAtRisk(observed, [member])?.message : `${member.name} ${veto}`
 }
 
-/** By rank, then from the largest zone, then outdated before current, then newest first. Never a node that has to stay. */
+/**
+ * Returns up to `count` nodes to remove, preferring the lowest `rankOf`, then the largest zone, then outdated nodes,
+ * then the newest. Nodes that must not be disrupted or have the only copy of a volume are never chosen.
+ */
 export function pickForRemoval(
   observed: NodesObserved,
   { name: group, settings }: NodeGroup,
@@ -48,7 +51,7 @@ export function pickForRemoval(
   return picked
 }
 
-/** A zone for each new machine, smallest zone first; empty if the group has no zones. */
+/** Returns a zone for each new machine, always choosing the zone with the fewest nodes. The list is empty if the group has no zones. */
 export function zonesForNew(members: readonly ClusterNode[], group: NodeGroup | undefined, count: number): string[] {
   const sizes = zoneSizes(members)
   const sizeOf = (zone: string): number => sizes.get(zone) ?? 0

@@ -1,6 +1,7 @@
 /**
- * A rotate request, from a trigger or the HTTP API, becomes a NodeOperation that carries the request in an annotation. It is
- * durable from then on: the rotation controller supersedes the running rotation and stores the image.
+ * Turns a rotate request, from a trigger ConfigMap or the HTTP API, into a NodeOperation that carries the request in an
+ * annotation. The request is durable from then on. The rotation controller supersedes the running rotation and stores
+ * the image.
  */
 import type { Draft, KubeObject } from '../../../api/resource.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
@@ -15,12 +16,12 @@ import type { RotateRequest, SettingsChanges } from '../state/cluster-insight.ts
 export type OperationOptions = Omit<NodeOperationInput['spec'], 'clusterRef'>
 
 export interface StoredRequest {
-  /** Epoch milliseconds. The latest request wins; creation timestamps are too coarse for that. */
+  /** When the request was made, in epoch milliseconds. The latest request wins, and creation timestamps are too coarse to decide that. */
   readonly at: number
   readonly image: string | undefined
   /** The groups that get the image. */
   readonly groups: readonly string[]
-  /** `<UID>/<hash of the data>` of its trigger. */
+  /** The trigger ConfigMap that made the request, as `<UID>/<hash of its data>`. */
   readonly trigger?: string | undefined
 }
 
@@ -87,7 +88,7 @@ export interface RequestedRotation {
   readonly request: StoredRequest
 }
 
-/** Newest first. */
+/** Returns the operations that carry a rotate request, newest request first. */
 export const requestedRotations = (operations: readonly NodeOperation[]): RequestedRotation[] =>
   operations
     .flatMap((operation) => {
@@ -96,7 +97,7 @@ export const requestedRotations = (operations: readonly NodeOperation[]): Reques
     })
     .sort((a, b) => b.request.at - a.request.at || (a.operation.metadata.name < b.operation.metadata.name ? -1 : 1))
 
-/** Empty if the annotation is absent or was edited into something else. */
+/** Parses an annotation as a JSON object. The result is empty if the annotation is absent or is not a JSON object. */
 export function jsonAnnotation({ metadata }: KubeObject, key: string): Readonly<Record<string, unknown>> {
   const value = parseJson(metadata.annotations?.[key] ?? '{}')
   return isRecord(value) ? value : {}

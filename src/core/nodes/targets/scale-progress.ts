@@ -1,4 +1,4 @@
-/** How a Scale stores and reports its progress. */
+/** Stores and reports the progress of a Scale operation. */
 
 import type { OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
 import { setLock } from '../state/held-cluster.ts'
@@ -12,7 +12,7 @@ export const storeScale = ({ observed, lock }: RunFacts, scale: ScaleTarget, { r
   ...report(reason, message),
 })
 
-/** Machines have been in removal for longer than `nodeTimeout`. */
+/** Returns true if the removal of machines has been going on for longer than `nodeTimeout`. */
 export const isOverdue = (facts: RunFacts, { removingSince }: ScaleTarget): boolean =>
   facts.now >= nodeDeadline(facts, removingSince)
 

@@ -25,7 +25,7 @@ export function scaleRefusal(observed: NodesObserved): Problem | undefined {
   return typeof target === 'string' ? { reason: NodeReason.ScaleRefused, message: target } : undefined
 }
 
-/** Undefined for other types of operation, and for a Scale that is refused. */
+/** Returns the sizes and nodes of a Scale operation, or undefined for a refused Scale and for other types of operation. */
 export function scaleTarget(observed: NodesObserved): ScaleTarget | undefined {
   const target = observed.operation.spec.type === 'Scale' ? resolve(observed) : undefined
   return typeof target === 'string' ? undefined : target
@@ -36,7 +36,7 @@ export function isScaleUp({ lock, observed }: RunFacts): boolean {
   return scale !== undefined && scale.to > scale.from
 }
 
-/** A string is the reason for a refusal. */
+/** Returns the target of the Scale operation, or a string that says why it is refused. */
 function resolve(observed: NodesObserved): ScaleTarget | string {
   const requested = requestedMembers(observed)
   if (typeof requested === 'string') return requested
@@ -44,7 +44,7 @@ function resolve(observed: NodesObserved): ScaleTarget | string {
   if (typeof group === 'string') return group
   const from = observed.members.filter((member) => member.group === group.name).length
   const target = { group: group.name, from, to: observed.operation.spec.size ?? from - requested.length, nodes: [] }
-  // Removing the Node of a machine that is gone does not resize a scaling group.
+  // The size limits do not apply if only Nodes whose machines are already gone are removed, because that does not resize a scaling group.
   const limit = requested.length > 0 && !requested.some(hasMachine) ? undefined : exceededLimit(observed, target)
   if (limit !== undefined) return limit
   if (target.to === from) return target
@@ -72,7 +72,10 @@ function shrinkage(
   return whileUnwell(observed, leaving) ?? noWorkerRemains(observed, nodes) ?? { ...target, nodes }
 }
 
-/** Refuses to remove healthy workers from a cluster in Alert. The scale-down would hold it for `nodeTimeout` and block the repair. */
+/**
+ * Refuses to remove healthy workers from a cluster in the state Alert. The scale-down would lock the cluster for
+ * `nodeTimeout`, and so block its repair.
+ */
 function whileUnwell({ cluster }: NodesObserved, leaving: readonly ClusterNode[]): string | undefined {
   const healthy = leaving.filter(isServing)
   if (stateOf(cluster) !== 'Alert' || healthy.length === 0 || cluster.spec.repair?.unreadyWorkers === 'CountInGroup')
@@ -134,7 +137,7 @@ function growth(observed: NodesObserved, group: NodeGroup, target: ScaleTarget):
   const { cluster, operation, capabilities } = observed
   if (group.selector.names !== undefined)
     return `group ${group.name} selects its nodes by name, so new nodes would not belong to it`
-  // The UID keeps the names apart from those of earlier operations.
+  // The operation's UID keeps the machine names distinct from those of earlier operations.
   const names = Array.from({ length: target.to - target.from }, (_, at) =>
     newMachineName(cluster, group.name, `${operation.metadata.uid.slice(-8)}-${at + 1}`),
   )

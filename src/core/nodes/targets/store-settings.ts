@@ -1,4 +1,4 @@
-/** Whether wanted settings may be stored, and what is stored with them the first time. For the imperative APIs. */
+/** Validates changes to node group settings that come through the imperative APIs, and computes the groups to store. */
 
 import type { ManagedCluster, NodeGroup, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
@@ -27,7 +27,7 @@ export interface SettingsProblem extends Problem {
   readonly fields?: readonly (keyof Settings)[]
 }
 
-/** `problems` reports the keys that name neither a group nor a node type. */
+/** Returns the groups with the changes applied, and a problem for each key that names neither a group nor a node type. */
 export function withSettings(
   groups: readonly NodeGroup[],
   asked: SettingsChanges,
@@ -68,14 +68,14 @@ export function settingsProblems(
   })
 }
 
-/** Where a group gets its first settings from. */
+/** The sources from which a group without settings gets its first ones. */
 interface BeforeGroups {
   /** The cluster-wide settings. Absent if the cluster has none, or its provider reports none. */
   readonly clusterWide?: Settings
   readonly members: readonly ClusterNode[]
 }
 
-/** The groups with the changes applied. If no group has settings yet, their current values are recorded first. */
+/** Returns the groups with the changes applied. If no group has settings yet, their current values are recorded first. */
 export function groupsToStore(
   groups: readonly NodeGroup[],
   asked: SettingsChanges,
@@ -92,7 +92,7 @@ export const refuseStored = (
   inPlace = true,
 ): Problem[] => settingsProblems(observed, { rollout: inPlace, nodeGroups: observed.cluster.spec.nodeGroups, problems })
 
-/** Settings can be stored in every state, unless an operation holds the cluster or it is being destroyed. */
+/** Returns a problem if settings cannot be stored now, because an operation has locked the cluster or it is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
   const lock = lockOf(cluster)
   if (lock !== undefined) {
@@ -114,7 +114,7 @@ interface RuleInput {
 
 const violation = (message: string, ...fields: (keyof Settings)[]) => ({ message, fields })
 
-/** What is wrong with the settings of one group, in words. */
+/** The rules for one group's settings. Each returns its violations, with a message and the fields at fault. */
 const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[] = [
   function namesAreNotBlank({ group: { settings } }) {
     return (['offering', 'image', 'affinityGroups'] as const).flatMap((field) =>
@@ -132,9 +132,9 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
       .filter(({ machineIds }) => !machineIds || members.some(({ machine }) => machineIds.includes(machine?.id ?? '')))
       .filter(({ field, onlyForExisting }) => {
         if (!onlyForExisting) return true
-        // `noDiskShrinks` reports this, with the name of the node.
+        // A shrinking disk is left to `noDiskShrinks`, whose message names the node.
         if (field === 'rootDiskSizeGB' && shrunk(group, members) !== undefined) return false
-        // Settings that the machines have already are no change.
+        // A problem that concerns only existing machines counts only if the rollout would change that setting on one of them.
         return request.rollout && members.some((member) => isChanged(member, group.settings, field))
       })
       .map(({ field, message }) => violation(`${field}: ${message}`, field))
@@ -169,7 +169,7 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
   },
 ]
 
-/** Returns the first member whose disk would shrink. */
+/** Returns the first node whose disk would have to shrink. */
 function shrunk({ settings }: NodeGroup, members: readonly ClusterNode[]): ClusterNode | undefined {
   const { rootDiskSizeGB: size } = settings
   if (size === undefined) return undefined

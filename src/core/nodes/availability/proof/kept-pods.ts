@@ -1,4 +1,4 @@
-/** The pods that a drain keeps while the change of other nodes is in doubt. */
+/** Keeps serving pods on draining nodes until the nodes that were already changed have shown that they can run pods. */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { belongsToNode } from '../../../drain/pod.ts'
@@ -9,7 +9,11 @@ import { failingOnChangedNodes } from './moved-pods.ts'
 import { nodesAwaitingProof, proofProblem } from './proof.ts'
 import { serviceSoakProblem } from './service-soak.ts'
 
-/** A forced drain does not wait for the proof, because at its deadline it would delete pods that it never tried to evict. */
+/**
+ * Returns the pods that must stay because moved pods fail on changed nodes, or have not been Ready there for the soak
+ * time. A forced drain does not wait for the soak, because at its deadline it would delete pods that it never tried to
+ * evict.
+ */
 export function keptForProof(facts: RunFacts): { readonly pod: TrimmedPod; readonly problem: Problem }[] {
   const unproven = isForced(facts) ? undefined : (serviceSoakProblem(facts, 'Trial') ?? proofProblem(facts))
   const problem = failingOnChangedNodes(facts) ?? unproven

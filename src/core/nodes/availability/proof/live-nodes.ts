@@ -1,6 +1,7 @@
 /**
- * A node stays Ready for about 40 seconds after it has lost power, and so do its pods. Its kubelet renews a Lease every ten seconds, which
- * shows the loss sooner. While a node that the operation relies on is silent, no pod is evicted and no node goes down.
+ * Detects dead nodes early from their Leases. A node and its pods stay Ready for about 40 seconds after it has lost
+ * power, but its kubelet normally renews a Lease every ten seconds. While a node that the operation relies on has
+ * stopped renewing, no pod is evicted and no node is taken down.
  */
 
 import type { CoordinationLease } from '../../../../api/builtin/coordination.ts'
@@ -17,10 +18,10 @@ import { closedProblem, lastBatchOf, returnedNodes } from './watched-nodes.ts'
 
 const READING_LASTS_MS = 5_000
 
-/** The kubelet's default. It stands in for the duration of a Lease that could not be read. */
+/** The kubelet's default Lease duration, which is assumed if a node's Lease could not be read. */
 const DEFAULT_DURATION_MS = 40_000
 
-/** Returns the nodes that hold the other members of the databases whose pods the batch moves. */
+/** Returns the nodes that run the serving members of the databases whose pods the batch moves. */
 function nodesOfOtherMembers(facts: RunFacts): string[] {
   const { batch, lock } = facts
   if (batch === undefined) return []
@@ -32,14 +33,17 @@ function nodesOfOtherMembers(facts: RunFacts): string[] {
     .flatMap(({ pods }) => pods.filter(isEndpoint).map(nodeNameOf))
 }
 
-/** Returns the Ready nodes outside of the batch on which the next eviction, stop or proof relies. */
+/**
+ * Returns the Ready nodes outside of the batch that must be alive for the operation to go on: those of the last batch,
+ * those that are testing the change, and those that run other members of a moved database.
+ */
 export const reliedOnNodes = memoize((facts: RunFacts): string[] => {
   const lastBatch = lastBatchOf(returnedNodes(facts))
   const names = [...lastBatch.map(({ name }) => name), ...nodesOfProof(facts), ...nodesOfOtherMembers(facts)]
   return [...new Set(names)].filter((name) => !facts.entries.has(name) && facts.byName.get(name)?.node?.ready)
 })
 
-/** Returns the nodes outside of the batch whose kubelet Kubernetes has just given up on. Their Leases tell when they really stopped. */
+/** Returns the nodes outside of the batch whose Ready condition has just become Unknown. Their Leases show when they really stopped. */
 export const justLostNodes = ({ byName, entries, now }: RunFacts): string[] =>
   [...byName.values()]
     .filter(({ name, node }) => {
@@ -56,14 +60,20 @@ export function silenceProblem(facts: RunFacts): Problem | undefined {
   return { reason: NodeReason.NodeSilent, message }
 }
 
-/** Returns why the batch has to give back its drained nodes. The batch is going to stay paused, and pods are waiting for those nodes. */
+/**
+ * Returns why the batch has to uncordon its drained nodes, or undefined if it need not. It has to if it will stay
+ * paused while pods are Pending for those nodes.
+ */
 export function reasonToGiveBack(facts: RunFacts): string | undefined {
   const lost = [...lostNodes(facts).keys()].filter((name) => !facts.observed.leases?.get(name)?.isAfterLoss)
   const cause = lost.length > 0 ? `${named(lost)} may be down` : closedProblem(facts)?.message
   return cause !== undefined && hasPodsWaitingForBatch(facts) ? cause : undefined
 }
 
-/** Whether the Lease has to be read again. A recent renewal shows that the node is not silent, whatever another read would find. */
+/**
+ * Returns true if a node's Lease has to be read again. No read is needed while the last known renewal is recent enough
+ * to show that the node is alive.
+ */
 export function needsReading(reading: LeaseReading | undefined, now: number): boolean {
   if (reading === undefined) return true
   const isClockAhead = momentOf(reading.renewTime, 0) > reading.firstReadAt
@@ -71,8 +81,8 @@ export function needsReading(reading: LeaseReading | undefined, now: number): bo
 }
 
 /**
- * Returns the reading after a read of the Lease, which is undefined if the read failed. The node's clock may be wrong, but a renewal that
- * the previous read did not show must have happened between the two reads.
+ * Returns what is known about a node's Lease after another read. `lease` is undefined if that read failed. The node's
+ * clock may be wrong, so a new renewal time is clamped to the period between the previous read and this one.
  */
 export function nextReading(
   previous: LeaseReading | undefined,

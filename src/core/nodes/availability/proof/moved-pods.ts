@@ -1,4 +1,4 @@
-/** How the pods that an operation has moved fare on the nodes that it has changed in place. */
+/** Reports whether the pods that an operation has moved run on the nodes that it has restarted or upgraded in place. */
 
 import type { KubeEvent } from '../../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -18,14 +18,20 @@ import { createdAt, failureOf, isUnready } from '../pod-health.ts'
 import { workloadHealth } from '../workload-health.ts'
 import { findWorkload, isNodeDown, nodeNameOf, workloadOfPod } from '../workloads.ts'
 
-/** Whether moved pods test the operation's change. A rotation and a scale-down only wait for their workloads. */
+/**
+ * Returns true if the operation changes nodes in place, so that moved pods can test the change. Operations that replace
+ * nodes or scale down only wait for their workloads to be Ready.
+ */
 export const provesChange = ({ lock, observed }: RunFacts): boolean =>
   lock.type === 'Upgrade' || (lock.type === 'Rollout' && !isReplace(observed))
 
-/** Whether the operation checks that the nodes which it changes can run pods. */
+/** Returns true if the operation checks that the nodes which it changes can run pods. */
 export const checksChange = (facts: RunFacts): boolean => provesChange(facts) && facts.requires.readyPods
 
-/** It includes the nodes that earlier operations have given the same change. In a retirement, these are the nodes on trial. */
+/**
+ * Returns the nodes that have the operation's change, including those that got it from an earlier operation. When nodes
+ * are retired, it returns the remaining nodes that have to show that they can run the moved pods.
+ */
 export const changedNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
   if (!checksChange(facts)) return new Set()
   const { members, cluster } = facts.observed
@@ -44,14 +50,17 @@ export const changedNodes = memoize((facts: RunFacts): ReadonlySet<string> => {
 export const nodesOnTrial = ({ observed }: RunFacts): Set<string> =>
   new Set(observed.members.flatMap(({ name, machine }) => (machine?.command?.trialSince === undefined ? [] : name)))
 
-/** A node that was changed in place has been drained. A staying node of a retirement may have had replicas of its own before. */
+/**
+ * Returns true if the pod came to its node after the change. That is always so on a node that was drained and changed
+ * in place. A node that remains while others are retired may have older replicas of its own.
+ */
 export const isNewOnItsNode = ({ byName }: RunFacts, pod: TrimmedPod): boolean =>
   createdAt(pod) >= (byName.get(nodeNameOf(pod))?.machine?.command?.trialSince ?? 0)
 
-/** Returns what messages call a node on which the proof rests. */
+/** Returns the noun that messages use for a node which has to show that it can run moved pods. */
 export const changedNodeNoun = (facts: RunFacts): string => (isRetirement(facts) ? 'staying node' : 'changed node')
 
-/** By the UID of a controller whose pods were moved: how many of them were not Ready before. */
+/** Returns, by the UID of each controller whose pods were moved, how many of its pods were not Ready before the move. */
 export const movedControllers = memoize((facts: RunFacts): ReadonlyMap<string, number> => {
   const evicted = (facts.lock.evicted ?? []).map(
     ({ uid, pending = 0, unready = 0 }) => [uid, pending + unready] as const,
@@ -59,7 +68,10 @@ export const movedControllers = memoize((facts: RunFacts): ReadonlyMap<string, n
   return new Map([...[...startedFirst(facts)].map((uid) => [uid, 0] as const), ...evicted])
 })
 
-/** A Deployment that starts its new pod first gets a new ReplicaSet, and is not short while that pod fails. */
+/**
+ * Returns the UIDs of the new ReplicaSets of Deployments that were restarted instead of evicted. They are tracked
+ * separately, because such a Deployment lacks no Ready pod while its new pod fails.
+ */
 const startedFirst = memoize((facts: RunFacts): ReadonlySet<string> => {
   const uids = (facts.batch?.startedFirst ?? []).flatMap(({ uid, replicaSet }) =>
     (findWorkload(facts, uid)?.pods ?? []).map(controllerKey).filter((one) => one !== replicaSet),
@@ -67,12 +79,15 @@ const startedFirst = memoize((facts: RunFacts): ReadonlySet<string> => {
   return new Set(uids)
 })
 
-/** The kubelet retries a sandbox about every 15 seconds, but after 25 Events it reports only one in five minutes. */
+/**
+ * When FailedCreatePodSandBox Events count as a failure: if one is recent, or if there are many. The kubelet retries
+ * about every 15 seconds, but after 25 Events it reports only one in five minutes.
+ */
 const SANDBOX = { recentMs: 60_000, manyFailures: 20 }
 
 const eventsByPod = memoize((events: readonly KubeEvent[]) => Map.groupBy(events, (one) => one.involvedObject.uid))
 
-/** Adds a sandbox that cannot be created to the failures of containers. */
+/** Returns why the pod fails on its node, if it does: a container fails, or the kubelet cannot create the pod's sandbox. */
 export function failureOnNode({ observed, now }: RunFacts, pod: TrimmedPod): string | undefined {
   const { phase, conditions } = pod.status ?? {}
   const hasSandbox = conditions?.some(({ type, status }) => type === 'PodReadyToStartContainers' && status === 'True')
@@ -93,7 +108,7 @@ const unreadyByController = memoize((facts: RunFacts) =>
   byController(facts, (pod) => isUnready(pod, facts.now) && needsNewPlace(pod) && !isNodeDown(facts, nodeNameOf(pod))),
 )
 
-/** A controller's newest unready pods on working nodes, beyond the number that it had before the eviction. */
+/** Returns a controller's newest unready pods on working nodes, leaving out as many as were not Ready before the eviction. */
 export function unreadySuccessors(facts: RunFacts, controller: string): UnreadyPods {
   const pods = (unreadyByController(facts).get(controller) ?? []).toSorted((a, b) => createdAt(a) - createdAt(b))
   const before = movedControllers(facts).get(controller)
@@ -110,20 +125,23 @@ function mayBeDamaged(facts: RunFacts, controller: string): boolean {
   )
 }
 
-/** Pods whose siblings fail on unchanged nodes too say nothing about the change, and are left out. */
+/**
+ * Returns the moved pods that are not Ready on changed nodes. A controller whose pods also fail on unchanged nodes is
+ * left out, because its failures say nothing about the change.
+ */
 export const unreadyOnChangedNodes = memoize((facts: RunFacts): UnreadyPods => {
   const isOnChanged = (pod: TrimmedPod): boolean => changedNodes(facts).has(nodeNameOf(pod))
   const groups = [...unreadyByController(facts).keys()]
     .flatMap((uid = '') => (mayBeDamaged(facts, uid) ? unreadySuccessors(facts, uid) : []))
     .filter(({ failing }) => failing.every(isOnChanged))
   return {
-    // Only the pods of a workload have to become Ready. Those of a Job, for one, may never report that.
+    // Only the pods of a workload have to become Ready. Others, such as the pods of a Job, may never report Ready.
     unready: groups.flatMap(({ unready }) => unready).filter((pod) => isOnChanged(pod) && workloadOfPod(facts, pod)),
     failing: groups.flatMap(({ failing }) => failing),
   }
 })
 
-/** Names the pods, their nodes, and the cause of the first. */
+/** Returns a message that names the unready pods, their nodes, and why the first pod fails. */
 export function describeUnready(facts: RunFacts, pods: readonly TrimmedPod[]): string {
   const nodes = named([...new Set(pods.map(nodeNameOf))].sort())
   const cause = (pods[0] && failureOnNode(facts, pods[0])) ?? 'not Ready'
@@ -131,7 +149,7 @@ export function describeUnready(facts: RunFacts, pods: readonly TrimmedPod[]): s
   return `${subject} not run on ${nodes}${isRetirement(facts) ? '' : ' after the change'}: ${someOf(pods.map(podName))} (${cause})`
 }
 
-/** While this lasts, no Ready pod is evicted and no further node goes down. */
+/** Returns a problem while moved pods fail on changed nodes. Until it clears, no Ready pod is evicted and no further node goes down. */
 export function failingOnChangedNodes(facts: RunFacts): Problem | undefined {
   const { failing } = unreadyOnChangedNodes(facts)
   return failing.length === 0 ? undefined : { reason: NodeReason.PodsFailing, message: describeUnready(facts, failing) }

@@ -1,9 +1,10 @@
 /**
- * A change in place is proven once a moved pod has stayed Ready on a changed node for the soak time. Until then, each batch goes like this:
+ * Tests an in-place change of nodes before it spreads. The change is proven once a moved pod has stayed Ready on a
+ * changed node for the soak time. Until then, each batch proceeds as follows:
  *
  *   one trial pod is evicted -> its successor gets a node -> it is Ready on a changed node -> the soak ends -> the other pods follow
  *
- * If no pod fits on a changed node, or the successor lands elsewhere, the batch goes on without a proof.
+ * If no pod fits on a changed node, or the successor is scheduled elsewhere, the batch goes on without a proof.
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -44,11 +45,11 @@ import {
   unreadyOnChangedNodes,
 } from './moved-pods.ts'
 
-/** The default soak takes this share of the time of a batch, so it never makes a rollout much slower. */
+/** The default soak time as a fraction of the time that a batch takes. It is small so that the soak never makes a rollout much slower. */
 const SOAK_SHARE = 0.1
 const MAX_DEFAULT_SOAK_MS = 30_000
 
-/** Metrics lag behind the requests that they count. */
+/** The default soak time if there are service checks. It is longer because metrics lag behind the requests that they count. */
 const DEFAULT_SERVICE_SOAK_MS = 60_000
 
 export const defaultSoakMs = (tookMs: number): number => Math.min(MAX_DEFAULT_SOAK_MS, tookMs * SOAK_SHARE)
@@ -61,28 +62,40 @@ export function soakMs(facts: RunFacts): number {
   if (pace.canary === 'Off') return 0
   if (pace.soakTime !== undefined) return parseDuration(pace.soakTime) ?? 0
   if (serviceChecks(facts).length > 0) return DEFAULT_SERVICE_SOAK_MS
-  // The command of a retirement may delete the way back.
+  // A retirement with a command gets the longest default soak, because the command may delete the old node, which cannot be undone.
   return retirementOf(facts)?.hasCommand ? MAX_DEFAULT_SOAK_MS : defaultSoakMs(batchMs(facts))
 }
 
-/** An operation that repeats a failed one may make another change, so earlier nodes count only until it has changed a node itself. */
+/**
+ * Returns the nodes on which a Ready pod proves the change. Nodes that an earlier, failed operation changed count only
+ * until this one has changed a node itself, because its change may be a different one.
+ */
 export const provingNodes = (facts: RunFacts): ReadonlySet<string> =>
   facts.lock.changed === undefined ? changedNodes(facts) : new Set(facts.lock.changed)
 
-/** An autoscaler may add the first staying node of a retirement only once a pod is Pending. */
+/**
+ * Returns true while no moved pod has yet proven that the change works. When nodes are retired without replacements,
+ * that holds even before there is a node to test, because an autoscaler may add one only once a pod is Pending.
+ */
 export const lacksProof = (facts: RunFacts): boolean =>
   !facts.lock.proven &&
   facts.spec.pace.canary !== 'Off' &&
   (changedNodes(facts).size > 0 || (emptiesNodes(facts) && checksChange(facts)))
 
-/** Returns the batch's nodes that wait for the proof. A begun upgrade has to finish, and changing a suspect or damaged node may repair it. */
+/**
+ * Returns the batch's nodes that must wait until the change is proven. A node whose upgrade has begun does not wait,
+ * because it has to finish. Nor does a node that an earlier change may have broken, because this change may repair it.
+ */
 export const nodesAwaitingProof = (facts: RunFacts): ClusterNode[] =>
   [...leavingNodes(facts).values()].filter(
     (member) =>
       facts.entries.get(member.name)?.upgrade === undefined && !isSuspect(member) && !isDamaged(facts, member),
   )
 
-/** A pod that tolerates the cordon may have returned before the change, so it does not show that a new pod can start. */
+/**
+ * Returns the moved pods that are Ready on changed nodes. A pod that tolerates the cordon is left out: it may have
+ * returned before the change, so it does not show that a new pod can start.
+ */
 function readyOnChangedNodes(facts: RunFacts): TrimmedPod[] {
   const nodes = provingNodes(facts)
   if (nodes.size === 0) return []
@@ -97,13 +110,16 @@ export const soakingPod = (facts: RunFacts): TrimmedPod | undefined =>
     ? undefined
     : readyOnChangedNodes(facts).find(({ metadata }) => metadata.uid === facts.lock.soakingPod)
 
-/** Returns the node on which the proof is about to rest, if there is one. */
+/** Returns the node of the pod that is about to prove the change by staying Ready, as a list of at most one name. */
 export const nodesOfProof = (facts: RunFacts): string[] =>
   lacksProof(facts) ? [soakingPod(facts) ?? readyOnChangedNodes(facts)[0] ?? []].flat().map(nodeNameOf) : []
 
 const NO_SOAK = { soakingPod: undefined, soakUntil: undefined }
 
-/** These values make a claim forget what it knew about the change, for a change that may be a different one. */
+/**
+ * The values that reset the soak and the proof in `status.operation`, for when the operation's change may differ from
+ * the one that was tested.
+ */
 export const NO_PROOF = {
   ...NO_SOAK,
   proven: undefined,
@@ -112,7 +128,10 @@ export const NO_PROOF = {
   serviceProven: undefined,
 }
 
-/** Returns the lock once these nodes are changed. The operation's first own change discards a proof from an earlier attempt's nodes. */
+/**
+ * Returns the lock with these nodes recorded as changed. The operation's first own change discards any proof that came
+ * from the nodes of an earlier attempt.
+ */
 export function withChanged(lock: OperationLock, nodes: readonly string[]): OperationLock {
   if (nodes.length === 0) return lock
   const changed = [...(lock.changed ?? []), ...nodes].slice(-MAX_RECORDED)
@@ -123,16 +142,20 @@ export function withChanged(lock: OperationLock, nodes: readonly string[]): Oper
   })
 }
 
-/** Returns `status.unprovenNodes` for the time after the operation. A restart records its nodes on the Nodes instead. */
+/**
+ * Returns the `status.unprovenNodes` to write when the operation ends. A restart stores none, because it records its
+ * progress on the Nodes.
+ */
 export const unprovenNodesAfter = (facts: RunFacts): string[] | undefined =>
   !isRestart(facts) && (lacksProof(facts) || facts.lock.suspicion) ? bounded([...changedNodes(facts)]) : undefined
 
-/** Returns the lock with the current state of the proof. */
+/** Returns the lock with the progress of the soak, and with the time since which moved pods have been failing on changed nodes. */
 export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
   if (!checksChange(facts) || lock.suspicion !== undefined) return lock
   const next = lock.proven ? lock : withSoak(facts, lock)
   const { unready, failing } = unreadyOnChangedNodes(facts)
-  // A pod in a crash loop is Ready now and then, which must not start its two minutes again.
+  // `failingSince` is kept while pods are unready or soaking, because a pod in a crash loop is Ready now and then,
+  // which must not restart the timer.
   const isInDoubt = unready.length > 0 || next.soakingPod !== undefined
   if (failing.length > 0) return { failingSince: formatTimestamp(facts.now), ...next }
   return isInDoubt ? next : omitUndefined<OperationLock>({ ...next, failingSince: undefined })
@@ -141,11 +164,17 @@ export function withProof(facts: RunFacts, lock: OperationLock): OperationLock {
 const withSoakTime = (batch: Batch | undefined, ms: number): Batch | undefined =>
   batch && { ...batch, soakSeconds: Math.max(batch.soakSeconds ?? 0, Math.ceil(ms / 1000)) }
 
-/** The drain stands still until Kobe has seen the end of the soak, which is late if the operator was down. */
+/**
+ * Adds to the batch's soak time the delay with which Kobe noticed the end of the soak. The drain is paused until then,
+ * which can be long if the operator was down.
+ */
 const withOverrun = (batch: Batch | undefined, ms: number): Batch | undefined =>
   batch?.soakSeconds === undefined ? batch : { ...batch, soakSeconds: batch.soakSeconds + Math.floor(ms / 1000) }
 
-/** Another pod then continues the soak. It would never end for a workload that replaces its pods more often. */
+/**
+ * Returns true if the pod whose readiness is being timed was deleted. Another pod then continues the soak, which would
+ * otherwise never end for a workload that replaces its pods often.
+ */
 const isSoakingPodDeleted = ({ lock, observed: { scheduling } }: RunFacts): boolean =>
   lock.soakingPod !== undefined &&
   scheduling?.pods.every(({ metadata }) => metadata.uid !== lock.soakingPod || metadata.deletionTimestamp) === true
@@ -161,7 +190,7 @@ function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const goesOn = soaking !== undefined || isSoakingPodDeleted(facts)
   if (pod === undefined) return goesOn ? lock : omitUndefined<OperationLock>({ ...lock, ...NO_SOAK })
   const until = goesOn ? momentOf(lock.soakUntil, 0) : facts.now + soakMs(facts)
-  // The soak counts against no timeout, so a wait between batches starts again after it.
+  // The change is now proven. `holdSince` is cleared because the soak must not count against the timeout of a wait between batches.
   if (facts.now >= until && mayAcceptProof(facts, lock, pod))
     return omitUndefined<OperationLock>({
       ...lock,
@@ -179,18 +208,24 @@ function withSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   })
 }
 
-/** The DaemonSets of the first changed nodes prove nothing, but get the default soak to crash before the next cordon. */
+/**
+ * Returns when the current soak ends. After the first batch, the changed nodes' DaemonSet pods also get the default
+ * soak time, so that a crash shows before the next cordon. They do not prove the change.
+ */
 export function soakEndsAt(facts: RunFacts): number {
   const { soakUntil, daemons, batch, batches, lastBatchAt } = facts.lock
   const watchesDaemons = batches === 1 && batch === undefined && daemons?.sets.length && lacksProof(facts)
-  // The stored time is rounded down to a second, so the soak is rounded up.
+  // `lastBatchAt` is rounded down to a second, so the soak time is rounded up.
   const daemonsUntil = watchesDaemons
     ? momentOf(lastBatchAt, 0) + Math.ceil(defaultSoakMs(batchMs(facts)) / 1000) * 1000
     : 0
   return Math.max(momentOf(soakUntil, 0), daemonsUntil)
 }
 
-/** A pod without a readiness probe is Ready until its first crash, so the first successors are watched for a moment. */
+/**
+ * Returns a problem until the soak ends. The first moved pods are watched for a while, because a pod without a
+ * readiness probe is Ready until its first crash.
+ */
 export function soakProblem(facts: RunFacts): Problem | undefined {
   const until = soakEndsAt(facts)
   if (facts.now >= until) return undefined
@@ -202,7 +237,10 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
   return { reason: NodeReason.Baking, message: `${what} must stay Ready until ${formatTimestamp(until)}` }
 }
 
-/** Whether evicted pods are down until the batch ends. Other pods may depend on them, and could then never prove anything. */
+/**
+ * Returns true if replacements of evicted pods can be scheduled only when the batch ends. Other pods may depend on
+ * them, so waiting for those to prove the change might never end.
+ */
 export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
   const mayAwaitPredecessor = (pod: TrimmedPod): boolean => {
     const health = healthOfPod(facts, pod)
@@ -214,14 +252,14 @@ export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
   )
 })
 
-/** The batch's trial pod, until it is evicted. */
+/** Returns the pod that the batch evicts first to test the changed nodes, or undefined once it has been evicted or the change is proven. */
 export function pendingTrial(facts: RunFacts): TrimmedPod | undefined {
   const { pod: uid, workload } = facts.batch?.trial ?? {}
   const pod = findWorkload(facts, workload)?.pods.find(({ metadata }) => metadata.uid === uid)
   return pod !== undefined && isLive(pod) && lacksProof(facts) ? pod : undefined
 }
 
-/** Waits until the scheduler has shown whether these workloads' successors land on a changed node. */
+/** Returns a problem until the scheduler has shown whether the new pods of these workloads are placed on a changed node. */
 function unplacedProblem(facts: RunFacts, workloads: readonly WorkloadHealth[]): Problem | undefined {
   const open = workloads.find(
     ({ workload, awaitedSuccessors, terminating, uncreated, unready }) =>
@@ -241,7 +279,10 @@ function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
   return workload === undefined ? [] : [workloadHealth(facts, workload)]
 }
 
-/** Why `nodesAwaitingProof` keep their pods, or stay up once they are drained. */
+/**
+ * Returns why the batch must wait for the change to be proven, if it must. Its nodes then keep their pods or, if
+ * `isDrained`, are not taken down yet.
+ */
 export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
   const failing = failingOnChangedNodes(facts)
   if (failing !== undefined || !lacksProof(facts) || hasPodsWaitingForBatch(facts)) return failing

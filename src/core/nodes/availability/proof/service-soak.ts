@@ -1,12 +1,14 @@
 /**
- * Service checks take part in the proof of a change. They must pass for the soak time, without a break, at these points:
+ * Tests a change of nodes with the cluster's service checks. They must pass for the soak time, without a break, at
+ * these points:
  *
- *   Trial   while the trial pod soaks on a changed node
- *   Drain   after the rest of that drain, before the drained nodes go down
- *   the end after the last node; a rotation or scale-down also soaks before it gives up its first machines
+ *   Trial     while the first moved pod soaks on a changed node
+ *   Drain     after the rest of that drain, before the drained nodes go down
+ *   the end   after the last node; a replacement or scale-down also soaks before it terminates its first machines
  *
- * A soak begins once the evicted workloads are Ready. Until then a failure means nothing, because Kobe may have evicted Prometheus itself.
- * Failures in the first two soaks are counted, because one bad replica among many makes a check fail only now and then.
+ * A soak begins once the evicted workloads are Ready. Until then a failure means nothing, because Kobe may have evicted
+ * Prometheus itself. Failures in the first two soaks are counted, because one bad replica among many makes a check fail
+ * only now and then.
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -30,16 +32,22 @@ import { hasPodsWaitingForBatch, nodesAwaitingProof, soakMs } from './proof.ts'
 
 type ServiceSoak = NonNullable<OperationLock['serviceSoak']>
 
-/** After this many failures, Kobe tests whether the change is their cause. */
+/** The number of failed service checks after which Kobe tests whether the change of the nodes is their cause. */
 const MAX_FAILURES = 3
 
-/** Checks run every five seconds. Results that are closer together than this count as one failure. */
+/** The time within which failed results count as one failure. Checks run every five seconds. */
 const FAILURE_SPACING_MS = 4_000
 
-/** A workload that keeps becoming short starts the soak again each time. The batch's deadline grows by at most this many soaks. */
+/**
+ * The most soak times by which a batch's deadline is extended. Without a limit, a workload that keeps losing pods would
+ * restart the soak forever.
+ */
 const MAX_EXTRA_SOAKS = 8
 
-/** Returns the nodes that have the change. It includes those of an operation with `allowPendingPods`, which needs no other proof. */
+/**
+ * Returns the nodes that have the operation's change. Unlike `changedNodes`, it also returns them under
+ * `allowPendingPods`, which turns off the test with moved pods but not the service checks.
+ */
 export const nodesWithChange = memoize(
   (facts: RunFacts): ReadonlySet<string> =>
     isRetirement(facts) ? nodesOnTrial(facts) : new Set([...changedNodes(facts), ...(facts.lock.changed ?? [])]),
@@ -58,7 +66,7 @@ function dueStage(facts: RunFacts): ServiceSoak['stage'] | undefined {
   if (serviceProven || !hasServiceSoak(facts) || !provesChange(facts)) return undefined
   if (soakingPod !== undefined) return 'Trial'
   if (nodesWithChange(facts).size === 0 || nodesAwaitingProof(facts).length === 0) return undefined
-  // After the second batch, another soak can show something only if a moved pod has reached a changed node.
+  // Once two batches are complete, another soak is useful only if a moved pod has reached a changed node.
   return batches <= 1 || movedPodsOnChangedNodes(facts).length > 0 ? 'Drain' : undefined
 }
 
@@ -67,11 +75,14 @@ const streaksOf = (facts: RunFacts): HealthFacts['streak'][] =>
     .map((check) => resultOfCheck(facts, check))
     .map(({ passes, streak }) => (passes > 0 ? streak : undefined))
 
-/** Returns when a soak that could begin at `earliest` has really begun. A failure, or a restart of Kobe, makes that later. */
+/** Returns when the soak really began: at `earliest`, or later if a check has failed or Kobe has restarted since. */
 const soakStart = (facts: RunFacts, earliest: number): number =>
   Math.max(earliest, ...streaksOf(facts).map((streak) => streak?.from ?? earliest))
 
-/** A check that hangs has no result that is late enough, so the passing of time alone ends no soak. */
+/**
+ * Returns true once every service check has passed without a break for the soak time. Each needs a result from after
+ * that time, so a check that hangs cannot pass.
+ */
 export function hasPassedSoak(facts: RunFacts, earliest: number): boolean {
   const until = soakStart(facts, earliest) + soakMs(facts)
   return streaksOf(facts).every((streak) => streak !== undefined && streak.to >= until)
@@ -102,7 +113,7 @@ function withFailure(facts: RunFacts, lock: OperationLock, since: number): Opera
   return lock
 }
 
-/** Stores the start of a soak. Its time is added to the batch's deadline. */
+/** Returns the lock with the start of a soak, and extends the batch's deadline by the time that the soak adds. */
 function withStart(facts: RunFacts, lock: OperationLock, stage: ServiceSoak['stage'], at: number): OperationLock {
   const { batch, serviceSoak: running } = lock
   const addedMs = running?.stage === stage ? at - momentOf(running.since, at) : soakMs(facts) + POLL_MS
@@ -129,14 +140,14 @@ const isDraining = (facts: RunFacts): boolean =>
 const settledSince = ({ lock: { batch, lastBatchAt, recoveriesAt } }: RunFacts): number =>
   Math.max(momentOf(batch?.startedAt ?? lastBatchAt, 0), momentOf(recoveriesAt, 0))
 
-/** Returns the lock with the current state of the first two soaks. */
+/** Returns the lock with the progress of the `Trial` or `Drain` soak of the service checks. */
 export function withServiceSoak(facts: RunFacts, lock: OperationLock): OperationLock {
   const stage = lock.suspicion === undefined ? dueStage(facts) : undefined
   const soak = lock.serviceSoak?.stage === stage ? lock.serviceSoak : undefined
   if (soak?.passed) return lock
   const withoutSoak = omitUndefined<OperationLock>({ ...lock, serviceSoak: undefined })
   if (stage === undefined || strandedProblem(facts) !== undefined) return withoutSoak
-  // A failing check pauses the drain, so the soak would never begin.
+  // Failures are counted during the drain too, because a failing check pauses the drain, so the soak that follows it would never begin.
   if (stage === 'Drain' && isDraining(facts)) return withFailure(facts, withoutSoak, settledSince(facts))
   if (soak === undefined) return withStart(facts, lock, stage, facts.now)
   const since = momentOf(soak.since, facts.now)
@@ -147,7 +158,10 @@ export function withServiceSoak(facts: RunFacts, lock: OperationLock): Operation
 
 export const hasFailedSoaks = ({ lock }: RunFacts): boolean => (lock.serviceFailures?.count ?? 0) >= MAX_FAILURES
 
-/** Returns the problem while this stage's soak has yet to pass. Pods that wait for the batch's own nodes may be why a check fails. */
+/**
+ * Returns a problem until the service checks have passed this stage's soak. There is none while evicted pods are
+ * Pending for the batch's own nodes, because that may be why a check fails.
+ */
 export function serviceSoakProblem(facts: RunFacts, stage: ServiceSoak['stage']): Problem | undefined {
   const soak = facts.lock.serviceSoak?.stage === stage ? facts.lock.serviceSoak : undefined
   if (soak?.passed || dueStage(facts) !== stage || hasPodsWaitingForBatch(facts)) return undefined
@@ -156,7 +170,10 @@ export function serviceSoakProblem(facts: RunFacts, stage: ServiceSoak['stage'])
   return { reason: NodeReason.PodsNotReady, message: `the soak of the service checks has not begun: ${cause}` }
 }
 
-/** Returns the problem until the service checks have passed for the soak time since the last batch and the last evicted workload's recovery. */
+/**
+ * Returns a problem until the service checks have passed for the soak time, counted from the last batch or the last
+ * recovery of an evicted workload, whichever is later.
+ */
 export function finalSoakProblem(facts: RunFacts): Problem | undefined {
   if (!hasServiceSoak(facts)) return undefined
   const earliest = settledSince(facts)

@@ -1,4 +1,4 @@
-/** Chooses the pod that a batch moves first while its change is not proven. */
+/** Chooses the trial pod, which a batch evicts first and alone to test whether the nodes that were already changed can run pods. */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import type { Batch } from '../../../../api/v1alpha1/managed-cluster-status.ts'
@@ -18,10 +18,16 @@ import { findWorkload, isLive, leavingWorkloads, nodeNameOf } from '../workloads
 import { changedNodeNoun } from './moved-pods.ts'
 import { hasPodsWaitingForBatch, lacksProof, nodesAwaitingProof, pendingTrial, provingNodes } from './proof.ts'
 
-/** With any other cause, the pod's eviction was refused or has to wait, and the whole drain would wait with it. */
+/**
+ * The drain states in which a pod may be the trial pod. In any other, its eviction was refused or has to wait, and the
+ * whole drain would wait with it.
+ */
 const UNHINDERED: ReadonlySet<BlockCause> = new Set(['NotTried', 'Terminating', 'AwaitsSuccessor'])
 
-/** Each pass of a drain without a trial pod checks its pods against this many of the latest changed nodes. */
+/**
+ * The maximum number of changed nodes, the latest ones, on which Kobe looks for room for a trial pod. The search runs
+ * in every reconcile until a pod is chosen.
+ */
 const MAX_CHECKED_NODES = 50
 
 function causeOf({ byName }: RunFacts, pod: TrimmedPod): BlockCause {
@@ -37,10 +43,13 @@ const canGoFirst = (facts: RunFacts, pod: TrimmedPod): boolean =>
   !keptPods(facts).has(pod.metadata.uid) &&
   UNHINDERED.has(causeOf(facts, pod))
 
-/** The lowest goes first. Nobody misses a replica, whereas a member moves slowly, and a single pod leaves a gap. */
+/**
+ * Ranks workloads by the risk of moving one of their pods, lowest first: interchangeable replicas (0), members of a
+ * database, which move slowly (1), and a single pod, whose move is an outage (2).
+ */
 const riskOf = ({ workload, ready }: WorkloadHealth): number => (ready.length < 2 ? 2 : Number(hasMembers(workload)))
 
-/** Returns `batch.trial` for a pass that evicts. */
+/** Returns the trial pod to store in `batch.trial` before pods are evicted, or undefined if no pod is suitable. */
 export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const { scheduling } = facts.observed
   const stored = facts.batch?.trial
@@ -51,7 +60,7 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const to = [...provingNodes(facts)].slice(-MAX_CHECKED_NODES)
   const candidates = leavingWorkloads(facts)
     .map((workload) => workloadHealth(facts, workload))
-    // Beside a pod that is unready already, a failing successor would say nothing about its node.
+    // Workloads that already have an unready pod are skipped, because the failure of another would say nothing about its node.
     .filter(({ mayBlock, unready }) => mayBlock && unready.length === 0)
     .sort((a, b) => riskOf(a) - riskOf(b))
     .flatMap(({ workload, ready }) =>
@@ -60,12 +69,15 @@ export function trialPodOf(facts: RunFacts): Batch['trial'] {
   const chosen =
     candidates.find(({ pod }) => pod === pending) ??
     candidates.find(({ pod }) => successorFits(scheduling, pod, to)) ??
-    // An autoscaler is expected to add a node for it.
+    // When nodes are retired without replacements, a pod that fits nowhere is acceptable, because an autoscaler is expected to add a node.
     (emptiesNodes(facts) ? candidates[0] : undefined)
   return chosen && { pod: chosen.pod.metadata.uid, workload: chosen.workload.uid }
 }
 
-/** An empty node is drained at once, but has to wait for the trial pod of another node of its batch. */
+/**
+ * Returns a problem while the batch's trial pod has yet to be evicted. An empty node is drained at once, but must not
+ * go down before the trial pod of another node in its batch has moved.
+ */
 export function dueTrialProblem(facts: RunFacts): Problem | undefined {
   const trial = lacksProof(facts) && !hasPodsWaitingForBatch(facts) ? trialPodOf(facts) : undefined
   const pod = findWorkload(facts, trial?.workload)?.pods.find(({ metadata }) => metadata.uid === trial?.pod)

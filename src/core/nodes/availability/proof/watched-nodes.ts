@@ -1,6 +1,6 @@
 /**
- * A node that was changed in place has to take pods again, and to pass the checks that judge single nodes. Its taints are stored when its
- * batch is claimed, so that the taints which the change adds can be told from the others.
+ * Watches nodes that were changed in place until they accept pods again and pass their per-node health checks. A node's
+ * taints are stored when its batch begins, so that the taints which the change adds can be told from the others.
  */
 
 import type { Taint } from '../../../../api/builtin/node.ts'
@@ -26,10 +26,10 @@ import { blamedNodes, isSuspect } from '../../state/suspect.ts'
 import { changedNodes, provesChange } from './moved-pods.ts'
 import { lacksProof } from './proof.ts'
 
-/** While the change is unproven, this many nodes of earlier batches stay watched. */
+/** The maximum number of healthy nodes from earlier batches that stay watched until a moved pod has proven the change. */
 const MAX_EARLIER_NODES = 50
 
-/** Kubernetes sets these taints for these conditions, a moment after the condition. */
+/** The taint that Kubernetes sets for each node condition, a moment after the condition appears. */
 const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
   NetworkUnavailable: 'node.kubernetes.io/network-unavailable',
   MemoryPressure: 'node.kubernetes.io/memory-pressure',
@@ -37,12 +37,15 @@ const TAINT_OF_CONDITION: Readonly<Record<string, string>> = {
   PIDPressure: 'node.kubernetes.io/pid-pressure',
 }
 
-/** The cordon, and the taints with which autoscalers and termination handlers announce that they will remove a node. */
+/**
+ * Matches the taints that are not blamed on a change: the cordon, and those with which autoscalers and termination
+ * handlers announce that they will remove a node.
+ */
 const UNRELATED_TAINT =
   /^node\.kubernetes\.io\/unschedulable$|(Of|By)ClusterAutoscaler$|^karpenter\.sh\/disrupt(ed|ion)$|^aws-node-termination-handler\/|^cloud\.google\.com\/impending-node-termination$/
 
 interface Barrier extends Taint {
-  /** The condition that stands for the taint. */
+  /** The node condition from which this taint is inferred, if any. */
   readonly condition?: string
 }
 
@@ -60,22 +63,25 @@ function barriersOf({ taints = [], conditions = [] }: Pick<NodeFacts, 'taints' |
   return [...new Map([...repelling, ...ofConditions].map((one) => [idOf(one), one])).values()]
 }
 
-/** Returns them as `key:effect`, which is how they are stored. */
+/** Returns the taints and conditions that keep new pods off the node, in the stored form `key:effect`. */
 export const barrierIdsOf = (node: Pick<NodeFacts, 'taints' | 'conditions'>): string[] => barriersOf(node).map(idOf)
 
 function newBarriers(facts: RunFacts, { name, taints = [] }: WatchedNode): Barrier[] {
   const node = facts.byName.get(name)?.node
-  // A node that is not Ready holds the operation by the rules for nodes that are down.
+  // A node that is not Ready is ignored here, because the rules for nodes that are down already pause the operation.
   if (!node?.ready || !facts.requires.readyPods) return []
   const allowed = allowedTaintKeys(overridesOf(facts.observed))
   return barriersOf(node).filter((one) => !taints.includes(idOf(one)) && !allowed.includes(one.key))
 }
 
-/** Before its first batch, an operation watches the nodes that the previous one has left unverified. */
+/**
+ * Returns the nodes that the operation watches. Before its first batch, these are the nodes that the previous operation
+ * left unverified.
+ */
 export const watchedIn = (lock: OperationLock, { status }: ManagedCluster): readonly WatchedNode[] =>
   lock.watched ?? status?.unverifiedNodes ?? []
 
-/** Returns the watched nodes that have the change, and whose turn is over. */
+/** Returns the watched nodes that have been changed and have left their batch. */
 export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
   watchedIn(facts.lock, facts.observed.cluster).filter(({ name }) => {
     const member = facts.byName.get(name)
@@ -93,7 +99,10 @@ export const returnedNodes = memoize((facts: RunFacts): WatchedNode[] =>
 export const lastBatchOf = (nodes: readonly WatchedNode[]): WatchedNode[] =>
   nodes.filter(({ claimedAt }) => claimedAt === nodes.at(-1)?.claimedAt)
 
-/** A node that has taken pods once may be tainted by somebody else later. That counts only while the change is unproven. */
+/**
+ * Returns the changed nodes that repel pods with a new taint or condition. A node that was verified once counts only
+ * until the change is proven, because somebody else may taint it later.
+ */
 export const closedNodes = (facts: RunFacts): WatchedNode[] =>
   returnedNodes(facts).filter((one) => (!one.verified || lacksProof(facts)) && newBarriers(facts, one).length > 0)
 
@@ -109,7 +118,7 @@ export function closedProblem(facts: RunFacts): Problem | undefined {
   return { reason: NodeReason.NodeTakesNoPods, message }
 }
 
-/** Returns the results of the node's own checks that have not passed yet. */
+/** Returns the per-node health checks that the node has not passed yet, with their results. */
 export function openNodeChecks(
   facts: RunFacts,
   { name, verified }: WatchedNode,
@@ -125,11 +134,14 @@ const isSound = (facts: RunFacts, watched: WatchedNode): boolean =>
 export const isOutOfService = (member: ClusterNode): boolean =>
   isSuspect(member) || !isServing(member) || member.node?.keepsCordon === true
 
-/** Whether the node's last change has failed or has not finished, so that its taints are not those from before the change. */
+/** Returns true if the node's last change has failed or has not finished, so its current taints may be a result of that change. */
 export const isUnsettled = (member: ClusterNode): boolean =>
   isOutOfService(member) || member.machine?.command?.isRetried === true
 
-/** Returns the records of earlier batches that a new batch keeps. Those of sound nodes are marked as verified. */
+/**
+ * Returns the watched nodes of earlier batches that a new batch keeps watching. Those that accept pods and pass their
+ * checks are marked as verified.
+ */
 function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedNode[] {
   const returned = returnedNodes(facts)
   const sound = new Set(returned.filter((one) => one.verified || isSound(facts, one)))
@@ -141,7 +153,7 @@ function stillWatched(facts: RunFacts, stored: readonly WatchedNode[]): WatchedN
   })
 }
 
-/** Returns `status.operation.watched` for the claim of these nodes. */
+/** Returns `status.operation.watched` for a new batch of these nodes, which records their taints before the change. */
 export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): WatchedNode[] | undefined {
   if (!provesChange(facts)) return undefined
   const stored = watchedIn(facts.lock, facts.observed.cluster)
@@ -156,10 +168,11 @@ export function watchedWith(facts: RunFacts, members: readonly ClusterNode[]): W
   return [...earlier.slice(-MAX_RECORDED), ...claimed]
 }
 
-/** Returns `status.unverifiedNodes` for the time after the operation. */
+/** Returns the `status.unverifiedNodes` to write when the operation ends. */
 export function unverifiedNodesAfter(facts: RunFacts): WatchedNode[] | undefined {
   const blamed = blamedNodes(facts.lock)
-  // The checks of the cluster have not confirmed the last batch either, so a resume without further nodes has to wait for them.
+  // If the cluster has health checks with a role, the changed nodes stay unverified, so that a resumed operation waits
+  // for those checks even if it has no node left to change.
   const hasChecks = activeChecks(facts).some(({ role }) => role !== undefined)
   const isUnconfirmed = (one: WatchedNode): boolean => hasChecks && returnedNodes(facts).includes(one)
   const open = watchedIn(facts.lock, facts.observed.cluster).filter((one) => {
@@ -180,7 +193,7 @@ export function describeUnsoundNodes(facts: RunFacts): string[] {
   return [...unchecked, ...[closedProblem(facts)?.message ?? []].flat()]
 }
 
-/** Returns the nodes of the last batch that began before this moment. */
+/** Returns the changed nodes of the last batch that began at or before `moment`. */
 export function changedLastBefore(facts: RunFacts, moment: number): string[] {
   const before = returnedNodes(facts).filter(({ claimedAt }) => momentOf(claimedAt, 0) <= moment)
   return lastBatchOf(before).map(({ name }) => name)

@@ -1,4 +1,7 @@
-/** What an operation leaves short passes to the next one, whoever starts it. No untouched node goes down until it has recovered. */
+/**
+ * Records the damage of an operation: the workloads and DaemonSets that it left with too few Ready pods. The next
+ * operation, whoever starts it, takes down no healthy node until they have recovered.
+ */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import type { Damage } from '../../../../api/v1alpha1/availability-status.ts'
@@ -44,7 +47,10 @@ import {
 
 const generationOf = ({ metadata }: DaemonSet): string => String(metadata.generation ?? 0)
 
-/** Undefined if the workload has recovered, was deleted or has a new revision. */
+/**
+ * Describes the pods that a workload or DaemonSet still lacks. Returns undefined if it has recovered, was deleted or
+ * has a new revision.
+ */
 function describeDamage(
   facts: RunFacts,
   { uid, name, revision, ready = 0, nodes, primaryOf }: Damage,
@@ -64,7 +70,10 @@ function describeDamage(
   return service && describeMissingPrimary(workload, service)
 }
 
-/** The records of earlier operations that still apply. */
+/**
+ * Returns the workloads and DaemonSets that earlier operations left with too few Ready pods, unless they have recovered
+ * or a user has accepted that.
+ */
 export const remainingDamage = memoize((facts: RunFacts): Damage[] => {
   const { cluster, scheduling } = facts.observed
   const isUnknown = scheduling === undefined || unreadableWorkloads(facts) !== undefined
@@ -86,18 +95,18 @@ function damageTo(facts: RunFacts, { workload, baseline: ready, unreadyOnNodes }
     owner,
     services,
     primaryOf,
-    // Starting the new pod first is a revision that the operation has made itself.
+    // A Deployment that starts its new pod first is recorded with its current revision, because Kobe's own restart made that revision.
     revision: (optsIn(facts, workload) ? undefined : revision) ?? workload.revision ?? UNKNOWN_REVISION,
     since: facts.lock.startedAt,
     failingOn: bounded(failingOn),
   })
 }
 
-/** Returns `status.damage` for the write that releases the cluster. */
+/** Returns the `status.damage` to write when the operation ends: the workloads and DaemonSets that still have too few Ready pods. */
 export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | undefined {
   const { observed, lock } = facts
   const earlier = remainingDamage(facts)
-  // What is short after a success was set aside by an override.
+  // A manual operation that succeeded adds no records. If a workload lacks pods then, the user has allowed that with an override.
   if (observed.scheduling === undefined || (phase === 'Succeeded' && !isAutomatic(observed.operation)))
     return bounded(earlier)
   const daemons = Map.groupBy(
@@ -114,11 +123,14 @@ export function damageAfter(facts: RunFacts, { phase }: Outcome): Damage[] | und
       nodes: lost.map(({ node }) => node.name),
     })),
   ]
-  // An earlier record comes last and wins, because this operation may have started from the lower number.
+  // An earlier record overrides the new one, because this operation may have started when the workload already lacked pods.
   return bounded(merged(damage, earlier))
 }
 
-/** Whether the member returns to settings that worked: the previous image, or a new target that other nodes of its group have kept. */
+/**
+ * Returns true if the node is returning to settings that worked: the previous image, or a new target that other nodes
+ * of its group already match.
+ */
 function isReverted(facts: RunFacts, member: ClusterNode, { since }: Damage): boolean {
   if (isRolledBack(facts, member)) return true
   const { targetSince = '' } = facts.observed.cluster.status?.policy ?? {}
@@ -126,7 +138,10 @@ function isReverted(facts: RunFacts, member: ClusterNode, { since }: Damage): bo
   return targetSince > since && differs(facts, member) && siblings.some((other) => !differs(facts, other))
 }
 
-/** Whether a person's operation may mend the damage by doing this node again, without taking another pod from the workload. */
+/**
+ * Returns true if a manual operation may repair a workload or DaemonSet by changing this node again: an earlier
+ * operation left its pod failing there, and the node runs no Ready pod of that workload.
+ */
 export const isDamaged = (facts: RunFacts, { name }: ClusterNode): boolean =>
   !isAutomatic(facts.observed.operation) &&
   remainingDamage(facts).some(({ uid, nodes, failingOn }) => {
@@ -143,7 +158,10 @@ function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefi
   return { reason: NodeReason.DamageRemains, message }
 }
 
-/** Why these nodes must be left alone. Repairs and rollbacks are never held. */
+/**
+ * Returns a problem if these nodes must not go down because workloads still lack pods after an earlier operation.
+ * Repairs and rollbacks always go ahead.
+ */
 export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const isUntouched = (member: ClusterNode): boolean =>
     notInService(facts.observed, member) === undefined &&
@@ -154,11 +172,14 @@ export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): P
   return problemOf(facts, remainingDamage(facts).filter(holds))
 }
 
-/** Why automatic mode must leave these nodes alone. */
+/** Returns why automatic mode must not take down these nodes, or undefined if it may. */
 export const automaticProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
   damageProblem(facts, going) ?? suspectProblem(facts, going)
 
-/** The workloads have recovered by then, so without this, automatic mode would take the same change to the next node. */
+/**
+ * Returns a problem if an earlier change has probably broken a node, unless `going` only repairs nodes. The workloads
+ * may have recovered elsewhere, so automatic mode would otherwise apply the same change to the next node.
+ */
 function suspectProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const isRepair = (member: ClusterNode): boolean =>
     notInService(facts.observed, member) !== undefined || (isSuspect(member) && differs(facts, member))
@@ -168,6 +189,9 @@ function suspectProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem
   return { reason: NodeReason.NodeSuspect, message }
 }
 
-/** Why a person's operation that has no node left has not succeeded yet. */
+/**
+ * Returns a problem if workloads still lack pods after an earlier operation, which keeps a manual operation from
+ * succeeding after its last node.
+ */
 export const unsettledDamage = (facts: RunFacts): Problem | undefined =>
   isAutomatic(facts.observed.operation) || isUndoing(facts) ? undefined : problemOf(facts, remainingDamage(facts))

@@ -1,6 +1,6 @@
 /**
- * The pods that a forced drain deletes despite a disruption budget. Once such a pod is gone, nothing shows what happened to it, so each
- * is stored first, and the drain deletes it only after that.
+ * Records the pods that a forced drain deletes despite a PodDisruptionBudget. Once such a pod is gone, nothing shows
+ * what happened to it, so the drain deletes it only after it has been recorded.
  */
 
 import { isDeleting } from '../../../../api/resource.ts'
@@ -14,11 +14,14 @@ import { titled } from './interruptions.ts'
 
 const isFull = ({ forcedPods = [] }: OperationLock): boolean => forcedPods.length >= MAX_RECORDED
 
-/** Returns undefined once the list is full, because the drain must not wait for a record that cannot be stored. */
+/**
+ * Returns the UIDs of the pods that are recorded for forced deletion. It returns undefined once the list is full,
+ * because the drain must not wait for a record that cannot be stored.
+ */
 export const recordedAsForced = (lock: OperationLock): ReadonlySet<string> | undefined =>
   isFull(lock) ? undefined : new Set(lock.forcedPods?.map(({ uid }) => uid))
 
-/** Returns the write that records the pods which the step's drains are about to delete, if there are new ones, and otherwise the step. */
+/** Replaces the step's actions with a status write if its drains are about to force-delete pods that are not recorded yet. */
 export function withForcedPods({ lock, observed, byName }: RunFacts, step: Step): Step {
   const due = (step.actions ?? []).flatMap((action) =>
     action.kind === 'DrainNode' ? (byName.get(action.node)?.drain?.forced ?? []) : [],
@@ -30,7 +33,10 @@ export function withForcedPods({ lock, observed, byName }: RunFacts, step: Step)
   return { ...step, actions: [setLock(observed.cluster, { ...lock, forcedPods })] }
 }
 
-/** Leaves out the pods that still run, because a cancellation may come between the record and the deletion. */
+/**
+ * Returns the pods that were deleted despite a budget. Recorded pods that still run are left out, because the operation
+ * may have been cancelled between the record and the deletion.
+ */
 export function deletedPods({ lock, observed }: RunFacts): ForcedPod[] {
   if (lock.forcedPods === undefined) return []
   const deleted = new Map(lock.forcedPods.map((pod) => [pod.uid, pod]))

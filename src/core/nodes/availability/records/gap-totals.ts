@@ -1,4 +1,8 @@
-/** `status.operation.gaps` of a ManagedCluster has one total for each evicted workload. Operators up to 0.4 stored nothing else about gaps. */
+/**
+ * Converts between the record of gaps (times in which a workload had no Ready pod or no majority) and a
+ * ManagedCluster's `status.operation.gaps`, which has one total for each evicted workload. Operators up to version 0.4
+ * store only these totals.
+ */
 
 import type { Gap } from '../../../../api/v1alpha1/availability-status.ts'
 import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
@@ -7,7 +11,7 @@ import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import type { RunFacts } from '../../state/run-facts.ts'
 import { workloadRecords } from '../workloads.ts'
 
-/** Appended to the UID of a workload for the gaps in its majority. */
+/** The suffix on a workload's UID that marks the total of the times in which it had no majority. */
 const MAJORITY = '/majority'
 
 export function gapTotals({ observed, lock }: RunFacts): Gap[] {
@@ -25,7 +29,10 @@ export function gapTotals({ observed, lock }: RunFacts): Gap[] {
     )
 }
 
-/** The record of an operation that has none of its own yet. A total does not say when its gaps began. */
+/**
+ * Builds a record of outages from the stored totals, for an operation that has no detailed record yet. A total does not
+ * say when its outages began, so they are dated to the start of the operation.
+ */
 export function recordFromTotals({ gaps = [], startedAt }: OperationLock): GapRecord {
   const items = gaps.flatMap(({ uid, name, since, seconds }): RecordedGap[] => {
     const loses: RecordedGap['loses'] = uid.endsWith(MAJORITY) ? 'Majority' : 'EveryPod'

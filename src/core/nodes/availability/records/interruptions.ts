@@ -1,4 +1,4 @@
-/** What the result of an operation reports beside gaps: Jobs that lost their pod, and workloads that it did not wait for. */
+/** Collects two lists for the result of an operation: the Jobs that lost their pod, and the workloads that it did not wait for. */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../../api/resource.ts'
@@ -15,10 +15,13 @@ import { findWorkload, isLive, isRevised, nodesToDrain } from '../workloads.ts'
 
 type Interrupted = NonNullable<OperationLock['interrupted']>
 
-/** How many workloads or Jobs a plan or a result names. */
+/** The maximum number of workloads or Jobs that a plan or a result lists by name. */
 export const MAX_NAMED = 20
 
-/** The jobs that the drains of the batch are about to end. A node that is not Ready may only be cut off, and still run its jobs. */
+/**
+ * Returns the job pods that the batch's drains are about to evict. Nodes that are not Ready are included, because such
+ * a node may only be cut off and still run its jobs.
+ */
 export function jobsToEnd(facts: RunFacts): Interrupted {
   const { spec, now } = facts
   return nodesToDrain(facts).flatMap((member) => {
@@ -37,7 +40,10 @@ function interruptedExcept({ lock, observed }: RunFacts, isSpared: (pod: Trimmed
   return [...left.values()]
 }
 
-/** A budget may protect a job until it has finished. */
+/**
+ * Returns the jobs that are recorded as interrupted, except those that have succeeded. A PodDisruptionBudget may have
+ * protected a job until it finished.
+ */
 export const unfinishedJobs = (facts: RunFacts): Interrupted =>
   interruptedExcept(facts, ({ status }) => status?.phase === 'Succeeded')
 
@@ -45,14 +51,14 @@ export const endedJobs = (facts: RunFacts): string[] => [
   ...new Set(interruptedExcept(facts, isLive).map(({ name }) => name)),
 ]
 
-/** What is short for reasons of its own, and has therefore held nothing. */
+/** Describes the workloads that lack Ready pods for reasons of their own, and that the operation therefore did not wait for. */
 export function notAwaited(facts: RunFacts): string[] {
   const workloads = (facts.lock.workloads ?? []).flatMap(({ uid, flapping, ready }) => {
     const workload = findWorkload(facts, uid)
     if (workload !== undefined && flapping) return `${workload.name} (its pods failed repeatedly before their eviction)`
     const isShort =
       workload !== undefined &&
-      // Only a new revision lowers the number to 0.
+      // A record's `ready` is 0 only if a new revision has reset it.
       (isRevised(facts, workload) || ready === 0) &&
       workloadHealth(facts, workload).unready.length > 0
     return isShort ? `${workload.name} (its new revision is not Ready)` : []

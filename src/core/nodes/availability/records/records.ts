@@ -60,7 +60,10 @@ import {
 import { gapTotals } from './gap-totals.ts'
 import { jobsToEnd, unfinishedJobs } from './interruptions.ts'
 
-/** Returns the write that updates the records, if they have changed, and otherwise the step. */
+/**
+ * Replaces the step's actions with a status write if the records in `status.operation` have changed. Otherwise it
+ * returns the step, with any Deployment restarts that are due.
+ */
 export function withRecords(facts: RunFacts, step: Step): Step {
   const { lock, observed } = facts
   if (lock.outcome !== undefined || observed.scheduling === undefined || unreadableWorkloads(facts)) return step
@@ -69,7 +72,7 @@ export function withRecords(facts: RunFacts, step: Step): Step {
   const { lock: updated, dueAt } =
     withVictims(facts) ?? withRecoveries(facts, withProof(facts, withServiceSoak(facts, currentRecords(facts, evicts))))
   if (!sameStatus(lock, updated)) {
-    // The notes of a write that has to wait would announce it too early.
+    // The step's own status write is postponed, so its notes are dropped. They would announce that write too early.
     const isPostponed = actions.some(({ kind }) => kind === 'SetCluster')
     return { ...step, notes: isPostponed ? [] : notes, actions: [setLock(observed.cluster, updated)] }
   }
@@ -94,7 +97,10 @@ function currentRecords(facts: RunFacts, evicts: boolean): OperationLock {
   })
 }
 
-/** Stores when a recovered workload became short again. Each write postpones a step, so this happens only while the operation waits. */
+/**
+ * Records when a workload that had recovered lost Ready pods again. Each write postpones a step, so this is done only
+ * while the operation is waiting anyway.
+ */
 function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
   if (!record.recovered || (facts.lock.holdSince ?? record.shortSince) === undefined) return record
   const workload = facts.lock.holdSince === undefined ? undefined : findWorkload(facts, record.uid)
@@ -103,8 +109,9 @@ function withShortage(facts: RunFacts, record: WorkloadRecord): WorkloadRecord {
 }
 
 /**
- * Counts the pods that fail by themselves. It does so only once, because pods that begin to fail later may be failing through the
- * operation. A pod on a suspect node fails through an earlier operation, so its workload has to get that pod back.
+ * Counts the pods that were already crashing repeatedly before the eviction. The count is taken only once, because
+ * later failures may be caused by the operation. Pods on a node that an earlier operation has probably broken do not
+ * count, so their workload has to get them back.
  */
 function flappingPods(facts: RunFacts, { pods }: Workload, record: WorkloadRecord | undefined): number {
   if (record !== undefined) return record.flapping ?? 0
@@ -112,7 +119,10 @@ function flappingPods(facts: RunFacts, { pods }: Workload, record: WorkloadRecor
   return pods.filter((pod) => isLive(pod) && isFlapping(pod, facts.now) && !isOnSuspectNode(pod)).length
 }
 
-/** The baseline is the most Ready pods seen before any eviction. A new revision resets it, and an unknown controller's scale-down lowers it. */
+/**
+ * Returns a workload's record with its baseline, which is the highest number of Ready pods seen before any eviction. A
+ * new revision resets the baseline, and a scale-down by an unknown kind of controller lowers it.
+ */
 function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
   const { uid, wanted, kind } = workload
   const known = workloadRecords(facts.lock).get(uid)
@@ -121,9 +131,10 @@ function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): Workloa
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
   const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length + preempted, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
-  // Only a revision that is made after the last eviction clears the damage of a failed operation.
+  // The latest revision is stored, so that only one made after the last eviction ends the wait for this workload after a failed operation.
   const revision = workload.revision ?? record?.revision
-  // No baseline awaits the successor of a flapping pod, and an unknown controller does not show that one is due.
+  // The workload is recorded as `sick` so that its crashing pod is still expected back. The baseline leaves that pod
+  // out, and an unknown kind of controller does not say how many pods it wants.
   const hidesSuccessor = kind === 'Other' && flapping > 0 && ready > 0
   const primaryOf = leavingPrimaries(facts, workload, record?.primaryOf)
   return omitUndefined({
@@ -161,8 +172,9 @@ function podsToEvict(facts: RunFacts, { pods }: Workload): TrimmedPod[] {
 }
 
 /**
- * Returns true if the drains may evict a pod of the workload in this pass. While they keep all of its pods, for example during a soak,
- * the workload can count as recovered, so that a revision which its owner makes meanwhile is not taken for the operation's damage.
+ * Returns true if the drains may evict a pod of the workload in this reconcile. While they keep all of its pods, for
+ * example during a soak, the workload can count as recovered. A bad revision that its owner makes meanwhile is then not
+ * blamed on the operation.
  */
 const mayLosePod = (facts: RunFacts, workload: Workload): boolean =>
   podsToEvict(facts, workload).some((pod) => !isKeptNow(facts, pod))
@@ -183,7 +195,7 @@ function baselines(facts: RunFacts) {
   }
 }
 
-/** Undefined unless a successor has just preempted pods. */
+/** Returns the lock with records of the pods that replacements of evicted pods have just preempted, or undefined if there are none. */
 function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } | undefined {
   const { lock } = facts
   const { scheduling } = facts.observed
@@ -206,8 +218,9 @@ function withVictims(facts: RunFacts): { lock: OperationLock; dueAt?: number } |
 const PAUSE_PER_WORKLOAD_MS = 20
 
 /**
- * Recoveries are stored together, so that a full node costs few writes. A revision that is made before that write still counts as the
- * operation's damage, so the pause is short, and shrinks with the number of workloads that are still awaited.
+ * Marks the workloads that are Ready again as recovered. The writes are batched, so that a full node costs only a few.
+ * A bad revision that is made before the write is still blamed on the operation, so the delay is short, and shrinks
+ * with the number of workloads that are still awaited.
  */
 function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: OperationLock; dueAt?: number } {
   const open = (lock.workloads ?? []).flatMap((record) =>
@@ -237,7 +250,11 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
   return { lock: omitUndefined({ ...lock, workloads, recoveriesAt: new Date(facts.now).toISOString() }) }
 }
 
-/** A rolling update cannot be held once it has begun, and would take a single replica to nodes that are not proven. */
+/**
+ * Returns true if a retirement must delay its Deployment restarts until the remaining nodes have shown that they can
+ * run pods. Kobe cannot hold back a rolling update once it has begun, and it would move a single replica to an untested
+ * node.
+ */
 const awaitsTrial = (facts: RunFacts): boolean =>
   isRetirement(facts) && (dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0)
 
@@ -262,7 +279,10 @@ function movedClaims(facts: RunFacts, { surge, movedClaims: stored = [] }: Batch
   ])
 }
 
-/** The soak of a rotation or scale-down. Undefined until the workloads of the first batch have recovered. */
+/**
+ * Returns when the soak of a node replacement or scale-down should end, or undefined until the workloads of the first
+ * batch have recovered.
+ */
 function soakEnd(facts: RunFacts): string | undefined {
   const { lock, spec, batch, now } = facts
   if (provesChange(facts) || lock.workloads === undefined || spec.pace.canary === 'Off') return undefined
@@ -271,7 +291,10 @@ function soakEnd(facts: RunFacts): string | undefined {
   return new Date(now + defaultSoakMs(now - momentOf(lock.startedAt, now))).toISOString()
 }
 
-/** Returns the lock with which a batch of these nodes starts. It forgets the oldest records, to stay small in a large cluster. */
+/**
+ * Returns the lock with which a batch of these nodes starts. The oldest records are dropped, so that the status stays
+ * small in a large cluster.
+ */
 export function beforeBatch(facts: RunFacts, members: readonly ClusterNode[]): OperationLock {
   const { holdSince: _over, recoveryWaitSince: _recovered, evicted, workloads, repairs, ...lock } = facts.lock
   return omitUndefined<OperationLock>({

@@ -1,4 +1,4 @@
-/** Whether a ResourceQuota would refuse the successor of a pod. */
+/** Predicts whether a ResourceQuota would refuse the replacement of a pod. */
 
 import type { ResourceQuota } from '../../../../api/builtin/core.ts'
 import type { TrimmedContainer, TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -14,7 +14,7 @@ const byNamespace = memoize((objects: readonly KubeObject[]) =>
   Map.groupBy(objects, ({ metadata }) => metadata.namespace),
 )
 
-/** The objects in the namespace of another. */
+/** Returns the objects that are in the same namespace as the second argument. */
 export const inNamespace = <T extends KubeObject>(objects: readonly T[] | undefined, { metadata }: KubeObject): T[] =>
   ((objects && byNamespace(objects).get(metadata.namespace)) ?? []) as T[]
 
@@ -25,7 +25,7 @@ export const containersOf = ({ spec }: Pick<TrimmedPod, 'spec'>): TrimmedContain
 
 type Side = 'requests' | 'limits'
 
-/** Splits a key of `hard`, such as `limits.cpu`. */
+/** Splits a key of a ResourceQuota's `hard`, such as `limits.cpu`, into `requests` or `limits` and the resource name. */
 const parseKey = (key: string): [Side, string] => [
   key.startsWith('limits.') ? 'limits' : 'requests',
   key.replace(/^(requests|limits)\./, ''),
@@ -40,7 +40,10 @@ function isCharged(pod: TrimmedPod, key: string): boolean {
   )
 }
 
-/** A scope that is not listed here selects no pod, so its quota blocks nothing. */
+/**
+ * Returns true if the quota's scopes select the pod. Scopes other than those below are treated as absent from the pod,
+ * so a quota that requires one blocks nothing.
+ */
 function isInScope({ spec = {} }: ResourceQuota, pod: TrimmedPod): boolean {
   const { activeDeadlineSeconds, priorityClassName } = pod.spec ?? {}
   const isBestEffort = !['cpu', 'memory', 'limits.cpu', 'limits.memory'].some((key) => isCharged(pod, key))
@@ -58,7 +61,10 @@ function isInScope({ spec = {} }: ResourceQuota, pod: TrimmedPod): boolean {
   )
 }
 
-/** Under a quota of CPU or memory, every container must state it, unless the pod as a whole or a LimitRange does. */
+/**
+ * Returns true if the pod lacks a CPU or memory value that the quota `key` requires. Every container must state it,
+ * unless pod-level resources or a LimitRange default do.
+ */
 function isUnstated({ limitRanges }: SchedulingFacts, pod: TrimmedPod, key: string): boolean {
   const [side, resource] = parseKey(key)
   if (!['cpu', 'memory'].includes(resource) || limitRanges === undefined || pod.spec?.resources) return false
@@ -71,7 +77,7 @@ function isUnstated({ limitRanges }: SchedulingFacts, pod: TrimmedPod, key: stri
 const quotasOf = (scheduling: SchedulingFacts | undefined, pod: TrimmedPod): ResourceQuota[] =>
   inNamespace(scheduling?.quotas, pod).filter((quota) => isInScope(quota, pod))
 
-/** The name of a quota that has no room for a second such pod beside this one. */
+/** Returns the name of a ResourceQuota that has no room for a second copy of this pod, if there is one. */
 export function fullQuota(scheduling: SchedulingFacts | undefined, pod: TrimmedPod): string | undefined {
   const full = quotasOf(scheduling, pod).find(({ status: { hard = {}, used = {} } = {} }) =>
     Object.keys(hard).some((key) => {
@@ -83,7 +89,10 @@ export function fullQuota(scheduling: SchedulingFacts | undefined, pod: TrimmedP
   return full && nameWithKind('ResourceQuota', full)
 }
 
-/** A quota that is only full admits the successor, because the eviction frees what it needs. */
+/**
+ * Returns why a ResourceQuota would refuse the pod's replacement, if one would. A quota that is merely full admits it,
+ * because the eviction frees what it needs.
+ */
 export function quotaRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string | undefined {
   for (const quota of quotasOf(scheduling, pod)) {
     const { hard = {}, used = {} } = quota.status ?? {}

@@ -1,4 +1,4 @@
-/** Why the API server would not create a workload's pods. */
+/** Predicts why the API server would refuse to create a workload's pods. */
 
 import type { Service } from '../../../../api/builtin/core.ts'
 import type { Pod, TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -27,20 +27,23 @@ import {
 import { quotaRefusal } from './quotas.ts'
 import { templateRefusal } from './template-refusals.ts'
 
-/** The API server's reason for not creating the workload's pods, if it is known. */
+/** Returns the API server's reason for not creating the workload's pods, if a condition or an Event reports one. */
 export function creationRefusal({ observed }: RunFacts, { uid, object }: Workload): string | undefined {
   const failure = object?.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
   const event = observed.scheduling?.failedCreations?.findLast(({ involvedObject }) => involvedObject.uid === uid)
   return (failure ?? event)?.message
 }
 
-/** Why an evicted pod of the workload would not be recreated. What Kobe cannot read counts as no reason. */
+/**
+ * Returns why an evicted pod of the workload would not be recreated, or undefined if no reason is known. Objects that
+ * Kobe cannot read are assumed to allow the pod.
+ */
 export function lastingRefusal(facts: RunFacts, workload: Workload): string | undefined {
   const { scheduling } = facts.observed
   const live = workload.pods.filter(isLive)
   const refusal = live.length < workload.wanted ? creationRefusal(facts, workload) : undefined
   if (refusal !== undefined && !isQuotaJustFull(refusal)) return refusal
-  // A successor is like the newest pod, unless that pod still waits for its StatefulSet's update.
+  // The newest pod is the model for the replacement, unless its StatefulSet has yet to update it to the current revision.
   const pod = live.reduce<TrimmedPod | undefined>(
     (newest, one) => (newest && createdAt(newest) >= createdAt(one) ? newest : one),
     undefined,
@@ -58,7 +61,10 @@ export function lastingRefusal(facts: RunFacts, workload: Workload): string | un
   )
 }
 
-/** Returns the webhooks that refuse pods because they are down. One that the running batch has taken down comes back with that batch. */
+/**
+ * Returns the admission webhooks that reject new pods because they are down. A webhook that the running batch is moving
+ * is left out, because it comes back with that batch.
+ */
 const closedGates = memoize((facts: RunFacts): PodWebhook[] => {
   const { scheduling } = facts.observed
   if (scheduling?.namespaces === undefined) return []
@@ -79,7 +85,10 @@ function gateRefusal(facts: RunFacts, applies: (gate: PodWebhook) => boolean): s
   )
 }
 
-/** Why the pods of the operation's own Jobs would be refused. It would find that out only after a drain. */
+/**
+ * Returns why a webhook would reject the pods of the operation's own hook or reboot Jobs. Without this check, the
+ * operation would find that out only after a drain.
+ */
 export function ownPodsRefusal(facts: RunFacts): string | undefined {
   const { scheduling } = facts.observed
   const { type, reboot = DEFAULT_REBOOT_SETTINGS } = facts.spec.provider
@@ -99,7 +108,7 @@ const namesOf = memoize(
     new Set(accounts.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`)),
 )
 
-/** Kubernetes recreates the account `default` by itself. */
+/** Returns a message if the pod's ServiceAccount does not exist. `default` is not checked, because Kubernetes recreates it. */
 function accountRefusal({ serviceAccounts }: SchedulingFacts, { metadata, spec }: TrimmedPod): string | undefined {
   const { serviceAccountName = 'default' } = spec ?? {}
   const name = `${metadata.namespace}/${serviceAccountName}`
@@ -111,7 +120,8 @@ function accountRefusal({ serviceAccounts }: SchedulingFacts, { metadata, spec }
 function securityRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string | undefined {
   const namespace = snapshotOf(scheduling).namespaces?.get(pod.metadata.namespace ?? '')
   const { name, labels, managedFields = [] } = namespace?.metadata ?? {}
-  // The API server may exempt a pod from the level, which shows only in its having been admitted under the present labels.
+  // The API server may exempt a pod from Pod Security admission. Kobe can see that only if the pod was created after
+  // the namespace last changed, and so was admitted under its present labels.
   const wasAdmitted =
     managedFields.length > 0 &&
     managedFields.every((entry) => isRecord(entry) && momentOf(String(entry['time']), 0) < createdAt(pod))
@@ -119,7 +129,10 @@ function securityRefusal(scheduling: SchedulingFacts, pod: TrimmedPod): string |
   return violations && `namespace ${name} enforces ${violations}: change the pod template or the level`
 }
 
-/** An eviction frees what the successor needs, unless more is used than the quota allows. Only the message has the numbers. */
+/**
+ * Returns true if the message says that a quota is full but not overdrawn, so that an eviction frees what the
+ * replacement needs. The numbers are parsed from the message.
+ */
 function isQuotaJustFull(refusal: string): boolean {
   const [, ...lists] = /exceeded quota: .* used: (\S+), limited: (\S+)/.exec(refusal) ?? []
   const [used, limited] = lists.map((list) => list.split(',').map((entry) => quantityOf(entry.split('=')[1])))

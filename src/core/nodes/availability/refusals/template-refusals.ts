@@ -1,4 +1,7 @@
-/** Why a pod template is no longer admitted. Its running pods cannot tell, because admission gave them the defaults of their time. */
+/**
+ * Returns why the API server would reject new pods of the workload's template, if it would. The running pods cannot be
+ * checked instead, because admission gave them the defaults that applied when they were created.
+ */
 
 import type { LimitRange } from '../../../../api/builtin/core.ts'
 import type { LimitRangeItem } from '../../../../api/builtin/generated/types.ts'
@@ -13,7 +16,7 @@ import { containersOf, inNamespace } from './quotas.ts'
 export function templateRefusal(scheduling: SchedulingFacts, { object }: Workload): string | undefined {
   const spec = object?.spec.template?.spec
   if (object === undefined || spec === undefined) return undefined
-  // The API server recreates its own PriorityClasses.
+  // The `system-` PriorityClasses are not checked, because the API server recreates them.
   const priority = spec.priorityClassName?.startsWith('system-') ? undefined : spec.priorityClassName
   return (
     missingClass('PriorityClass', priority, scheduling.priorityClasses) ??
@@ -35,7 +38,7 @@ function limitRefusal(ranges: readonly LimitRange[], containers: readonly Trimme
   for (const range of ranges) {
     const item = range.spec?.limits?.find(({ type }) => type === 'Container')
     if (item === undefined) continue
-    // Kubernetes does not define which of several LimitRanges gives the defaults.
+    // Default limits are ignored if there are several LimitRanges, because Kubernetes does not define which of them supplies the defaults.
     const [violation] = containers.flatMap((one) =>
       violations(ranges.length > 1 ? { ...item, default: {} } : item, one),
     )
@@ -45,7 +48,7 @@ function limitRefusal(ranges: readonly LimitRange[], containers: readonly Trimme
   return undefined
 }
 
-/** A limit without a request is also the request. */
+/** Returns the bounds of a LimitRange that the container violates. As in Kubernetes, a limit without a request is also the request. */
 const violations = (item: LimitRangeItem, { resources }: TrimmedContainer): string[] =>
   Object.entries({ ...resources?.limits, ...resources?.requests }).flatMap(
     ([name, request]) =>
