@@ -1,4 +1,4 @@
-/** Which DaemonSets belong on a node, and whether their pods are Ready there. */
+/** Determines which DaemonSets belong on a node, and whether their pods are Ready there. */
 
 import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
@@ -11,15 +11,16 @@ import { DAEMON_TOLERATIONS, untolerated } from './taints.ts'
 
 const nameOf = ({ metadata }: DaemonSet): string => `${metadata.namespace}/${metadata.name}`
 
-/** Whether the DaemonSet controller creates a pod of this template for the node. */
+/** Returns true if the DaemonSet controller would create a pod of this template on the node. */
 export function daemonRunsOn(template: NodeConstraints, node: PlacementNode): boolean {
   const tolerations = [...(template.tolerations ?? []), ...DAEMON_TOLERATIONS]
   return nodeMatches(template, node) && untolerated(node.spec?.taints, tolerations) === undefined
 }
 
-/** `namespace/name` of the DaemonSets that have a Ready pod on every Ready node where they have a pod, and on at least one. */
+/** Returns the `namespace/name` of the DaemonSets whose pods on Ready nodes are all Ready, and that have at least one such pod. */
 export function healthyDaemonSets({ daemonSets, nodes, pods }: SchedulingFacts): string[] {
-  // The counts in their status include dead nodes, and one of those would make every DaemonSet look unhealthy.
+  // The pods are counted here because a DaemonSet's status includes dead nodes, and a single one would make every
+  // DaemonSet look unhealthy.
   const ready = new Set(nodes.filter(hasReadyCondition).map(({ metadata }) => metadata.name))
   const health = new Map<string, boolean>()
   for (const pod of pods) {
@@ -33,7 +34,7 @@ export function healthyDaemonSets({ daemonSets, nodes, pods }: SchedulingFacts):
     .toSorted()
 }
 
-/** Those of the named DaemonSets that belong on the node and have no Ready pod there. */
+/** Returns those of the named DaemonSets that belong on the node but have no Ready pod there. */
 export function missingDaemons(facts: SchedulingFacts, nodeName: string, names: readonly string[]): string[] {
   const host = names.length === 0 ? undefined : snapshotOf(facts).host(nodeName)
   if (host === undefined) return []

@@ -1,6 +1,7 @@
 /**
- * Why a pod cannot run on a node. The filters, their order and their words are those of the default kube-scheduler, and the
- * first one that rejects a node counts. Node operations, their preview and the simulated scheduler all use them.
+ * Decides whether a pod can run on a node, and why not. The filters, their order and their messages are those of the
+ * default kube-scheduler, and the first one that rejects a node gives the reason. Node operations, their preview and
+ * the simulated scheduler all use them.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -17,7 +18,10 @@ export const DEFAULT_SCHEDULER = 'default-scheduler'
 export const UNSCHEDULABLE = 'node(s) were unschedulable'
 export const NOT_READY = 'node(s) were not ready'
 
-/** The scheduler sees only the taint of a node that is not Ready, which follows the condition a moment later. */
+/**
+ * Rejects nodes that are cordoned, not Ready, or have a taint that the pod does not tolerate. It reads the Ready
+ * condition directly, because the not-ready taint that the real scheduler uses follows it only a moment later.
+ */
 const taints: Filter = ({ spec }) => {
   const tolerations = spec?.tolerations
   const ignoresCordon = isTolerated(CORDON_TAINT, tolerations)
@@ -47,7 +51,10 @@ const hostPorts: Filter = (pod) => {
   )
 }
 
-/** Unlike the other filters, it reports everything that is missing. */
+/**
+ * Rejects nodes that lack the resources that the pod requests. Unlike the other filters, it gives a reason for each
+ * resource that is missing.
+ */
 const resources: Filter = (pod) => {
   const wanted = [...requestsOf(pod)]
     .filter(([, amount]) => amount > 0)
@@ -78,7 +85,7 @@ const FILTERS: readonly Filter[] = [
   existingAntiAffinity,
 ]
 
-/** The result is valid until the snapshot changes. */
+/** Returns a function that runs all filters for this pod on a node. It is valid only until the snapshot changes. */
 export function checkFor(pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
   const checks = FILTERS.flatMap((filter) => filter(pod, snapshot) ?? [])
   return (host) => {
@@ -90,11 +97,11 @@ export function checkFor(pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
   }
 }
 
-/** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu` */
+/** Summarizes rejections as the scheduler does, for example `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu`. */
 export function describeRejections(byNode: ReadonlyArray<readonly string[]>): string {
   if (byNode.length === 0) return 'no nodes available to schedule pods'
   const counts = new Map<string, number>()
-  // Thousands of nodes in a row often have the same answer, which is counted in one step.
+  // Thousands of nodes in a row often share the same array of reasons, so each such run is counted in one step.
   for (let from = 0, to = 1; from < byNode.length; to++) {
     if (byNode[to] === byNode[from]) continue
     for (const reason of byNode[from] ?? []) tally(counts, reason, to - from)

@@ -11,13 +11,16 @@ import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
 import { volumesOf } from './volume-filters.ts'
 
 export interface Search {
-  /** By `Host.at`: why a node takes no pods, whatever the filters say. */
+  /** The nodes that take no pods whatever the filters say, by their index `Host.at`, each with the reason. */
   readonly closed: ReadonlyMap<number, readonly string[]>
-  /** Tried first. */
+  /** The nodes to try first. */
   readonly preferred: readonly Host[]
-  /** The other nodes are tried backwards from this position, as those before a batch have usually been renewed. */
+  /**
+   * The index from which the other nodes are tried, backwards, because the nodes that sort before a batch have usually
+   * been changed already.
+   */
   readonly before: number
-  /** Only these nodes can have room. */
+  /** The only nodes that can have room for the pod. If it is set, no others are scanned. */
   readonly shortlist?: Shortlist | undefined
 }
 
@@ -38,7 +41,7 @@ export function closeNodes(
 
 export function checkIn(snapshot: Snapshot, pod: TrimmedPod, search: Search): NodeCheck {
   const filters = checkFor(pod, snapshot)
-  // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
+  // Nodes that are not Ready are rejected even for a pod that tolerates everything, because it could be bound there but would not start.
   return (host) =>
     search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
 }
@@ -57,7 +60,7 @@ export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): 
   return { judgement, host: found }
 }
 
-/** The first node that passes, or why none does. */
+/** Returns the first node that passes the check, or a message that says why none does. */
 function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Search): Host | string {
   const { hosts } = shortlist ?? snapshot
   const rejections: (readonly string[])[] = []
@@ -73,7 +76,7 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
   return rejections.length === 0 ? `all nodes: ${lack}` : `${describeRejections(rejections)}; all others: ${lack}`
 }
 
-/** Returns why the filters may be wrong for this pod, in either direction. */
+/** Returns why Kobe cannot predict the pod's placement at all, so that the filters may wrongly accept or wrongly reject a node. */
 export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
@@ -82,7 +85,7 @@ export function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefi
   return undefined
 }
 
-/** The scheduler may reject nodes that the filters accept, but it accepts none that they reject. */
+/** Returns why the real scheduler may reject a node that the filters accept for this pod. Their rejections can still be trusted. */
 function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const { resourceClaims = [], volumes = [] } = pod.spec ?? {}
   if (resourceClaims.length > 0) return 'it claims dynamic resources'
@@ -100,7 +103,7 @@ const PREEMPTS = 'it fits only if the scheduler preempts pods of lower priority'
 
 export const priorityOf = ({ spec }: TrimmedPod): number => spec?.priority ?? 0
 
-/** Whether the node would have room without its pods of lower priority. */
+/** Returns true if the pod would fit on the node after the pods of lower priority there were preempted. */
 export function fitsByPreemption(pod: TrimmedPod, host: Host, check: NodeCheck): boolean {
   if (pod.spec?.preemptionPolicy === 'Never' || host.lowestPriority >= priorityOf(pod)) return false
   const residents = host.residents.filter((one) => priorityOf(one.pod) >= priorityOf(pod))

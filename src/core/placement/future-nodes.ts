@@ -1,4 +1,4 @@
-/** Nodes as they are expected to be later in an operation. */
+/** Builds Node objects as they are expected to be later in an operation: cordoned, restarted or replaced. */
 
 import type { Taint } from '../../api/builtin/node.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
@@ -21,11 +21,11 @@ export function uncordonedNode(node: PlacementNode): PlacementNode {
   return { ...node, spec: { ...node.spec, unschedulable: false, taints } }
 }
 
-/** Kubernetes sets these for the state of a node: cordoned, not ready, shut down, or under pressure. */
+/** Returns true for the taints that Kubernetes sets for a node's state: cordoned, not Ready, shut down, or under pressure. */
 export const isStateTaint = ({ key }: Taint): boolean =>
   key.startsWith('node.kubernetes.io/') || key.startsWith('node.cloudprovider.kubernetes.io/')
 
-/** The node when it is back: Ready and not cordoned. */
+/** Returns the node as it will be after a restart: Ready, not cordoned, and without the taints that report its state. */
 export function restartedNode(node: PlacementNode): PlacementNode {
   const taints = node.spec?.taints?.filter((taint) => !isStateTaint(taint)) ?? []
   return {
@@ -35,7 +35,7 @@ export function restartedNode(node: PlacementNode): PlacementNode {
   }
 }
 
-/** The node that replaces this one. It has the same size, and by default the same labels and taints. */
+/** Returns a model of the node that will replace this one. It has the same size, and by default the same labels and taints. */
 export function successorOf(
   node: PlacementNode,
   changed: { readonly labels?: Readonly<Record<string, string>>; readonly taints?: readonly Taint[] } = {},
@@ -51,10 +51,10 @@ export function successorOf(
   })
 }
 
-/** For example `topology.topolvm.io/node` and `openebs.io/nodeid`. */
+/** Matches label keys that identify one node, such as `topology.topolvm.io/node` and `openebs.io/nodeid`. */
 const IDENTITY_KEY = /[/.](node|host|instance|machine)[-_.]?(name|id)$|\/node$/i
 
-/** Whether the label holds this node's name or ID, so that no other node will ever have its value. */
+/** Returns true if the label's value is this node's name or ID, so that no other node will ever have it. */
 export function identifies({ metadata, spec }: PlacementNode, key: string): boolean {
   const value = metadata.labels?.[key]
   if (key === HOSTNAME_LABEL || IDENTITY_KEY.test(key)) return true

@@ -1,4 +1,4 @@
-/** The objects that decide where a pod can run, with the fields that the filters read, and the verdicts. */
+/** Defines the objects that decide where a pod can run, with the fields that the filters read, and the results of a placement. */
 import type { Deployment, ReplicaSet, StatefulSet } from '../../api/builtin/apps.ts'
 import type { KubeEvent, LimitRange, ResourceQuota, Service } from '../../api/builtin/core.ts'
 import type { WebhookConfiguration } from '../../api/builtin/extensions.ts'
@@ -8,7 +8,7 @@ import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 
-/** Disks that a pod can name without a claim, and that the scheduler checks for conflicts and limits. */
+/** The types of disk that a pod can mount without a PersistentVolumeClaim, and that the scheduler checks for conflicts and limits. */
 export const INLINE_DISKS = [
   'awsElasticBlockStore',
   'azureDisk',
@@ -19,7 +19,10 @@ export const INLINE_DISKS = [
 ] as const
 
 export interface PlacementNode extends Node {
-  /** Only on a node that does not exist yet: the node whose daemons and volume limits it is expected to have. */
+  /**
+   * For a replacement node that does not exist yet, the name of the old node, whose DaemonSet pods and volume limits it
+   * is expected to have.
+   */
   readonly predecessor?: string
 }
 
@@ -33,14 +36,17 @@ export interface DaemonSet extends KubeObject {
 }
 
 export interface Unreadable {
-  /** The plural, as in a role. */
+  /** The plural name of the resource, as in an RBAC rule. */
   readonly resource: string
-  /** The operator lacks the permission. Otherwise the next attempt may succeed. */
+  /** Whether the operator lacks the permission to list the resource. If not, the next attempt may succeed. */
   readonly forbidden: boolean
   readonly message: string
 }
 
-/** A list that is undefined could not be read, or nothing depends on it. It never means that there are no such objects. */
+/**
+ * The cluster's objects that placement reads. A list that is undefined could not be read or was not needed. It never
+ * means that there are no such objects.
+ */
 export interface SchedulingFacts {
   readonly nodes: readonly PlacementNode[]
   readonly pods: readonly TrimmedPod[]
@@ -52,11 +58,11 @@ export interface SchedulingFacts {
   readonly namespaces?: readonly KubeObject[] | undefined
   readonly deployments?: readonly Deployment[] | undefined
   readonly statefulSets?: readonly StatefulSet[] | undefined
-  /** Only those that belong to no Deployment. */
+  /** The ReplicaSets that belong to no Deployment. */
   readonly replicaSets?: readonly ReplicaSet[] | undefined
-  /** Events of StatefulSets whose pods could not be created. Their status does not say so. */
+  /** The Events of StatefulSets whose pods could not be created. A StatefulSet's status does not report that. */
   readonly failedCreations?: readonly KubeEvent[] | undefined
-  /** Events of pods whose sandbox could not be created. By their status, they look like pods that pull an image. */
+  /** The Events of pods whose sandbox could not be created. By their status alone, such pods look as if they were pulling an image. */
   readonly failedSandboxes?: readonly KubeEvent[] | undefined
   readonly services?: readonly Service[] | undefined
   readonly webhooks?: readonly WebhookConfiguration[] | undefined
@@ -65,17 +71,20 @@ export interface SchedulingFacts {
   readonly serviceAccounts?: readonly KubeObject[] | undefined
   readonly priorityClasses?: readonly KubeObject[] | undefined
   readonly runtimeClasses?: readonly KubeObject[] | undefined
-  /** Other controllers of pods that serve, by `apiVersion/kind` and then by UID. A kind that could not be listed is absent. */
+  /**
+   * The controllers of other kinds whose pods serve a Service, by `apiVersion/kind` and then by UID. A kind that could
+   * not be listed is absent.
+   */
   readonly owners?: ReadonlyMap<string, ReadonlyMap<string, KubeObject>> | undefined
   readonly unreadable: readonly Unreadable[]
 }
 
 export const VERDICTS = {
   Fits: 'Fits',
-  /** It has a place only after the batch, for example on its own node after the restart. */
+  /** The pod fits only after the batch, for example on its own node after the restart, and is Pending until then. */
   Waits: 'Waits',
   DoesNotFit: 'DoesNotFit',
-  /** It depends on something that the filters do not model. */
+  /** The pod's placement depends on something that the filters do not model. */
   Unknown: 'Unknown',
 } as const
 export type Verdict = keyof typeof VERDICTS
@@ -84,19 +93,22 @@ export interface Judgement {
   readonly verdict: Verdict
   /** A node that passes the filters. The scheduler may prefer another one. */
   readonly to?: string
-  /** Absent if it fits. */
+  /** Why the pod does not fit, has to wait, or cannot be judged. It is absent if the pod fits. */
   readonly reason?: string
 }
 
 export interface Preemption {
   /** The pods that would have to leave the node that the scheduler is likely to choose. */
   readonly victims: readonly TrimmedPod[]
-  /** Set if every possible node would cost a budget or a Service. It completes "which would ...". */
+  /**
+   * The harm that the preemption does, as the end of a sentence after "which would". It is set only if, on every
+   * possible node, it would violate a PodDisruptionBudget or take a Service's last Ready pod.
+   */
   readonly harm: string | undefined
 }
 
 export interface PodPlacement extends Judgement {
-  /** `namespace/name`. */
+  /** The pod's `namespace/name`. */
   readonly pod: string
   readonly controllerUid: string
   readonly from: string

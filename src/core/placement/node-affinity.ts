@@ -1,4 +1,4 @@
-/** Whether a node is one that a pod asks for: `nodeSelector` and required node affinity. */
+/** Matches a node against a pod's `nodeSelector` and required node affinity. */
 
 import type { NodeConstraints, NodeSelectorTerm } from '../../api/builtin/pod.ts'
 import { isMet } from '../../base/label-selector.ts'
@@ -13,7 +13,7 @@ export function nodeMatches({ nodeSelector, affinity }: NodeConstraints, node: P
   return required === undefined || required.nodeSelectorTerms.some((term) => termMatches(term, node))
 }
 
-/** A term without any requirement matches nothing. */
+/** Returns true if the node meets all requirements of the term. A term without any requirement matches no node. */
 export function termMatches(
   { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
   { metadata }: PlacementNode,

@@ -1,5 +1,5 @@
 /**
- * Bound volumes whose data is on one machine:
+ * Finds the bound PersistentVolumes whose data is on a single machine, and the node of each:
  *
  *   `local` or `hostPath`  -> the node that its affinity selects; if that leaves a choice, the node where it is or was used
  *   any other kind         -> the node whose name or ID its affinity requires, unless the affinity also names another node
@@ -20,28 +20,28 @@ import { HOSTNAME_LABEL, NAME_FIELD, termMatches } from './node-affinity.ts'
 import { append } from './pod-index.ts'
 import { boundClaimOf } from './snapshot.ts'
 
-/** The scheduler puts it on a claim that is provisioned for a pod. */
+/** The annotation with which the scheduler records, on a PersistentVolumeClaim, the node that its volume is provisioned for. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
 
 export interface OnlyCopy {
-  /** `namespace/name`. */
+  /** The `namespace/name` of the PersistentVolumeClaim. */
   readonly claim: string
   readonly volume: string
   readonly node: string
-  /** `namespace/name` of a pod that mounts it. */
+  /** The `namespace/name` of a pod that mounts the volume. */
   readonly pod?: string
 }
 
 interface Located extends Omit<OnlyCopy, 'node'> {
-  /** Empty if the location of the data is unknown. */
+  /** The nodes that may have the volume's data. The list is empty if its location is unknown. */
   readonly nodes: readonly string[]
-  /** Each of the nodes has a copy. Otherwise any of them may have the only one. */
+  /** Whether each of the nodes has a copy of the data. If not, any one of them may have the only copy. */
   readonly replicated: boolean
 }
 
 /**
- * What would be lost with the node, or with it and the nodes that go at the same time. Undefined if the volumes could not be
- * listed.
+ * Returns the volumes that would be lost with this node, if the nodes in `alsoLeaving` go at the same time. Returns
+ * undefined if the volumes could not be listed.
  */
 export function onlyCopiesOn(
   facts: SchedulingFacts,
@@ -54,7 +54,10 @@ export function onlyCopiesOn(
     .map(({ claim, volume, pod }) => omitUndefined<OnlyCopy>({ claim, volume, node, pod }))
 }
 
-/** Volumes on these nodes whose claim is deleted and whose data was retained. They keep no node, since they pile up. */
+/**
+ * Returns the Released volumes on these nodes whose data was retained after their claim was deleted. They do not block
+ * a node's removal, because they pile up.
+ */
 export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): OnlyCopy[] {
   const volumes = (facts.volumes ?? [])
     .filter(({ spec, status }) => status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain')
@@ -63,7 +66,10 @@ export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): On
   return nodes.flatMap((node) => onlyCopiesOn(retained, node, nodes) ?? [])
 }
 
-/** Names of bound `hostPath` volumes that have no node affinity and no pod, so that no node can be protected for them. */
+/**
+ * Returns the names of the bound `hostPath` volumes that have no node affinity and no pod, so that Kobe cannot tell
+ * which node to protect.
+ */
 export const unlocatedVolumes = (facts: SchedulingFacts): string[] =>
   (locationsOf(facts).get(undefined) ?? []).map(({ volume }) => volume)
 
@@ -75,7 +81,7 @@ export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
     .join('; ')
 }
 
-/** By node name. */
+/** The volumes by the name of the node that has their data. Volumes of unknown location are under `undefined`. */
 type Locations = ReadonlyMap<string | undefined, readonly Located[]>
 
 const locationsOf = memoize(locateAll)
@@ -120,7 +126,7 @@ function placeOf(
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []
   const isOnDisk = (spec?.local ?? spec?.hostPath) !== undefined
   const existing = terms.flatMap((term) => nodesOf(term, !isOnDisk))
-  // A machine can outlive its Node.
+  // If no existing Node matches, the names in the affinity are used, because a machine can outlive its Node.
   const selected = [...new Set(existing.length > 0 ? existing : terms.flatMap(namesIn))]
   if (!isOnDisk) return selected.length === 0 ? undefined : { nodes: selected, replicated: true }
   const usedOn = [...new Set(used.flatMap((node) => node || []))]
@@ -132,10 +138,13 @@ const namesIn = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm):
     ({ key, operator }) => operator === 'In' && (key === NAME_FIELD || key === HOSTNAME_LABEL),
   )?.values ?? []
 
-/** Names of the nodes that match the term; with `byIdentity`, only if it asks for their name or ID. */
+/** Returns the names of the nodes that match the term. With `byIdentity`, a node counts only if the term asks for its name or ID. */
 type NodeFinder = (term: NodeSelectorTerm, byIdentity: boolean) => readonly string[]
 
-/** Many volumes share a term, such as that of a zone, and a term that names a node needs no scan. */
+/**
+ * Creates a NodeFinder that caches its results, because many volumes share a term such as that of a zone. It also
+ * indexes the nodes by label, so that a term that names a node needs no scan.
+ */
 function createNodeFinder(nodes: readonly PlacementNode[]): NodeFinder {
   const byKey = new Map<string, Map<string | undefined, PlacementNode[]>>()
   const withValues = (key: string, values: readonly string[] = []): PlacementNode[] => {

@@ -1,11 +1,13 @@
 /**
- * Where the pods of a batch would go:
+ * Predicts where the pods of a batch of nodes would be scheduled, in three steps:
  *
- *   1. the leaving nodes are cordoned and their pods evicted; a pod that finds a node now `Fits`
- *   2. a pod that finds none may preempt pods of lower priority, which then look for a node themselves
- *   3. the leaving nodes are gone, or back, or replaced; a pod that finds a node only now `Waits`, if its budget allows that
+ * 1. The leaving nodes are cordoned and their pods evicted. A pod that finds a node now `Fits`.
+ * 2. A pod that finds none may preempt pods of lower priority, which then look for a node themselves.
+ * 3. The leaving nodes are gone, back or replaced. A pod that finds a node only now `Waits`, if its PodDisruptionBudget
+ *    allows that.
  *
- * Pods with fewer choices go first, then the largest. Like the scheduler, this does not search for the best packing.
+ * Pods with fewer choices are placed first, then the largest. Like the scheduler, this does not search for the best
+ * packing.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -28,30 +30,33 @@ import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf
 import { hardSpreadOf } from './topology-spread.ts'
 
 export interface PlacementRequest {
-  /** Nodes whose pods are evicted. */
+  /** The names of the nodes whose pods are evicted. */
   readonly leaving: readonly string[]
-  /** Nodes that do not exist yet, but will take pods before the first eviction. */
+  /** The nodes that do not exist yet, but will accept pods before the first eviction. */
   readonly coming?: readonly PlacementNode[] | undefined
-  /** Pods without a node, which get to the coming nodes first. */
+  /** The pods that are already Pending, and so take room on the `coming` nodes before the evicted pods do. */
   readonly queued?: readonly TrimmedPod[] | undefined
-  /** Nodes that take pods once the batch is done: the leaving nodes after a restart, or their successors. */
+  /** The nodes that accept pods once the batch is done: the leaving nodes after a restart, or their replacements. */
   readonly afterwards?: readonly PlacementNode[] | undefined
-  /** Pods may wait beyond what their budgets allow now, because the drain honours those budgets. */
+  /**
+   * Whether more node-constrained pods may wait for the batch than their PodDisruptionBudgets allow now, because an
+   * operator may relax those during the drain. The drain still respects the budgets.
+   */
   readonly budgetsMayOpen?: boolean | undefined
-  /** The leaving nodes stay in the cluster, cordoned, so they still count as domains of spread constraints. */
+  /** Whether the leaving nodes stay in the cluster, cordoned, so that they still count as domains of topology spread constraints. */
   readonly staysCordoned?: boolean | undefined
-  /** Nodes that do not count as room. */
+  /** The nodes on which no pod may be placed, because they are not in service. */
   readonly notInService?: ReadonlySet<string> | undefined
-  /** Nodes that count as room although they are cordoned. */
+  /** The nodes on which pods may be placed although they are cordoned now. */
   readonly uncordoned?: ReadonlySet<string> | undefined
 }
 
-/** One entry for each pod that its controller would recreate elsewhere, sorted by name. */
+/** Returns the predicted placement of each pod that its controller would recreate elsewhere, sorted by the pod's name. */
 export function placePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
   return snapshotOf(facts).trial(() => movePods(facts, request))
 }
 
-/** Whether one more pod like this one finds a node outside the batch before anything is evicted. */
+/** Predicts whether one more pod like this one fits on a node outside the batch, before anything is evicted. */
 export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, request: PlacementRequest): Judgement {
   const snapshot = snapshotOf(facts)
   return snapshot.trial(() => {
@@ -63,12 +68,15 @@ export function placeAdditionalPod(facts: SchedulingFacts, pod: TrimmedPod, requ
 }
 
 export interface PlacementProjection {
-  /** For the functions of this folder, the cluster after the batches so far. Its lists still show the start. */
+  /**
+   * The facts to pass to the functions of this folder, which then see the cluster after the batches applied so far. The
+   * lists in it still show the initial state.
+   */
   readonly facts: SchedulingFacts
   apply(request: PlacementRequest): PodPlacement[]
 }
 
-/** Plays batch after batch on a private copy, for a preview. */
+/** Returns a private copy of the cluster to which a preview can apply one batch after another. */
 export function projectPlacement(start: SchedulingFacts): PlacementProjection {
   const facts = { ...start }
   return { facts, apply: (request) => movePods(facts, request) }
@@ -117,7 +125,7 @@ export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void
   }
 }
 
-/** A new node starts with the daemons of its predecessor. */
+/** Adds a node to the snapshot, or updates it. A new node starts with the DaemonSet and mirror pods of the node that it replaces. */
 function addNode(snapshot: Snapshot, node: PlacementNode): Host {
   const isNew = snapshot.host(node.metadata.name) === undefined
   const host = snapshot.setNode(node)
@@ -144,7 +152,10 @@ function hardestFirst({ resident: a }: Mover, { resident: b }: Mover): number {
   return isPicky(b) - isPicky(a) || more('memory') || more('cpu') || (podName(a.pod) < podName(b.pod) ? -1 : 1)
 }
 
-/** Returns those without a node. A pod that depends on other pods is tried again as long as some pod finds a node. */
+/**
+ * Places the pods, and returns those that found no node. A pod with affinity or spread constraints is tried again as
+ * long as some pod found a node in the last round.
+ */
 function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search): Mover[] {
   const isUnplaced = ({ resident }: Mover): boolean => resident.host === undefined
   const dependsOnOthers = ({ resident: { pod } }: Mover): boolean =>
@@ -157,7 +168,10 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
   return movers.filter(isUnplaced)
 }
 
-/** Returns the victims. A harmful preemption blocks the batch, so it is only noted. */
+/**
+ * Simulates preemption for the unplaced pods, and returns the preempted ones. A preemption that would harm a budget or
+ * a Service blocks the batch, so it is recorded but not simulated.
+ */
 function preemptFor(
   facts: SchedulingFacts,
   unplaced: readonly Mover[],
@@ -185,11 +199,14 @@ function preemptFor(
   return victims
 }
 
-/** Everything about a pod that the filters read. */
+/** Returns a key that is equal for pods which the filters cannot tell apart. */
 const shapeOf = ({ metadata, spec }: TrimmedPod): string =>
   JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
 
-/** After failed searches have checked this many nodes, speed matters more than an exact count of the reasons. */
+/**
+ * The number of nodes that failed searches may check before later ones use a shortlist. Speed then matters more than an
+ * exact count of the reasons.
+ */
 const MAX_CHECKED_NODES = 100_000
 
 function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
@@ -215,7 +232,10 @@ function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search)
   }
 }
 
-/** A pod that waits keeps the reason why it found no node during the drain. */
+/**
+ * Places the remaining pods on the cluster as it is after the batch. Those that fit get the verdict `Waits`, and keep
+ * the reason why they found no node during the drain.
+ */
 function letWait(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
   const during = new Map(movers.map((mover) => [mover, mover.judgement]))
   placeAll(snapshot, movers, search)
@@ -223,7 +243,10 @@ function letWait(snapshot: Snapshot, movers: readonly Mover[], search: Search): 
     if (mover.judgement.verdict === 'Fits') mover.judgement = { ...earlier, ...mover.judgement, verdict: 'Waits' }
 }
 
-/** Waiting pods are down at the same time. A budget that allows no eviction at all is left to the drain. */
+/**
+ * Rejects waiting pods beyond the number that their PodDisruptionBudget allows, because they would all be down at the
+ * same time. One pod may always wait, so a budget that allows no eviction at all is left for the drain to report.
+ */
 function enforceBudgets(
   movers: readonly Mover[],
   budgets: readonly DisruptionBudget[],
@@ -259,7 +282,7 @@ function placementOf({ resident: { pod }, from, judgement, preemption }: Mover):
   }
 }
 
-/** Names the pods that do not fit, with the reason of the first. Undefined if there are none. */
+/** Returns a message that names the pods that do not fit and the reason for the first, or undefined if there are none. */
 export function describeUnplaced(placements: readonly PodPlacement[]): string | undefined {
   const unplaced = placements.filter(({ verdict }) => verdict === 'DoesNotFit')
   const [first] = unplaced

@@ -1,4 +1,4 @@
-/** Required affinity and anti-affinity between pods. */
+/** Implements the scheduler's filters for required affinity and anti-affinity between pods. */
 
 import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../base/label-selector.ts'
@@ -8,13 +8,13 @@ import { type Filter, type Host, type Resident, rejectUnless, type Snapshot } fr
 export const affinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
 
-/** Undefined if a selector chooses the namespaces. */
+/** Returns the namespaces that the term applies to, or undefined if a namespace selector chooses them. */
 function listedNamespaces(term: PodAffinityTerm, owner: TrimmedPod): readonly string[] | undefined {
   if (term.namespaceSelector !== undefined) return undefined
   return term.namespaces?.length ? term.namespaces : [owner.metadata.namespace ?? '']
 }
 
-/** Whether the term of `owner` refers to `other`. */
+/** Returns true if this affinity term of the pod `owner` selects the pod `other`. */
 function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod, other: TrimmedPod): boolean {
   const { namespace = '', labels } = other.metadata
   const isInScope =
@@ -31,7 +31,7 @@ function podsOf(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod): R
 
 const domainOf = (host: Host | undefined, key: string): string | undefined => host?.node.metadata.labels?.[key]
 
-/** Domains by topology key. */
+/** The topology domains, such as zone names, for each topology key. */
 type Domains = Map<string, Set<string | undefined>>
 
 function addDomain(domains: Domains, key: string, { host }: Resident): void {
@@ -39,7 +39,7 @@ function addDomain(domains: Domains, key: string, { host }: Resident): void {
   if (domain !== undefined) domains.set(key, (domains.get(key) ?? new Set()).add(domain))
 }
 
-/** Only a pod that matches all terms counts, for any of them. */
+/** Rejects nodes that do not meet the pod's required pod affinity. Another pod counts for a term only if it matches all of the terms. */
 export const podAffinity: Filter = (pod, snapshot) => {
   const terms = affinityOf(pod)
   if (terms[0] === undefined) return undefined
@@ -47,7 +47,7 @@ export const podAffinity: Filter = (pod, snapshot) => {
   const domains: Domains = new Map()
   for (const other of podsOf(snapshot, terms[0], pod).filter((one) => matchesAll(one.pod)))
     for (const { topologyKey } of terms) addDomain(domains, topologyKey, other)
-  // The first of a group of pods that ask for each other may go to any domain.
+  // The first of a group of pods with affinity to each other may go to any domain.
   const isFirst = domains.size === 0 && matchesAll(pod)
   const isMet = (host: Host, { topologyKey }: PodAffinityTerm): boolean => {
     const domain = domainOf(host, topologyKey)
@@ -76,7 +76,7 @@ export const existingAntiAffinity: Filter = (pod, snapshot) => {
   return keepOutOf(domains, "node(s) didn't satisfy existing pods anti-affinity rules")
 }
 
-/** An empty selector matches every namespace, whatever its labels. */
+/** Returns true if the term depends on the labels of namespaces. An empty selector does not, because it matches every namespace. */
 function readsNamespaceLabels({ namespaceSelector }: PodAffinityTerm): boolean {
   return (
     namespaceSelector !== undefined && Object.values(namespaceSelector).some((part) => Object.keys(part).length > 0)
@@ -86,7 +86,7 @@ function readsNamespaceLabels({ namespaceSelector }: PodAffinityTerm): boolean {
 export const selectsNamespaces = (pod: TrimmedPod): boolean =>
   affinityOf(pod).some(readsNamespaceLabels) || antiAffinityOf(pod).some(readsNamespaceLabels)
 
-/** Whether the pod's place depends on the labels of namespaces, by its own terms or by those of other pods. */
+/** Returns true if the pod's placement depends on the labels of namespaces, through its own terms or the anti-affinity of other pods. */
 export function dependsOnNamespaces(pod: TrimmedPod, { index }: Snapshot): boolean {
   return (
     selectsNamespaces(pod) ||

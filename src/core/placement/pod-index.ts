@@ -11,7 +11,10 @@ interface Anchor {
   readonly values: readonly string[]
 }
 
-/** Labels of which every matching pod has one of the values. */
+/**
+ * Returns the selector's `matchLabels` and `In` requirements, any of which can be used for an index lookup, because
+ * every matching pod has one of its values.
+ */
 function anchorsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Anchor[] {
   return [
     ...Object.entries(matchLabels).map(([key, value]) => ({ key, values: [value] })),
@@ -27,18 +30,21 @@ export function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
   else list.push(value)
 }
 
-/** Not a valid label key: the index under it is by namespace. */
+/** The key under which pods are indexed by namespace. It is not a valid label key, so it cannot collide with one. */
 const NAMESPACE = '/'
 const UNANCHORED = ''
 
 const indexedValue = ({ metadata }: TrimmedPod, key: string): string | undefined =>
   key === NAMESPACE ? metadata.namespace : metadata.labels?.[key]
 
-/** Results may hold more than what matches, but never less. A label is indexed when a selector first asks for it. */
+/**
+ * An index of pods by label. A lookup may return pods that do not match, but never misses one that does. A label is
+ * indexed when a selector first asks for it.
+ */
 export class PodIndex<T extends { readonly pod: TrimmedPod }> {
   readonly #all: T[] = []
   readonly #byLabel = new Map<string, Map<string | undefined, T[]>>()
-  /** By `key=value`. */
+  /** The anti-affinity terms of all pods, by a `key=value` label that the term requires. */
   readonly #repelling = new Map<string, { readonly owner: T; readonly term: PodAffinityTerm }[]>()
 
   add(owner: T): void {
@@ -51,7 +57,7 @@ export class PodIndex<T extends { readonly pod: TrimmedPod }> {
     }
   }
 
-  /** `namespaces` is undefined if pods of any namespace may match. */
+  /** Returns the pods that may match the selector. `namespaces` is undefined if pods of any namespace may match. */
   candidates(selector: LabelSelector | undefined, namespaces: readonly string[] | undefined): readonly T[] {
     if (selector === undefined) return []
     const anchors = [...anchorsOf(selector), ...(namespaces ? [{ key: NAMESPACE, values: namespaces }] : [])]

@@ -1,6 +1,7 @@
 /**
- * Whom the scheduler would preempt for a pod that fits nowhere. On each node it spares as many pods as it can, beginning with those under a
- * budget and those of high priority. It prefers a node on which no budget breaks, but it breaks one if it has to.
+ * Predicts which pods the scheduler would preempt for a pod that fits nowhere. On each node the scheduler spares as
+ * many pods as it can, beginning with those that have a PodDisruptionBudget and those of high priority. It prefers a
+ * node on which no budget is violated, but violates one if it has to.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -15,17 +16,17 @@ import { checkIn, closeNodes, findPlace, fitsByPreemption, priorityOf, type Sear
 import type { Preemption, SchedulingFacts } from './model.ts'
 import { type Host, type NodeCheck, type Resident, snapshotOf } from './snapshot.ts'
 
-/** The scheduler looks at a sample of the nodes too. */
+/** The maximum number of nodes that are considered for a preemption. The real scheduler also looks at only a sample. */
 const MAX_CANDIDATES = 100
 
 interface Context {
   readonly facts: SchedulingFacts
   readonly search: Search
-  /** Pods that the batch has taken already, by eviction or preemption. */
+  /** The pods that the batch has already evicted or preempted. */
   readonly taken: ReadonlySet<TrimmedPod>
 }
 
-/** Pods of negative priority only reserve room, and are meant to be preempted. */
+/** Returns true for a pod of negative priority, which only reserves room and is meant to be preempted. */
 export const isPlaceholder = (pod: TrimmedPod): boolean => priorityOf(pod) < 0
 
 export function findPreemption(
@@ -61,7 +62,7 @@ export function victimsOfPod(
   pod: TrimmedPod,
   leaving: Iterable<string>,
 ): readonly TrimmedPod[] {
-  // Such a pod could preempt only placeholders, and most pods are of this kind.
+  // A pod without a positive priority could preempt only placeholder pods of negative priority. Most pods return here.
   if (priorityOf(pod) <= 0) return []
   const snapshot = snapshotOf(facts)
   const search = { closed: closeNodes(snapshot, leaving, UNSCHEDULABLE), preferred: [], before: 0 }

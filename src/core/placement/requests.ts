@@ -1,13 +1,16 @@
-/** What a pod takes from its node: resources and host ports. */
+/** Computes what a pod takes from its node: resources and host ports. */
 
 import type { Quantities } from '../../api/builtin/common.ts'
 import type { ContainerPort, TrimmedContainer, TrimmedPod } from '../../api/builtin/pod.ts'
 import { quantityOf } from '../../api/quantity.ts'
 
-/** By resource name, in whole numbers: CPU in thousandths, everything else in its own unit. */
+/** Amounts by resource name, as whole numbers: CPU in millicores, and everything else in its own unit. */
 export type Amounts = Map<string, number>
 
-/** The scheduler rounds up. The margin keeps `0.1` from becoming 101 thousandths. */
+/**
+ * Converts a quantity to a whole number, rounding up as the scheduler does. The small margin keeps a floating-point
+ * error from adding one.
+ */
 export const amountOf = (resource: string, quantity: string | undefined): number =>
   Math.ceil(quantityOf(quantity) * (resource === 'cpu' ? 1000 : 1) - 1e-6)
 
@@ -20,8 +23,9 @@ export function addQuantities(to: Amounts, quantities: Quantities = {}): Amounts
 const isSidecar = ({ restartPolicy }: TrimmedContainer): boolean => restartPolicy === 'Always'
 
 /**
- * The peak of the pod's life, plus its overhead. An init container runs beside the sidecars that are listed before it, and the
- * containers run beside all sidecars. Requests of the pod as a whole replace those of its containers.
+ * Returns the most that the pod requests at any time, plus its overhead. An init container runs beside the sidecars
+ * that are listed before it, and the containers run beside all sidecars. Pod-level requests replace those of the
+ * containers.
  */
 export function requestsOf({ spec = {} }: TrimmedPod, side: 'requests' | 'limits' = 'requests'): Amounts {
   const total: Amounts = new Map()

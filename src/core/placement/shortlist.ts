@@ -5,11 +5,14 @@ import { freeOn, type Host, type Snapshot } from './snapshot.ts'
 
 export interface Shortlist {
   readonly hosts: readonly Host[]
-  /** The resource that all other nodes lack. */
+  /** The resource of which every node outside the shortlist has too little. */
   readonly resource: string
 }
 
-/** It remembers how much each node had free, so it is valid only while pods are added and none is removed. */
+/**
+ * Returns a function that shortlists the nodes for a pod. It remembers how much each node had free, so it is valid only
+ * while pods are added and none is removed.
+ */
 export function createShortlister({ hosts }: Snapshot): (pod: TrimmedPod) => Shortlist | undefined {
   const rankings = new Map<string, readonly { readonly host: Host; readonly free: number }[]>()
   const roomiestFirst = (resource: string) => {

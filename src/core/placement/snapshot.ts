@@ -1,4 +1,4 @@
-/** A working copy of a cluster in which pods can be moved and nodes exchanged, and in which a trial can be undone. */
+/** Provides a working copy of a cluster in which pods can be moved and nodes exchanged, and in which such changes can be undone. */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
@@ -12,20 +12,20 @@ import { untolerated } from './taints.ts'
 
 /** A node with its pods. Only the snapshot changes it. */
 export interface Host {
-  /** Position in `Snapshot.hosts`. */
+  /** The node's index in `Snapshot.hosts`. */
   readonly at: number
   node: PlacementNode
-  /** False once the node has been removed. */
+  /** Whether the node is in the cluster. It is false once the node has been removed. */
   exists: boolean
-  /** Ready, not cordoned and without a taint that keeps pods away, as most nodes are. */
+  /** Whether the node is Ready, not cordoned, and without a taint that keeps pods away, as most nodes are. */
   isOpen: boolean
   residents: Resident[]
-  /** None of its pods has a lower priority. */
+  /** A lower bound on the priorities of the node's pods. */
   lowestPriority: number
   free: Amounts | undefined
 }
 
-/** A pod that takes room. Only the snapshot changes it. */
+/** A pod that takes room on a node. Only the snapshot changes it. */
 export interface Resident {
   readonly pod: TrimmedPod
   host: Host | undefined
@@ -34,7 +34,7 @@ export interface Resident {
 
 export type SnapshotFacts = Pick<SchedulingFacts, 'nodes' | 'pods' | 'volumes' | 'csiNodes' | 'namespaces'>
 
-/** The topology domain that a node counts for, if any. */
+/** Returns the topology domain that a node counts for, if any. */
 type DomainOf = (node: PlacementNode) => string | undefined
 
 export function requestsOfResident(resident: Resident): Amounts {
@@ -46,7 +46,10 @@ function subtract(free: Amounts, requests: Amounts): void {
   for (const [resource, amount] of requests) free.set(resource, (free.get(resource) ?? 0) - amount)
 }
 
-/** The requests of pods that stay are not kept: for 150,000 pods they would be most of the snapshot. */
+/**
+ * Returns the node's unrequested resources. The requests of pods that never move are not cached, because for 150,000
+ * pods they would be most of the snapshot's memory.
+ */
 export function freeOn(host: Host): Amounts {
   if (host.free !== undefined) return host.free
   host.free = addQuantities(new Map(), { pods: '110', ...host.node.status?.allocatable })
@@ -54,10 +57,10 @@ export function freeOn(host: Host): Amounts {
   return host.free
 }
 
-/** `namespace/name` of the claim that the volume is bound to. */
+/** Returns the `namespace/name` of the claim that the volume is bound to, if it is bound. */
 export function boundClaimOf({ spec, status }: PersistentVolume): string | undefined {
   const claim = spec?.claimRef
-  // The reference is written before the phase, and it outlives the claim.
+  // Both fields are needed, because `claimRef` is written before the phase becomes Bound, and remains after the claim is deleted.
   const isBound =
     status?.phase === 'Bound' || (claim?.uid && status?.phase !== 'Released' && status?.phase !== 'Failed')
   return claim !== undefined && isBound ? `${claim.namespace}/${claim.name}` : undefined
@@ -67,10 +70,10 @@ const byName = <T extends KubeObject>(objects: readonly T[] | undefined): Map<st
   objects && new Map(objects.map((object) => [object.metadata.name, object]))
 
 export class Snapshot {
-  /** By name, so that every replica finds the same places. Nodes that are added later come last. */
+  /** The nodes, sorted by name so that every replica of the operator predicts the same placement. Nodes that are added later come last. */
   readonly hosts: Host[] = []
   readonly index = new PodIndex<Resident>()
-  /** By `namespace/name` of their claims. */
+  /** The PersistentVolumes by the `namespace/name` of their claims, or undefined if they could not be listed. */
   readonly volumes: ReadonlyMap<string | undefined, PersistentVolume> | undefined
   readonly csiNodes: ReadonlyMap<string, CsiNode> | undefined
   readonly namespaces: ReadonlyMap<string, KubeObject> | undefined
@@ -112,7 +115,7 @@ export class Snapshot {
     }
   }
 
-  /** Adds the node, or replaces the one of its name. */
+  /** Adds the node, or replaces the one with the same name. */
   setNode(node: PlacementNode): Host {
     const { name } = node.metadata
     const known = this.#byName.get(name)
@@ -163,7 +166,10 @@ export class Snapshot {
     this.#undo?.push(() => this.move(resident, from))
   }
 
-  /** The number of domains that have a node. Callers with the same `key` must pass equivalent functions. */
+  /**
+   * Returns the number of topology domains that have a node. The result is cached by `key`, so callers with the same
+   * key must pass equivalent functions.
+   */
   countDomains(key: string, domainOf: DomainOf): number {
     const known = this.#domains.get(key)
     if (known !== undefined) return known.sizes.size
@@ -185,7 +191,7 @@ export class Snapshot {
   }
 }
 
-/** A key whose count falls to 0 is removed. */
+/** Adds `change` to the count of `key`, and removes the key if its count falls to 0. */
 export function tally(counts: Map<string, number>, key: string | undefined, change: number): void {
   if (key === undefined) return
   const count = (counts.get(key) ?? 0) + change
@@ -193,13 +199,13 @@ export function tally(counts: Map<string, number>, key: string | undefined, chan
   else counts.set(key, count)
 }
 
-/** Built once for each observation, however many questions a planner asks. */
+/** Returns the snapshot of these facts. It is built once for each observation, and shared by all of a planner's queries. */
 export const snapshotOf = memoize((facts: SnapshotFacts) => new Snapshot(facts))
 
-/** Why the pod cannot run on the node, in the scheduler's words; undefined if it can. */
+/** Returns why the pod cannot run on the node, in the scheduler's words, or undefined if it can. */
 export type NodeCheck = (host: Host) => readonly string[] | undefined
 
-/** Returns undefined if the filter does not concern the pod. */
+/** Prepares the check of one scheduling rule for a pod, or returns undefined if the rule does not concern the pod. */
 export type Filter = (pod: TrimmedPod, snapshot: Snapshot) => NodeCheck | undefined
 
 export function rejectUnless(passes: (host: Host) => boolean, reason: string): NodeCheck {

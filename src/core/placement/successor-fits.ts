@@ -1,4 +1,4 @@
-/** Whether the successor of one pod would fit on certain nodes. */
+/** Predicts on which nodes the replacement of one pod could run. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -9,7 +9,7 @@ import type { SchedulingFacts } from './model.ts'
 import { snapshotOf } from './snapshot.ts'
 import { CORDON_TAINT } from './taints.ts'
 
-/** It asks as if the pod were gone, and counts no preemption. */
+/** Returns true if the pod's replacement would fit on one of these nodes once the pod itself is gone. Preemption is not considered. */
 export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: Iterable<string>): boolean {
   const snapshot = snapshotOf(facts)
   return snapshot.trial(() => {
@@ -17,7 +17,7 @@ export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: It
     const hosts = [...nodes]
       .flatMap((name) => snapshot.host(name) ?? [])
       .filter(({ node }) => !node.spec?.unschedulable)
-    // The taint of a cordon outlasts the uncordon for a moment.
+    // The unschedulable taint stays for a moment after a node is uncordoned, so it is removed here.
     for (const { node } of hosts)
       if (node.spec?.taints?.some(({ key }) => key === CORDON_TAINT.key)) snapshot.setNode(uncordonedNode(node))
     const check = checkIn(snapshot, pod, { closed: new Map(), preferred: [], before: 0 })
@@ -25,7 +25,10 @@ export function successorFits(facts: SchedulingFacts, pod: TrimmedPod, nodes: It
   })
 }
 
-/** Whether selectors, taints or volumes keep the pod from all other nodes. A node that is only full, cordoned or down does not pin it. */
+/**
+ * Returns true if selectors, taints or volumes keep the pod off all other nodes. A node that is only full, cordoned or
+ * down counts as an alternative.
+ */
 export function isPinnedToItsNode(facts: SchedulingFacts, pod: TrimmedPod): boolean {
   const snapshot = snapshotOf(facts)
   const { nodeName, nodeSelector, tolerations, volumes, affinity } = pod.spec ?? {}

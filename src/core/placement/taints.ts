@@ -1,4 +1,4 @@
-/** Taints and the tolerations that match them. */
+/** Matches taints against tolerations. */
 
 import type { Taint } from '../../api/builtin/node.ts'
 import type { Toleration } from '../../api/builtin/pod.ts'
@@ -25,14 +25,14 @@ export function isTolerated(taint: Taint, tolerations: readonly Toleration[] = [
   return tolerations.some((toleration) => tolerates(toleration, taint))
 }
 
-/** The first taint that keeps a pod with these tolerations off the node. */
+/** Returns the first taint that keeps a pod with these tolerations off the node, if any. */
 export function untolerated(taints: readonly Taint[] = [], tolerations: readonly Toleration[] = []): Taint | undefined {
   return taints.find(
     (taint) => (taint.effect === NO_SCHEDULE || taint.effect === NO_EXECUTE) && !isTolerated(taint, tolerations),
   )
 }
 
-/** What the DaemonSet controller adds to its pods, so that a node in trouble or in a drain keeps its daemons. */
+/** The tolerations that the DaemonSet controller adds to its pods, so that they keep running on a node that is unhealthy or cordoned. */
 export const DAEMON_TOLERATIONS: readonly Toleration[] = [
   { key: NOT_READY_TAINT, operator: 'Exists', effect: NO_EXECUTE },
   { key: UNREACHABLE_TAINT, operator: 'Exists', effect: NO_EXECUTE },

@@ -1,4 +1,7 @@
-/** Topology spread constraints with `DoNotSchedule`. A cordoned node still counts as a domain, unless taints are honored. */
+/**
+ * Implements the scheduler's filter for topology spread constraints with `DoNotSchedule`. A cordoned node still counts
+ * as a domain, unless `nodeTaintsPolicy` is `Honor`.
+ */
 
 import type { SpreadConstraint, TrimmedPod } from '../../api/builtin/pod.ts'
 import { isDeleting } from '../../api/resource.ts'
@@ -40,7 +43,10 @@ function checkOf(constraint: SpreadConstraint, pod: TrimmedPod, snapshot: Snapsh
   }
 }
 
-/** Unlike everywhere else, an empty selector counts no pods. */
+/**
+ * Returns true if the selector has no requirement. In a spread constraint such a selector counts no pods, although
+ * elsewhere it matches all.
+ */
 const isEmpty = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): boolean =>
   Object.keys(matchLabels).length + matchExpressions.length === 0
 
@@ -55,7 +61,10 @@ function selectorOf(
   return labelSelector && { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...own] }
 }
 
-/** The nodes that count for the constraint. `key` is equal for all pods that count the same nodes. */
+/**
+ * Returns `domainOf`, which gives the topology domain of each node that counts for the constraint, and a cache `key`
+ * that is equal for all pods that count the same nodes.
+ */
 function eligibility(
   { topologyKey, nodeAffinityPolicy, nodeTaintsPolicy }: SpreadConstraint,
   pod: TrimmedPod,

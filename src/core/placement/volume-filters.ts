@@ -1,4 +1,7 @@
-/** Where the bound volumes of a pod can be mounted: their node affinity, their zone labels, and the attach limits of CSI drivers. */
+/**
+ * Implements the scheduler's filters for a pod's bound volumes: their node affinity, their zone labels, and the attach
+ * limits of CSI drivers.
+ */
 
 import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
@@ -10,7 +13,10 @@ import { type Filter, type Host, rejectUnless, type Snapshot } from './snapshot.
 export const volumesOf = (pod: TrimmedPod, { volumes }: Snapshot): PersistentVolume[] =>
   lastingClaimsOf(pod).flatMap((claim) => volumes?.get(claim) ?? [])
 
-/** For volumes the scheduler compares only labels: it ignores `matchFields`. */
+/**
+ * Returns true if the node matches a term of a volume's node affinity. For volumes the scheduler compares only labels,
+ * and ignores `matchFields`.
+ */
 function allows({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, node: PlacementNode): boolean {
   return matchExpressions.length === 0 ? matchFields.length > 0 : termMatches({ matchExpressions }, node)
 }
@@ -24,7 +30,7 @@ export const volumeAffinity: Filter = (pod, snapshot) => {
   )
 }
 
-/** Each label with the one that stands in for it on a node. */
+/** The zone and region labels of a volume, each with the label that is checked instead if a node lacks it. */
 export const ZONE_LABELS: Readonly<Record<string, string>> = {
   'topology.kubernetes.io/zone': 'topology.kubernetes.io/zone',
   'topology.kubernetes.io/region': 'topology.kubernetes.io/region',
@@ -32,7 +38,10 @@ export const ZONE_LABELS: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/region': 'topology.kubernetes.io/region',
 }
 
-/** A node without any of the labels passes: its cluster has a single zone. */
+/**
+ * Rejects nodes outside the zones of the pod's volumes. A node without any zone or region label passes, because its
+ * cluster is assumed to have a single zone.
+ */
 export const volumeZone: Filter = (pod, snapshot) => {
   const wanted = volumesOf(pod, snapshot).flatMap(({ metadata }) =>
     Object.entries(ZONE_LABELS).flatMap(([key, successor]) => {
