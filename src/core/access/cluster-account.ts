@@ -1,6 +1,7 @@
 /**
- * The ServiceAccount and the roles with which Kobe works in a managed cluster. The rules come from deploy/rbac. The names differ from
- * those there, because the cluster may also run an operator, whose account has other rights.
+ * Renders the ServiceAccount and the roles that Kobe uses in a managed cluster. The rules come from deploy/rbac. The
+ * objects have other names than in deploy/rbac, because the cluster may also run a Kobe operator, whose account has
+ * other rights.
  */
 import { NAMESPACES, SECRETS, SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES, ROLE_BINDINGS, ROLES } from '../../api/builtin/rbac.ts'
@@ -10,11 +11,11 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { GRANTS } from '../doctor/generated/grants.ts'
 import type { Grant } from '../doctor/rights.ts'
 
-/** The ServiceAccount, and the Secret with its token. */
+/** The name and namespace of the ServiceAccount, and of the Secret that contains its token. */
 export const ACCOUNT = { name: 'kobe-access', namespace: 'kobe-access' }
 
 export interface AccountNeeds {
-  /** Where provider `reboot` runs its pods; undefined for other providers. */
+  /** The namespace in which the `reboot` provider runs its pods, or undefined for other providers. */
   readonly rebootNamespace: string | undefined
   readonly hookNamespaces: readonly string[]
   readonly jobChecks: boolean
@@ -34,7 +35,10 @@ export interface AccountObject {
 
 export const isOfAccount = ({ metadata }: KubeObject): boolean => metadata.labels?.[Label.managedBy] === ACCOUNT.name
 
-/** Each need has a role of its own, so that a later run with fewer needs takes no right away. */
+/**
+ * Returns the manifests of the account and its roles. Each need gets a separate role, so that applying the manifests
+ * again with fewer needs does not remove rights that were granted earlier.
+ */
 export function renderAccount({
   rebootNamespace,
   hookNamespaces,

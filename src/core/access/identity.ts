@@ -2,7 +2,10 @@
 
 const PLACEHOLDER = /\{([^{}]+)\}/g
 
-/** Replaces `{claim}` and `{claim.part}`. A claim that is missing, or is not a single value, becomes `_missing_<claim>_`. */
+/**
+ * Replaces each `{claim}` or `{claim.part}` in the template with the claim's value. A claim that is missing, or is not
+ * a single value, becomes `_missing_<claim>_`.
+ */
 export function renderIdentity(template: string, claims: Readonly<Record<string, unknown>>): string {
   return template.replace(PLACEHOLDER, (_placeholder, path: string) => {
     const value = valueAt(claims, path)
@@ -10,14 +13,17 @@ export function renderIdentity(template: string, claims: Readonly<Record<string,
   })
 }
 
-/** The claims that the template names and that are missing, or not a single value. */
+/** Returns the claims in the template that are missing or are not a single value. */
 export const lackedByIdentity = (template: string, claims: Readonly<Record<string, unknown>>): string[] =>
   [...template.matchAll(PLACEHOLDER)].flatMap(([, path = '']) => (isSingle(valueAt(claims, path)) ? [] : path))
 
 export const isIdentityWhole = (template: string, claims: Readonly<Record<string, unknown>>): boolean =>
   lackedByIdentity(template, claims).length === 0
 
-/** The path leads into nested claims. A name may itself contain dots, as in `kubernetes.io.namespace`; the longest is tried first. */
+/**
+ * Returns the value at a dotted path in nested claims. A claim's name may itself contain dots, as in
+ * `kubernetes.io.namespace`, so the longest name is tried first.
+ */
 export function valueAt(claims: unknown, path: string): unknown {
   if (typeof claims !== 'object' || claims === null) return undefined
   const own = (name: string): unknown => (Object.hasOwn(claims, name) ? Reflect.get(claims, name) : undefined)

@@ -1,10 +1,11 @@
 /**
- * What an AccessPolicy grants a lease today. HTTP asks before it extends one, the controller before it binds one and when it
- * counts. No credential is at hand then, so the rule is found by what `spec.requester` says, which never changes:
- *   the policy is there  -> its first rule that matches the recorded claims
- *                           (leases from before claims were recorded, and those made with kubectl: the value in `type`)
- *   it is gone           -> nothing, for a lease of the HTTP API
- *   there never was one  -> no limits: whoever may create leases on the host API may have them, by its RBAC
+ * Works out what the current AccessPolicy grants an existing lease. The HTTP API checks this before it extends a lease,
+ * and the lease controller before it binds one. The requester's credential is not available then, so the rule is found
+ * from the lease's immutable `spec.requester`:
+ * - If the policy exists, its first rule that matches the recorded claims applies. A lease without recorded claims,
+ *   such as one created with kubectl, is matched by the value in `requester.type`.
+ * - If the policy does not exist, a lease that was created through the HTTP API is refused.
+ * - Any other lease without a policy is unlimited, because the host cluster's RBAC has already allowed its creation.
  */
 import type { AccessPolicy, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease, Requester, RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
@@ -16,7 +17,7 @@ import { applyRule, firstRule, type GivesRoot, maxTtlMs, mayUsePool } from './ru
 export interface LeasePolicy {
   /** The maximum lifetime of a lease in milliseconds, extensions included. Unlimited if absent. */
   readonly maxTtlMs?: number
-  /** How many times a lease may be extended. Default 2. */
+  /** The number of times that a lease may be extended. The default is 2. */
   readonly maxExtensions: number
 }
 
@@ -55,6 +56,9 @@ function matcherOf({ type, claims }: Requester): (match: RequesterClaim) => bool
   return (match) => claims.some((one) => one.claim === match.claim && one.value === match.value)
 }
 
-/** Anyone who can edit leases can remove the annotation, but not the claims. */
+/**
+ * Reports whether the lease was created through the HTTP API. The annotation alone is not enough: anyone who can edit
+ * leases can remove it, whereas the claims in the spec are immutable.
+ */
 const isFromHttp = ({ metadata, spec }: ClusterLease): boolean =>
   spec.requester.claims !== undefined || metadata.annotations?.[Annotation.admission] !== undefined

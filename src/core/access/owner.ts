@@ -1,4 +1,4 @@
-/** Lease ownership: the key for quota, queue order, listings and stored diagnostics. */
+/** Derives the key that identifies a lease's owner. Quotas, the queue order, listings and stored diagnostics all use this key. */
 import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
 
 /**
@@ -10,11 +10,14 @@ export const ownerKey = ({ type, identity }: Pick<Requester, 'type' | 'identity'
 
 export const ownerOf = ({ spec }: ClusterLease): string => ownerKey(spec.requester)
 
-/** `requester.type` is `<policy>` or `<policy>:<matched claim value>`; no policy has a colon in its name. */
+/** Splits a `requester.type`, which is `<policy>` or `<policy>:<matched claim value>`. A policy's name never contains a colon. */
 export function splitType(type: string): { readonly policyName: string; readonly value?: string } {
   const colon = type.indexOf(':')
   return colon === -1 ? { policyName: type } : { policyName: type.slice(0, colon), value: type.slice(colon + 1) }
 }
 
-/** A bundle is found only by its owner's key, and outlives its lease. An entry under this key, which is nobody's, names its owner and pool. */
+/**
+ * The owner key under which the index of diagnostics bundles is stored. No real owner has this key. A bundle outlives
+ * its lease and can be found only by its owner's key, so an index entry records the owner and pool of each bundle.
+ */
 export const BUNDLE_INDEX = 'index'

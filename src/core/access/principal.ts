@@ -1,4 +1,4 @@
-/** The principal that an AccessPolicy derives from a verified credential, and how it is recorded on leases. */
+/** Derives the principal (the caller's identity and rule) from a verified credential and its AccessPolicy. */
 
 import type { AccessPolicy, AccessPolicySpec } from '../../api/v1alpha1/access-policy.ts'
 import { MAX_CLAIM_LENGTH, MAX_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
@@ -11,7 +11,7 @@ export type AuthMethod = keyof AccessPolicySpec['auth']
 export interface VerifiedCredential {
   readonly policy: AccessPolicy
   readonly method: AuthMethod
-  /** What the rules of the policy match on. */
+  /** The credential's claims, against which the policy's rules are matched. */
   readonly claims: Readonly<Record<string, unknown>>
 }
 
@@ -20,10 +20,10 @@ export interface Principal extends Readonly<Requester> {
   readonly rule: AppliedRule
 }
 
-/** With these methods many people share one policy, and only the claims in the identity template distinguish them. */
+/** The authentication methods with which many people share one policy. Only the claims in the identity template tell these people apart. */
 export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
-/** Returns undefined if the policy grants the credential nothing. */
+/** Returns the principal for a credential, or undefined if the policy grants the credential nothing. */
 export function principalOf(
   { policy, method, claims }: VerifiedCredential,
   givesRoot?: GivesRoot,
@@ -48,8 +48,8 @@ export function principalOf(
 const MAX_VALUES_LENGTH = 80
 
 /**
- * Why `principalOf` finds nothing, judged by the rule that comes closest. The caller may read it, so it has only the names of claims and
- * the caller's own values, never the values that a rule accepts.
+ * Explains why `principalOf` refused a credential, using the rule with the fewest unmet conditions. The caller may see
+ * the text, so it contains only claim names and the caller's own values, never the values that a rule accepts.
  */
 export function whyNoPrincipal({ policy, claims }: VerifiedCredential): string {
   const holds = ({ claim, value }: RequesterClaim) => valuesOf(claims, claim).includes(value)
@@ -70,13 +70,16 @@ function describeClaim(claims: VerifiedCredential['claims'], name: string): stri
 /** Returns the `spec.requester` of the principal's leases. `leaseGrant` uses it to find the rule again. */
 export const requesterOf = ({ type, identity, claims = [] }: Principal): Requester => ({ type, identity, claims })
 
-/** A claim may be one value or a list of them, such as groups. */
+/** Returns a claim's values as strings. A claim may be a single value or a list, such as `groups`. */
 function valuesOf(claims: VerifiedCredential['claims'], claim: string): string[] {
   const value = valueAt(claims, claim)
   return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
 
-/** Returns the claims that the rules refer to. Those that match a rule come first, in the order of `asked`. */
+/**
+ * Returns the caller's values of the claims that the rules refer to, for recording on a lease. Values that match a rule
+ * come first, in the order of `asked`, so that they survive the cut at `MAX_CLAIMS`.
+ */
 function claimsToKeep(asked: readonly RequesterClaim[], claims: VerifiedCredential['claims']): RequesterClaim[] {
   const held = [...new Set(asked.map(({ claim }) => claim))].flatMap((claim) =>
     valuesOf(claims, claim).map((value) => ({ claim, value })),

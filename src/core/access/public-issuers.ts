@@ -1,10 +1,16 @@
-/** Issuers from which anybody can get a token for any audience. Only a rule on the right claim keeps strangers out. */
+/**
+ * Finds AccessPolicy rules that admit strangers. Anybody can get a token for any audience from a public OIDC issuer
+ * such as GitHub Actions, so a rule must match a claim that identifies the token's owner.
+ */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { conditionsOf } from './rule.ts'
 
 interface PublicIssuer {
   readonly everybody: string
-  /** The claims whose value a stranger cannot choose, best first. A branch, an environment or a shared workflow is not among them. */
+  /**
+   * The claims whose value a stranger cannot choose, with the most suitable first. Claims for a branch, an environment
+   * or a shared workflow do not qualify.
+   */
   readonly claims: readonly string[]
 }
 

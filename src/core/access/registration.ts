@@ -1,24 +1,29 @@
 /**
- * Decides who may name what when registering a cluster. The caller chooses the cluster's name, so a grant on some names must not
- * reach anything through the operator's credentials or its place in the network.
+ * Decides which authority a caller needs for each field of a request to register a cluster. The caller chooses the
+ * cluster's name, so permission to register certain names must not give access to the operator's credentials or
+ * network.
  *
- * IMPORTANT: every request field that refers to a Secret, an address or a program needs a row here; a test walks the schemas.
+ * IMPORTANT: every request field that refers to a Secret, an address or a program needs an entry in `DECISIONS`. A test
+ * checks this against the schemas.
  */
 import type { AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { isAdministrator, mayOnCluster } from './rule.ts'
 
-/** `create`: the verb that every registration needs. `operate`: also `rollout` and `set` on that cluster. */
+/**
+ * The authority that a field requires. `create` is the verb that every registration needs. `operate` also requires the
+ * verbs `rollout` and `set` on that cluster. `administrator` requires `create` and `rollout` on all clusters.
+ */
 export type Authority = 'create' | 'operate' | 'administrator'
 
 export interface Decision {
   readonly needs: Authority
-  /** What the field does; it completes a sentence that starts with the field. */
+  /** The reason why the field needs this authority, worded to follow the field's name in a sentence. */
   readonly because: string
   /** The value is a reference to a Secret in Kobe's namespace. */
   readonly isSecretRef?: true
-  /** Default: the decision applies to every value. */
+  /** Reports whether the decision applies to this value of the field. If absent, the decision applies to every value. */
   readonly appliesTo?: (value: unknown, cluster: string) => boolean
 }
 
@@ -32,10 +37,16 @@ const OWN_SECRET = own("names a Secret in the caller's own cluster")
 const UPLOAD = own('is supplied by the caller')
 const API_SERVER = own("gets only Kubernetes requests over TLS, with the caller's own credentials")
 
-/** The name of the host ConfigMap that stores a cluster's simulated machines. A grant on the cluster covers only this one. */
+/**
+ * Returns the name of the host ConfigMap that stores a cluster's simulated machines. Permission to register the cluster
+ * covers no other ConfigMap.
+ */
 export const ownMachines = (cluster: string): string => `${cluster}-machines`
 
-/** By path in the body of `POST /v1/clusters`, in which `kubeconfig` is parsed. `[]` stands for each item of a list. */
+/**
+ * The decision for each field, keyed by its path in the body of `POST /v1/clusters`. The paths treat `kubeconfig` as a
+ * parsed object, and `[]` stands for every item of a list.
+ */
 export const DECISIONS: Readonly<Record<string, Decision>> = {
   'provider.type': {
     ...administrator("selects a provider that acts with the operator's access"),
@@ -98,7 +109,7 @@ export interface DecidedField extends Decision {
   readonly value: unknown
 }
 
-/** The request need not be valid. */
+/** Returns the fields of the request to which a decision applies. The request does not have to be valid. */
 export function decidedFields(request: { readonly name: string }): DecidedField[] {
   return Object.entries(DECISIONS).flatMap(([path, decision]) =>
     valuesAt(path.split('.'), '', request)

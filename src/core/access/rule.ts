@@ -6,30 +6,31 @@ import type { RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { runsContainers } from '../../api/v1alpha1/runs-containers.ts'
 
-/** What a rule asks of a requester, who must hold one claim of each list. */
+/** Returns a rule's conditions. Each condition is a list of accepted claims, and a requester must have one claim from every list. */
 export function conditionsOf({ match }: AccessRule): RequesterClaim[][] {
   if (match === undefined) return []
   const { claim, value, claims = {} } = match
   const conditions = Object.entries(claims).map(([claim, values]) => values.map((value) => ({ claim, value })))
   if (claim !== undefined && value !== undefined) conditions.push([{ claim, value }])
-  // A match that has lost its fields to an older CRD admits nobody.
+  // An outdated CRD may have pruned every field of `match`. Such a rule gets a condition that nobody can meet, so that
+  // it does not admit everybody.
   return conditions.length > 0 ? conditions : [[]]
 }
 
-/** The first rule that matches; one without `match` matches everybody. */
+/** Returns the policy's first rule that matches the requester. A rule without `match` matches everybody. */
 export const firstRule = ({ spec }: AccessPolicy, holds: (claim: RequesterClaim) => boolean): AccessRule | undefined =>
   spec.rules.find((rule) => conditionsOf(rule).every((accepted) => accepted.some(holds)))
 
-/** What a rule without a readable `maxTtl` grants. */
+/** The maximum lease lifetime under a rule whose `maxTtl` cannot be parsed. */
 const FALLBACK_MAX_TTL_MS = 3_600_000
 
-/** Longest life of a lease, extensions included. */
+/** Returns the maximum lifetime of a lease under this rule, including extensions. */
 export const maxTtlMs = (rule: AccessRule): number => parseDuration(rule.maxTtl) ?? FALLBACK_MAX_TTL_MS
 
-/** The policy of whoever has started `kobe up`. */
+/** The name of the AccessPolicy for the user who started `kobe up`. */
 export const LOCAL_ADMIN = 'local-admin'
 
-/** Tells whether a lease of the pool is root on Kobe's own machine. */
+/** Reports whether leasing from the pool gives the holder root access to the machine that Kobe runs on. */
 export type GivesRoot = (pool: string) => boolean
 
 export const rootPoolsIn =
@@ -41,7 +42,7 @@ export const rootPoolsIn =
     runsContainers(pools.get(namespace, name)?.spec.backend)
 
 export interface AppliedRule extends AccessRule {
-  /** The pools that the rule's wildcards do not cover. */
+  /** Reports whether the rule must list a pool by its exact name. Wildcards do not cover pools that give root access. */
   readonly mustName?: GivesRoot
 }
 
@@ -51,14 +52,14 @@ export const applyRule = (rule: AccessRule, policyName: string, givesRoot: Gives
 export const mayUsePool = ({ pools, mustName }: AppliedRule, pool: string): boolean =>
   pools.includes(pool) || (pools.some((pattern) => fitsPattern(pattern, pool)) && !mustName?.(pool))
 
-/** The grants of several entries add up. No verb implies another. */
+/** Reports whether any entry of the rule's `clusters` allows the verb on the cluster. No verb implies another. */
 export const mayOnCluster = ({ clusters = [] }: AccessRule, verb: ClusterVerb, cluster: string): boolean =>
   clusters.some(({ names, verbs }) => verbs.includes(verb) && names.some((pattern) => fitsPattern(pattern, cluster)))
 
-/** Whoever may register and roll every cluster is trusted with the operator's own access. */
+/** Reports whether the rule allows registering and rolling out every cluster. Such a caller is trusted with the operator's own access. */
 export const isAdministrator = (rule: AccessRule): boolean =>
   mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*')
 
-/** Patterns of names in rules are `*`, `prefix*` or a name. */
+/** Reports whether a name matches a pattern, which is `*`, `prefix*` or an exact name. */
 const fitsPattern = (pattern: string, name: string): boolean =>
   pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern

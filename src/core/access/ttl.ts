@@ -1,4 +1,4 @@
-/** How long a lease lives once it is bound. */
+/** Computes how long a lease lives once it is bound. */
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 

@@ -1,4 +1,4 @@
-/** What a managed cluster and its operation need a person for. All rules are collected. */
+/** Lists the problems of a managed cluster and its latest operation that need a person's attention. */
 import { withoutCodes } from '../../api/causes.ts'
 import { remedyOf, remedyOfFreeze } from '../../api/remedy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -24,14 +24,17 @@ interface Subject {
 
 type Found = Omit<Attention, 'cluster' | 'since'> & { readonly since: string | undefined }
 
-/** Every healthy rollout waits for pods to start, but seldom for this long. */
+/**
+ * How long an operation must be waiting or paused before it is reported. Every healthy rollout waits for pods to start,
+ * but seldom for this long.
+ */
 const LONG_HOLD_MS = 300_000
 
-/** The name of the operation that holds the cluster, or else of the last one. */
+/** Returns the name of the cluster's active operation, or of its last operation if none is active. */
 export const latestOperation = ({ status }: ManagedCluster): string | undefined =>
   (status?.operation ?? status?.lastOperation)?.name
 
-/** `operation` is the one that `latestOperation` names, if it still exists. */
+/** Returns the attention entries for a cluster. `operation` is the NodeOperation that `latestOperation` names, if it still exists. */
 export function clusterAttention(
   cluster: ManagedCluster,
   operation: NodeOperation | undefined,
@@ -40,7 +43,7 @@ export function clusterAttention(
   const { name } = cluster.metadata
   const subject = { cluster, name, operation, now }
   const causes = [health, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
-  // Each of the causes above also blocks automatic work.
+  // Blocked automatic work is reported only if there is no other warning or error, because those problems block automatic work too.
   return (causes.some(({ severity }) => severity !== 'note') ? causes : [...causes, ...blockedPolicy(subject)]).map(
     (found) =>
       omitUndefined({
@@ -147,7 +150,10 @@ function longHold({ cluster, name, operation, now }: Subject): Found[] {
   ]
 }
 
-/** Nobody may want to repeat the operation, so this ends after a day. What it has left broken has entries of its own. */
+/**
+ * Reports an operation that failed or left nodes out. The entry expires after a day, because the user may not want to
+ * repeat the operation. Anything that the operation left broken has a separate entry.
+ */
 function outcome({ name, operation, now }: Subject): Found[] {
   const { phase, result, message = '', finishedAt: since } = operation?.status ?? {}
   if (operation === undefined || since === undefined || ageOf(since, now) > DAY_MS || isRefused(operation)) return []
@@ -176,7 +182,10 @@ function outcome({ name, operation, now }: Subject): Found[] {
   }))
 }
 
-/** An operation on other nodes does not end a failure. */
+/**
+ * Reports nodes that an earlier failed operation left down or outdated. A later successful operation on other nodes
+ * does not clear this entry.
+ */
 function earlierFailure({ cluster: { status }, name }: Subject): Found[] {
   const { operation: lock, lastOperation, lastError: cause, failedNodes } = status ?? {}
   if (lock || lastOperation?.phase === 'Failed' || cause === undefined || failedNodes === undefined) return []

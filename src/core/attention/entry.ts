@@ -1,26 +1,26 @@
-/** One thing that needs a person. `kobe status`, `kobe doctor` and the web page all show the same entries. */
+/** Defines an attention entry: one problem that needs a person. `kobe status`, `kobe doctor` and the web page all show the same entries. */
 
 import type { AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { isAdministrator, mayOnCluster, mayUsePool } from '../access/rule.ts'
 
-/** Most urgent first. A `note` is a state that a person has chosen, or that harms nothing. */
+/** The severities, most urgent first. A `note` reports a state that a person has chosen, or that is harmless. */
 export const SEVERITIES = ['error', 'warning', 'note'] as const
 
 export interface Attention {
-  /** Identifies the entry for as long as it lasts. */
+  /** A name that identifies the entry and stays the same for as long as the problem lasts. */
   readonly name: string
   readonly severity: (typeof SEVERITIES)[number]
-  /** What is the matter, such as `Cluster prod is frozen`. */
+  /** A short statement of the problem, such as `Cluster prod is frozen`. */
   readonly title: string
   readonly reason: string
   readonly cause: string
   readonly objects: { readonly kind: string; readonly name: string }[]
   readonly since?: string
-  /** What to do before the command. */
+  /** What the user should do before running `command`. */
   readonly advice?: string
   readonly command: string
-  /** An entry with neither is about the operator itself. */
+  /** The pool that the entry is about. An entry with neither `pool` nor `cluster` is about the operator itself. */
   readonly pool?: string
   readonly cluster?: string
 }

@@ -1,4 +1,4 @@
-/** What a pool needs a person for. */
+/** Lists the problems of a pool that need a person's attention. */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -13,7 +13,7 @@ import { describePause, describePin, describeReapplied, stallOf, undoCommand } f
 import { describeChanges, untouchedBy } from '../pool/spec-change.ts'
 import { type Attention, MAX_OBJECTS } from './entry.ts'
 
-/** A sound pool has these notices too. */
+/** The reasons of the Notice condition that also occur in a healthy pool. `notice` creates no attention entry for these reasons. */
 const ROUTINE: ReadonlySet<string> = new Set([
   Reason.AddonsStarting,
   Reason.AllLeased,
@@ -28,7 +28,10 @@ const ROUTINE: ReadonlySet<string> = new Set([
   Reason.SnapshotSlower,
 ])
 
-/** `instances` is called only if the pool counts a quarantined member. It may also return those of other pools. */
+/**
+ * Returns the attention entries for a pool. `instances` is called only if the pool's status counts a quarantined
+ * member, and it may also return members of other pools.
+ */
 export const poolAttention = (pool: ClusterPool, instances: () => readonly ClusterInstance[]): Attention[] => [
   ...notice(pool),
   ...pinAndPause(pool),
@@ -51,7 +54,8 @@ function notice(pool: ClusterPool): Attention[] {
     title: isHeld ? `The upgrade of pool ${name} is held` : `Pool ${name} has a problem`,
     reason,
     cause,
-    // The reason changes between the attempts of a pool whose members fail.
+    // Prefer the time of the first recorded failure. While members keep failing, the Notice condition's reason changes
+    // between attempts, which resets its `lastTransitionTime`.
     since: status?.failures?.[0]?.at ?? lastTransitionTime,
     command: `kobe explain pool ${name}`,
   }
@@ -109,10 +113,13 @@ function pinAndPause({ metadata: { name }, status }: ClusterPool): Attention[] {
 }
 
 const MIN_JOBS = 10
-/** In percentage points. */
+/** How many percentage points the job failure rate must rise from one revision to the next to be reported. */
 const MIN_RISE_OF_FAILURES = 40
 
-/** Callers can report what they like, so the counts only ever lead to this entry. */
+/**
+ * Warns if jobs fail much more often on the current revision than on an earlier one. Lease holders report the results
+ * themselves and could lie, so Kobe only warns and never acts on the counts.
+ */
 function failingJobs({ metadata: { name }, status }: ClusterPool): Attention[] {
   const counted = (status?.revisions ?? []).flatMap(({ jobs, ...revision }) =>
     jobs && jobs.passed + jobs.failed >= MIN_JOBS
@@ -123,7 +130,7 @@ function failingJobs({ metadata: { name }, status }: ClusterPool): Attention[] {
   const current = counted[place]
   const earlier = counted[place - 1]
   if (current === undefined || earlier === undefined) return []
-  // Whole numbers, so that exactly 40 points count.
+  // The rates are compared by cross-multiplying integers, so that rounding cannot hide a rise of exactly 40 points.
   if (
     100 * (current.failed * earlier.total - earlier.failed * current.total) <
     MIN_RISE_OF_FAILURES * current.total * earlier.total
@@ -142,13 +149,16 @@ function failingJobs({ metadata: { name }, status }: ClusterPool): Attention[] {
   ]
 }
 
-/** What has happened to a pool lately. These entries end by themselves. */
+/** Returns the entries for recent events in a pool. These entries expire without anyone's action. */
 export const recentAttention = (pool: ClusterPool, now: number): Attention[] => [
   ...reappliedChanges(pool, now),
   ...queueTimeouts(pool, now),
 ]
 
-/** The owner may have meant to keep the change, so the entry does not stay for good. */
+/**
+ * How long Kobe reports that an undone change was applied again. The entry expires because the pool's owner may have
+ * meant to keep the change.
+ */
 const REAPPLIED_ENTRY_MS = 7 * 86_400_000
 
 function reappliedChanges({ metadata: { name }, status }: ClusterPool, now: number): Attention[] {
@@ -194,7 +204,8 @@ function quarantine({ metadata: { name } }: ClusterPool, instances: readonly Clu
   const members = instances.filter(({ spec, status }) => status?.phase === 'Quarantined' && spec.poolRef?.name === name)
   const names = members.map(({ metadata }) => metadata.name).sort()
   if (names.length === 0) return []
-  // A member whose phase was set by hand has no cleanup to retry.
+  // Only a member with a verified cleanup can be retried. A member that was set to Quarantined by hand has no
+  // `cleanupMode` in its binding.
   const failed = members.find(({ status }) => status?.binding?.cleanupMode !== undefined)?.metadata.name
   const left = [...new Set(members.flatMap(({ status }) => status?.quarantine?.subjects ?? []))]
   return [

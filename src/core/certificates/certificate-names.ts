@@ -1,4 +1,4 @@
-/** The certificates whose expiry Kobe reports, and what to do when one is about to end. */
+/** Lists the certificates whose expiry Kobe reports, each with the remedy for when it is about to expire. */
 export const CERTIFICATES = [
   {
     name: 'serving',

@@ -1,4 +1,4 @@
-/** Which leases can get a verified cleanup. The HTTP API and the lease planner both ask before binding. */
+/** Decides which leases can get a verified cleanup. The HTTP API and the lease planner both check this before a lease is bound. */
 
 import type { Backend } from '../../api/v1alpha1/backend.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -8,13 +8,13 @@ export const wantsProof = ({ spec }: ClusterLease): boolean => spec.cleanupMode 
 
 export interface ProofRequest {
   readonly backend: Backend
-  /** The backend's capability. */
+  /** Whether the backend can prove that a destroyed cluster is gone. */
   readonly supportsVerifiedDestroy: boolean
-  /** The lease's own setting. */
+  /** Whether the lease itself asks for diagnostics. */
   readonly diagnostics: boolean | undefined
 }
 
-/** Returns undefined if the lease is eligible. */
+/** Returns why the lease cannot get a verified cleanup, or undefined if it can. */
 export function whyIneligible({ backend, supportsVerifiedDestroy, diagnostics }: ProofRequest): string | undefined {
   if (runsContainers(backend)) return 'with workloads: containers, pods can write anywhere on the machine'
   if (!supportsVerifiedDestroy) return `backend ${backend.type} cannot prove that a cluster is gone`

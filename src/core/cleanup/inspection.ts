@@ -1,4 +1,7 @@
-/** An inspection is a live look at everything that a member consists of. It yields the manifest, and later the proof. */
+/**
+ * Defines an inspection: a live lookup of every resource that belongs to a member. An inspection first yields the
+ * manifest (the list of these resources). After the teardown, another inspection proves that they are gone.
+ */
 
 import { MAX_MANIFEST_ENTRIES, type ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -6,11 +9,14 @@ import { errorMessage } from '../../base/error-message.ts'
 export interface SubjectState {
   /** The role of the resource, such as `serverStatefulSet` or `process`. */
   readonly subject: string
-  /** Absent for a search that found nothing, or failed. */
+  /** The resource's manifest entry. It is absent if a search for resources found nothing or failed. */
   readonly entry?: ManifestEntry | undefined
-  /** `retained`: present, and configured to outlive the member. `unknown`: the lookup failed. */
+  /**
+   * The result of the lookup. `retained` means that the resource exists and is configured to outlive the member.
+   * `unknown` means that the lookup failed.
+   */
   readonly state: 'absent' | 'present' | 'retained' | 'unknown'
-  /** What was observed. */
+  /** A description of what the lookup found, such as `still terminating`. */
   readonly how: string
 }
 
@@ -20,7 +26,10 @@ export type Inspection = readonly SubjectState[]
 export const isRecorded = (manifest: readonly ManifestEntry[], uid: string): boolean =>
   manifest.some((entry) => entry.uid === uid)
 
-/** The manifest plus what the inspection discovered. Objects beyond the limit still block the proof while they exist. */
+/**
+ * Returns the manifest with the objects that the inspection discovered added, up to `MAX_MANIFEST_ENTRIES`. An object
+ * that does not fit still keeps the cleanup from being verified for as long as it exists.
+ */
 export function extendManifest(manifest: readonly ManifestEntry[], inspection: Inspection): ManifestEntry[] {
   const discovered = inspection.flatMap(({ entry }) => entry ?? []).filter(({ uid }) => !isRecorded(manifest, uid))
   return [...manifest, ...discovered].slice(0, MAX_MANIFEST_ENTRIES)

@@ -1,4 +1,4 @@
-/** Kubernetes objects as subjects of a cleanup. Identity is the UID, never the name. */
+/** Determines for a verified cleanup whether a Kubernetes object is gone. Objects are identified by UID, never by name. */
 import type { KubeObject } from '../../api/resource.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -10,7 +10,10 @@ export const entryOf = ({
   metadata: { namespace, name, uid },
 }: KubeObject): ManifestEntry => omitUndefined({ apiVersion, kind, namespace, name, uid })
 
-/** `current` is the object that the API server now has under the entry's name. */
+/**
+ * Reports whether the object in a manifest entry still exists. `current` is the object that the API server now has
+ * under the entry's name.
+ */
 export function objectState(subject: string, entry: ManifestEntry, current: KubeObject | undefined): SubjectState {
   if (current === undefined) return { subject, entry, state: 'absent', how: 'the API server has no such object' }
   const { uid, deletionTimestamp, finalizers = [] } = current.metadata

@@ -1,13 +1,16 @@
-/** The requests that can be made for a quarantined member. They are annotations, so kubectl and the HTTP API work alike. */
+/**
+ * Reads the retry and release requests for a quarantined member. The requests are annotations, so they can be made with
+ * kubectl as well as through the HTTP API.
+ */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 
 export const MAX_RELEASE_REASON = 1024
 
 export interface QuarantineRequests {
-  /** An arbitrary value that differs for each request. */
+  /** A request to retry the cleanup. The value is arbitrary, but must differ for each request. */
   readonly retry: string | undefined
-  /** The reason for giving up. */
+  /** A request to give up verifying the cleanup. The value is the user's reason. */
   readonly release: string | undefined
 }
 

@@ -1,4 +1,4 @@
-/** The teardown receipt, and how it shows in the status of its lease. */
+/** Builds the teardown receipt, which records whether each part of a leased cluster is gone, and adds it to the lease's status. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -20,11 +20,11 @@ export type ReceiptState = (typeof RECEIPT_STATES)[number]
 export const receiptState = ({ outcome, abandoned }: TeardownReceipt): ReceiptState =>
   abandoned ? 'abandoned' : outcome
 
-/** A quarantined cleanup is still retried, so its receipt can change. */
+/** Reports whether the receipt can no longer change. A quarantined cleanup is still retried, so its receipt is not final. */
 export const isFinal = (receipt: TeardownReceipt | undefined): boolean =>
   receipt !== undefined && receiptState(receipt) !== 'quarantined'
 
-/** A lease that never got a cluster gets no receipt. */
+/** Reports whether the lease must get a receipt: it asked for a verified cleanup, and it was given a cluster. */
 export const isOwedReceipt = (lease: ClusterLease): boolean => wantsProof(lease) && takenBy(lease) !== undefined
 
 export const isAcknowledged = ({ metadata }: ClusterLease): boolean =>
@@ -45,7 +45,7 @@ export function renderReceipt(
   const proven = subjects.length > 0 && subjects.every(({ state }) => state === 'absent')
   return omitUndefined({
     schemaVersion: 1,
-    // Not random, so that a restarted operator writes the same receipt.
+    // The ID is not random, so that a restarted operator writes the same receipt.
     attemptId: binding.bindingId,
     lease: binding.lease,
     instance: { name: binding.instance.name, uid: binding.instance.uid },
@@ -77,7 +77,10 @@ const renderCheck = ({ subject, entry, state, how }: SubjectState, at: string): 
     how,
   })
 
-/** Ignores when the checks were made, so that a retry which finds nothing new writes nothing. */
+/**
+ * Reports whether two receipts have the same findings. The times of the checks are ignored, so that a retry that finds
+ * nothing new causes no write.
+ */
 export function sameFindings(stored: TeardownReceipt | undefined, next: TeardownReceipt): boolean {
   const findings = (receipt: TeardownReceipt) => [
     receiptState(receipt),

@@ -8,7 +8,7 @@ import { error, ok, type Verdict, warning } from './finding.ts'
 
 const NOTICE_MS = 30 * DAY_MS
 
-/** `ends` has the expiry times in epoch milliseconds. */
+/** Returns a verdict on the expiry of each certificate in `ends`, which has the expiry times in epoch milliseconds. */
 export function judgeCertificates(ends: { readonly [name in CertificateName]?: number }, now: number): Verdict[] {
   return CERTIFICATES.flatMap(({ name, what, fix }) => {
     const endsAt = ends[name]
@@ -22,7 +22,10 @@ export function judgeCertificates(ends: { readonly [name in CertificateName]?: n
 
 const MAX_NAMED = 20
 
-/** A kubeconfig trusts the CAs that existed when it was fetched. `caSince` is when the CA that signs was created, in epoch milliseconds. */
+/**
+ * Warns about leases that were bound before the signing CA was created, because a kubeconfig trusts only the CAs that
+ * existed when it was fetched. `caSince` is the CA's creation time in epoch milliseconds.
+ */
 export function judgeLeaseTrust(leases: readonly ClusterLease[], caSince: number | undefined): Verdict[] {
   if (caSince === undefined) return []
   const names = leases

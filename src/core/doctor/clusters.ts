@@ -14,7 +14,10 @@ export function judgeCluster(cluster: ManagedCluster, latest: NodeOperation | un
   return orOk(clusterAttention(cluster, latest, now).map(verdictOf), `${cluster.status?.state}: ${ready.message}`)
 }
 
-/** An obstacle is repeated for each group or machine that it concerns. */
+/**
+ * Returns one verdict for each distinct obstacle, that is, each thing that would make the cloud refuse or undo the
+ * replacement of a machine. Providers repeat an obstacle for every group or machine that it affects.
+ */
 export function judgeObstacles(obstacles: readonly ProviderObstacle[]): Verdict[] {
   const distinct = new Map(obstacles.map((obstacle) => [obstacle.message, obstacle]))
   const problems = [...distinct.values()].map(({ blocks, message, fix }) => (blocks ? error : warning)(message, fix))

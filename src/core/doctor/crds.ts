@@ -1,4 +1,7 @@
-/** Compares Kobe's CRDs with the schemas that the host serves. Only what the host lacks counts: a newer CRD does no harm. */
+/**
+ * Compares Kobe's CRDs with the schemas that the host cluster serves. Only fields and values that the host lacks are
+ * reported, because a newer CRD does no harm.
+ */
 import type { CustomResourceDefinition } from '../../api/builtin/extensions.ts'
 import type { Draft } from '../../api/resource.ts'
 import { isRecord } from '../../base/is-record.ts'
@@ -9,7 +12,10 @@ import { error, orOk, type Verdict } from './finding.ts'
 const FIX =
   'run `helm upgrade` with crds.enabled=true; without Helm, run `kubectl apply -k deploy/crds` or restart Kobe without --no-install-crds'
 
-/** `document` is the host's OpenAPI v3 document of Kobe's API group, or undefined if it has none. */
+/**
+ * Returns an error for each CRD that is missing or outdated. `document` is the host's OpenAPI v3 document for Kobe's
+ * API group, or undefined if the host has none.
+ */
 export function judgeCrds(wanted: readonly Draft<CustomResourceDefinition>[], document: unknown): Verdict[] {
   const schemas = Object.entries(fieldsOf(fieldsOf(fieldsOf(document)['components'])['schemas']))
   const servedOf = (kind: string) => schemas.find(([name]) => name.endsWith(`.${kind}`))?.[1]

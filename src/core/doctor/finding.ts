@@ -1,17 +1,20 @@
-/** What `kobe doctor` reports. Every check yields at least one finding, so that a silent check cannot pass for a good one. */
+/**
+ * Defines the findings that `kobe doctor` reports. Every check yields at least one finding, so that a check that did
+ * not run cannot be mistaken for one that passed.
+ */
 import type { Attention } from '../attention/entry.ts'
 
 export const CHECKS = ['operator', 'rights', 'crds', 'certificates', 'policies', 'host', 'pools', 'clusters'] as const
 export type Check = (typeof CHECKS)[number]
 
-/** `note` needs no action. `unchecked`: the check could not be made. */
+/** The possible results of a check. A `note` needs no action, and `unchecked` means that the check could not be made. */
 export const RESULTS = ['ok', 'note', 'warning', 'error', 'unchecked'] as const
 
 export interface Verdict {
   readonly result: (typeof RESULTS)[number]
   readonly message: string
   readonly fix?: string
-  /** The entry that it repeats. */
+  /** The attention entry from which this verdict was derived, if any. */
   readonly attention?: Attention
 }
 

@@ -1,13 +1,16 @@
-/** Says what members must mind on this host, whether or not a pool exists yet. */
+/** Reports properties of the host cluster that affect pool members, such as its network plugin, even if no pool exists yet. */
 import { orOk, type Verdict } from './finding.ts'
 
 export interface HostSurvey {
   readonly cilium: boolean
   readonly openShift: boolean
   readonly amazonVpcCni: boolean
-  /** An address of a pod of the host that the network policies of members take for a public one. */
+  /**
+   * The IP address of a host pod that lies outside the private ranges. Members' network policies treat such an address
+   * as public and do not block it.
+   */
   readonly publicPod?: string | undefined
-  /** Those of its Linux nodes; none if the nodes may not be listed. */
+  /** The CPU architectures of the host's Linux nodes. The list is empty if Kobe may not list nodes. */
   readonly architectures: readonly string[]
 }
 

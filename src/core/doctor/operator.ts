@@ -1,4 +1,7 @@
-/** Judges whether the operator runs: its leader, and in an installation by the chart its pods and its address. */
+/**
+ * Checks that the operator is running. It checks the leader election Lease and, for a Helm installation, the operator's
+ * pods and Service.
+ */
 import type { Deployment } from '../../api/builtin/apps.ts'
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import type { Service } from '../../api/builtin/core.ts'
@@ -11,7 +14,10 @@ import { shortDuration } from '../../base/short-duration.ts'
 import { lastLogLine } from '../instance/last-log-line.ts'
 import { error, ok, orOk, type Verdict, warning } from './finding.ts'
 
-/** Four terms of the Lease, which leaves room for a failover and for clocks that differ. */
+/**
+ * How long the leader election Lease may go without renewal before that is an error. This is four lease durations,
+ * which allows for a failover and for clock skew.
+ */
 const SILENT_MS = 60_000
 
 interface Installation {

@@ -21,7 +21,7 @@ export function judgePool(pool: ClusterPool, members: readonly ClusterInstance[]
   return [{ result: 'note', message: `${notice.reason}: ${notice.message}` }]
 }
 
-/** What the host said to the dry run of a privileged workload in the namespace of k3s members. */
+/** The host's response to a dry run that creates a privileged workload in the namespace of k3s members. */
 export interface PrivilegedTrial {
   readonly warnings: readonly string[]
   readonly refusal?: 'NoNamespace' | 'NoPrivileges'
@@ -39,7 +39,7 @@ export function judgeMemberNamespace(namespace: string, { warnings, refusal }: P
   if (refusal === 'NoNamespace') return [error(`namespace ${namespace} does not exist`, `create it, and run ${label}`)]
   const level = warnings.map((text) => /would violate PodSecurity "(\w+)/.exec(text)?.[1]).find(Boolean)
   if (level === undefined) return [ok(`Pod Security admits privileged pods in namespace ${namespace}`)]
-  // The answer is the same for a level that is enforced and for one that only warns.
+  // This is only a warning, because the dry run gets the same response whether Pod Security enforces the level or only warns about it.
   const message = `namespace ${namespace} has the Pod Security level ${level}; if that is enforced, no k3s member can start`
   return [warning(message, `run ${label}, or choose another namespace in spec.backend.k3s.namespace`)]
 }

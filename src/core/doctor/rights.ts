@@ -1,4 +1,4 @@
-/** Which rights an installation needs, and what to say about those that it lacks. */
+/** Lists the RBAC permissions that an installation needs, and builds the findings for those that it lacks. */
 import type { VkobeSettings } from '../../api/v1alpha1/backend-vkobe.ts'
 import { clusterPlaceOf } from '../../api/v1alpha1/cluster-api-settings.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -11,27 +11,27 @@ import { GRANTS } from './generated/grants.ts'
 export interface Grant {
   readonly role: string
   readonly namespaced: boolean
-  /** Set if the rule belongs in this namespace in every installation. */
+  /** The namespace in which the rule is needed, if that is the same in every installation. */
   readonly namespace?: string
   readonly verbs: readonly string[]
   readonly apiGroups?: readonly string[]
   readonly resources?: readonly string[]
   readonly resourceNames?: readonly string[]
   readonly nonResourceURLs?: readonly string[]
-  /** What the rule is for, if an installation may leave it out. */
+  /** The purpose of the rule. It is set only for rules that an installation may leave out. */
   readonly optional?: string
 }
 
-/** The rights of one file of deploy/rbac. */
+/** A set of permissions that is needed. Each set corresponds to one file in deploy/rbac. */
 export interface Need {
   readonly set: keyof typeof GRANTS
-  /** Where its namespaced rights are needed. */
+  /** The namespace in which the set's namespaced permissions are needed. */
   readonly namespace: string
-  /** They are needed in a managed cluster that is not the host, for the user of its kubeconfig. */
+  /** True if the permissions are needed in a managed cluster other than the host, by the user of that cluster's kubeconfig. */
   readonly isRemote?: boolean
 }
 
-/** The question of one access review. */
+/** The attributes that one access review asks about. */
 type Access =
   | { readonly nonResourceAttributes: { readonly verb: string; readonly path: string } }
   | { readonly resourceAttributes: Readonly<Record<string, string | undefined>> }
@@ -39,7 +39,7 @@ type Access =
 export interface Right {
   readonly grant: Grant
   readonly verb: string
-  /** As `kubectl auth can-i` names it. */
+  /** The resource or URL, written as for `kubectl auth can-i`. */
   readonly target: string
   readonly access: Access
 }
@@ -85,7 +85,8 @@ export function clusterNeeds({ spec: { provider, connection } }: ManagedCluster)
 
 export function rightsOf({ set, namespace }: Need): Right[] {
   const grants: readonly Grant[] = GRANTS[set]
-  // An operator that installs its CRDs does not start without this right, and no other needs it.
+  // The permissions on CRDs are not checked. An operator that installs its CRDs fails to start without them, and other
+  // operators do not need them.
   const needed = grants.filter(
     ({ resources }) => set !== 'operator' || !resources?.includes('customresourcedefinitions'),
   )
@@ -134,7 +135,10 @@ export function judgeRights(need: Need, denied: readonly Right[]): Verdict[] {
   return orOk(problems, `${who} has the ${plural(rightsOf(need).length, 'right')} of ${sourceOf(need)}`)
 }
 
-/** The ClusterRoles that the operator binds for members. An administrator has every right, even if they were never created. */
+/**
+ * Returns the ClusterRoles that the operator binds for members. Their existence needs a separate check, because an
+ * operator with admin rights passes every access review even if the roles were never created.
+ */
 export function boundRoles({ set }: Need): string[] {
   const grants: readonly Grant[] = GRANTS[set]
   return grants.flatMap(({ verbs, resourceNames = [] }) => (verbs.includes('bind') ? resourceNames : []))

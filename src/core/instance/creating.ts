@@ -1,7 +1,12 @@
 /**
- * Plans the Creating phase. Each pass runs the first unfinished stage: the pool stamps the member, the backend creates it, its objects are
- * recorded, its kubeconfig is published, its snapshot is restored if it has one, its addons, gates and bootstraps pass, and it becomes Ready.
- * A golden member is saved instead. Each stage polls. The pool limits the total time (rule 5).
+ * Plans the Creating phase. Each reconcile runs the first of these stages that is unfinished:
+ * 1. The pool records in the member's status which template it is built from.
+ * 2. The backend creates the cluster, and its objects are recorded.
+ * 3. The kubeconfig is published.
+ * 4. The pool's snapshot is restored, if the member starts from it.
+ * 5. Addons are installed, and readiness gates and bootstraps pass.
+ * 6. The member becomes Ready. A golden member is saved as the pool's snapshot instead.
+ * The stages poll, and the pool's stuck-creating rule limits the total time.
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -21,7 +26,7 @@ const GATE_POLL_MS = 2_000
 
 export function planCreating(observed: InstanceObserved, now: number): Step {
   const step = nextStage(observed, now)
-  // There is no Event until the pool has written the first status.
+  // The Provisioning Event is emitted only after the pool has written the member's first status.
   const arrivalNotes = arrival(observed, { reason: Reason.Provisioning, message: 'provisioning the cluster' }, now)
   return { ...step, notes: [...arrivalNotes, ...(step.notes ?? [])] }
 }
@@ -30,7 +35,8 @@ function nextStage(observed: InstanceObserved, now: number): Step {
   const { instance, evidence } = observed
   const { poolRef } = instance.spec
   if (poolRef !== undefined && instance.status?.createdWith === undefined) {
-    // `createdWith` is stored before provisioning; otherwise a crash could leave a cluster that cannot be torn down.
+    // Provisioning waits until the pool has stored `createdWith`. Otherwise a crash could leave a cluster that Kobe
+    // does not know how to tear down.
     return {
       notes: [note({ reason: Reason.Provisioning, message: 'waiting for its pool to record the template' }, 'Debug')],
     }
@@ -45,7 +51,8 @@ function nextStage(observed: InstanceObserved, now: number): Step {
 
 function running(observed: InstanceObserved, { creationManifest }: MemberEvidence, now: number): Step {
   const { instance, evidence } = observed
-  // Recorded before addons are installed, so that a cluster that loses them is never offered.
+  // The cluster's objects are recorded before addons are installed. If one is lost later, the backend notices, and a
+  // cluster without its addons is never offered.
   if (creationManifest !== undefined && instance.status?.creationManifest === undefined) {
     return { status: { ...statusOf(instance), creationManifest: [...creationManifest] } }
   }
@@ -79,7 +86,8 @@ function hasGates(observed: InstanceObserved): boolean {
   const { addons, bootstraps } = installsOf(observed)
   const { golden } = statusOf(observed.instance)
   const installs = addons.length + bootstraps.length
-  // The check also makes sure that the member was set up from its own template, even if the pool's is empty now.
+  // A member that may be outdated is checked even if the pool's current template has nothing to install, because the
+  // member's own template may have had addons or gates.
   return golden !== undefined || mayBeOutdated(observed) || requiredGates(observed).length + installs > 0
 }
 
@@ -91,7 +99,7 @@ function mayBeOutdated({ instance, pool, template }: InstanceObserved): boolean 
 }
 
 function throughGates(observed: InstanceObserved, now: number): Step {
-  // A result from before an edit of the gates would prove gates that nobody has checked.
+  // Ignore a result from before the readiness gates were edited. Otherwise the member could pass gates that were never checked.
   const gates = observed.evidence.gates?.gates === observed.gates ? observed.evidence.gates : undefined
   if (gates?.passed === true) return awaitWorkloads(observed, now) ?? ready(observed, now)
   if (gates?.failed === true) {

@@ -1,4 +1,7 @@
-/** Loads a member that is reserved for a lease with `spec.from`. The result goes into its status, where the lease waits for it. */
+/**
+ * Loads a copy of another lease's cluster into a member that is reserved for a lease with `spec.from`. The outcome is
+ * written to the member's `status.fork`, which the lease waits for.
+ */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -10,7 +13,10 @@ import { keepRunning, note, pollCopy, type Step } from './step.ts'
 
 const FORK_TIMEOUT_MS = 300_000
 
-/** Returns undefined if there is nothing to load. A cluster that has been handed out is never loaded, whatever its status says. */
+/**
+ * Plans the loading of the copy, or returns undefined if there is nothing to load. A cluster whose lease has ever been
+ * bound is never overwritten, even if its `status.fork` is missing.
+ */
 export function planFork(observed: InstanceObserved, lease: ClusterLease, now: number): Step | undefined {
   const isDue = observed.instance.status?.fork === undefined && isPending(lease) && !lease.status?.boundAt
   return lease.spec.from !== undefined && isDue ? load(observed, lease, now) : undefined

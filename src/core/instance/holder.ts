@@ -8,18 +8,24 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 
-/** The member that a lease is bound to, by UID; undefined unless the lease is Bound. */
+/** Returns the UID of the member that a lease is bound to, or undefined if the lease is not Bound. */
 export const heldBy = ({ status }: ClusterLease): string | undefined =>
   status?.phase === LeasePhase.Bound ? status.binding?.instance.uid : undefined
 
-/** Returns the UID of the member that a lease holds, or held until it ended. A member that was only chosen was never used. */
+/**
+ * Returns the UID of the member that a lease is using, or was using until it ended. A member that was only reserved for
+ * the lease does not count, because it was never handed out.
+ */
 export function takenBy({ status }: ClusterLease): string | undefined {
   const { phase = LeasePhase.Pending, boundAt, binding } = status ?? {}
   const took = phase === LeasePhase.Bound || (phase !== LeasePhase.Pending && Boolean(boundAt))
   return took ? binding?.instance.uid : undefined
 }
 
-/** Prefers the bound lease that the instance names, then the earliest bound one, then one that has ended. */
+/**
+ * Returns the lease that is using or has used the instance. If there are several, it prefers the Bound lease that the
+ * instance names, then the one that was bound first, then one that has ended.
+ */
 export function holderOf(instance: ClusterInstance, leases: readonly ClusterLease[]): ClusterLease | undefined {
   const { uid } = instance.metadata
   const took = leases.filter((lease) => uid !== undefined && takenBy(lease) === uid)
@@ -44,8 +50,8 @@ const isLeasedTo = (instance: ClusterInstance, lease: ClusterLease): boolean =>
   names(instance, lease)
 
 /**
- * Whether a member's status must be restored from its bound lease. Not if the member is being removed, or consistently
- * names another lease.
+ * Reports whether a member's status must be restored from its Bound lease. It returns false if the member is Recycling
+ * or Quarantined, or if its status consistently names another lease.
  */
 export function needsRepair(instance: ClusterInstance, lease: ClusterLease): boolean {
   const { phase, leaseRef, binding } = instance.status ?? {}
@@ -56,8 +62,8 @@ export function needsRepair(instance: ClusterInstance, lease: ClusterLease): boo
 }
 
 /**
- * Whether a Ready or Creating member was leased or recycled before. The phase is always written together with the
- * conditions, so a manual edit shows as a mismatch.
+ * Reports whether a member in phase Ready or Creating has been in a later phase before. Kobe always writes the phase
+ * together with the conditions, so a phase that was edited by hand does not match them.
  */
 export function wasUsed({ status }: ClusterInstance): boolean {
   const phase = status?.phase ?? InstancePhase.Creating
@@ -67,6 +73,6 @@ export function wasUsed({ status }: ClusterInstance): boolean {
   return ready !== undefined && (ready.status !== 'True' || ready.reason === Reason.Leased)
 }
 
-/** The lease that a member names, in either of the two fields that record it. */
+/** Returns the UID of the lease that a member's status names, from `leaseRef` or else from `binding`. */
 export const leaseUidOf = ({ status }: ClusterInstance): string | undefined =>
   status?.leaseRef?.uid ?? status?.binding?.lease.uid

@@ -1,4 +1,7 @@
-/** Transitions of an instance. Each returns the whole new status, so that one write makes one step. */
+/**
+ * Builds the status for each state transition of a ClusterInstance. Each function returns the whole new status, so that
+ * a transition takes a single write.
+ */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance, CreatedWith, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -25,7 +28,7 @@ export const statusOf = (instance: ClusterInstance): InstanceStatus => ({ ...NEW
 export interface Cause {
   readonly reason: Reason
   readonly message: string
-  /** The reason of the `Notice` condition, which the pool passes on. It is unset during normal progress. */
+  /** The reason for the `Notice` condition, which the pool shows in its own status. It is unset during normal progress. */
   readonly notice?: Reason | undefined
 }
 
@@ -33,11 +36,11 @@ export interface Cause {
 export const instanceStatusChanged = (instance: ClusterInstance, planned: InstanceStatus): boolean =>
   !sameStatus(statusOf(instance), planned)
 
-/** Brings `observedGeneration`, `message` and the conditions in line with the rest of the status. */
+/** Returns the status with `observedGeneration`, `message` and the conditions updated to match its other fields and the cause. */
 export function settle(instance: ClusterInstance, status: InstanceStatus, cause: Cause, now: number): InstanceStatus {
   const { generation } = instance.metadata
   const message = cause.message.slice(0, 4096)
-  // These phases never lead to Ready, so tools that wait should stop.
+  // A Failed or Quarantined member never becomes Ready, so the Stalled condition tells waiting tools to stop.
   const stalled = status.phase === InstancePhase.Failed || status.phase === InstancePhase.Quarantined
   const conditions = withFindings(
     status.conditions,
@@ -54,7 +57,10 @@ export function settle(instance: ClusterInstance, status: InstanceStatus, cause:
   return { ...status, ...(generation !== undefined && { observedGeneration: generation }), message, conditions }
 }
 
-/** A saved snapshot has reached its goal too, so tools that wait for every object of a pool can stop. */
+/**
+ * The phases in which the Ready condition is True, with the condition's reason. Snapshot is included, so that tools
+ * that wait for all of a pool's objects to be Ready do not wait forever.
+ */
 const READY_REASONS: Partial<Record<InstancePhase, Reason>> = {
   Ready: Reason.Ready,
   Leased: Reason.Leased,
@@ -75,7 +81,7 @@ const conditionsOf = (status: InstanceStatus, message: string) => {
   ]
 }
 
-/** First status of a new member: its stamp, and what it was created with. */
+/** Returns the first status of a new member, which records its spec hash and the settings that it was created with. */
 export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, now: number): InstanceStatus {
   const { specHash, specHashVersion, specHashSources, gates, createdWith, origin } = stamp
   const before = statusOf(instance)
@@ -89,7 +95,7 @@ export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, n
     createdWith: { ...createdWith, ...before.createdWith },
     stateSince: before.stateSince ?? formatTimestamp(now),
   })
-  // Only a member that is still new gets new conditions; stamping one in use changes nothing but the stamp.
+  // The conditions are set only for a member that is still Creating. A member in another phase keeps its conditions and message.
   if (before.phase !== InstancePhase.Creating) return status
   return settle(
     instance,
@@ -99,7 +105,10 @@ export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, n
   )
 }
 
-/** What a new member has to do with snapshots. A fresh member has neither field. */
+/**
+ * The status fields that say whether a new member is to be saved as a snapshot (`golden`) or restored from one
+ * (`restore`). Other members have neither field.
+ */
 export type Origin = Pick<InstanceStatus, 'golden' | 'restore'>
 
 export interface InstanceStamp {
@@ -118,7 +127,10 @@ export function recyclingStatus(instance: ClusterInstance, cause: Cause, now: nu
   return settle(instance, status, cause, now)
 }
 
-/** Returns the status of a member that is reserved for a lease. A binding writes it with compare-and-swap. */
+/**
+ * Returns the status of a member that is reserved for a lease. The binder writes this status with compare-and-swap, so
+ * that only one lease gets the member.
+ */
 export function leasedStatus(
   instance: ClusterInstance,
   binding: NonNullable<InstanceStatus['binding']>,

@@ -1,9 +1,12 @@
 const MAX_LOG_LINE = 240
 
-/** The line says why a program of k3s or Kubernetes ends. */
+/** Reports whether a log line gives the reason why a k3s or Kubernetes process exited. */
 export const isFatal = (line: string): boolean => /level=fatal|Shutdown request received: |^panic: |^F\d{4} /.test(line)
 
-/** Anybody who may lease sees this line, so passwords are masked. A fatal line wins over the noise of a shutdown. */
+/**
+ * Returns the last fatal line of a log, or its last line if none is fatal. Passwords and tokens are masked, because
+ * anybody who may lease from the pool can see the line.
+ */
 export function lastLogLine(log: string | undefined): string | undefined {
   const lines = log?.split('\n').filter((line) => line.trim() !== '') ?? []
   const line = lines.findLast(isFatal) ?? lines.at(-1)

@@ -1,4 +1,4 @@
-/** Whether a lease still has a right to the instance that names it. */
+/** Decides whether a lease is still entitled to the instance whose status names it. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -8,7 +8,10 @@ import { phaseOf } from '../lease/lease-state.ts'
 import { leaseUidOf } from './holder.ts'
 import type { Cause } from './instance-status.ts'
 
-/** A Pending lease counts too, because its half-done binding will be finished. */
+/**
+ * Reports whether the lease is still entitled to the instance. A Pending lease can be, because the lease controller
+ * will finish its half-written binding.
+ */
 export const leaseHolds = (instance: ClusterInstance, lease: ClusterLease): boolean =>
   endOfUse(instance, lease) === undefined
 
@@ -33,7 +36,10 @@ export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause 
   return undefined
 }
 
-/** The lease has lost its binding, names no other instance, and is restored from this one. */
+/**
+ * Reports whether the lease has lost its `status.binding` and will have it restored from this instance. That is not the
+ * case if the lease names another instance.
+ */
 function getsBindingBack({ metadata, status }: ClusterInstance, lease: ClusterLease): boolean {
   const { binding, clusterName } = lease.status ?? {}
   if (binding) return false

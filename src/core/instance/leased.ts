@@ -38,7 +38,10 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
   return { ...step, notes: [...arrival(observed, leased, now), ...waiting, ...(step.notes ?? [])] }
 }
 
-/** A broken cluster may come back and stays leased. One that has lost its data is recycled, which ends its lease. */
+/**
+ * Keeps a leased member running. A broken cluster stays leased, because it may recover. A cluster that has lost its
+ * data is recycled, which ends its lease.
+ */
 function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: number): Step {
   const {
     instance,
@@ -50,7 +53,7 @@ function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: num
   if (state === 'Failed' && reason === Reason.DataLost) return toRecycling(observed, { reason, message }, now)
   if (state === 'Running') {
     const running = { ...kept, status: withNotice(instance, undefined, now) }
-    // A fork has the content of another cluster.
+    // A fork's workloads were copied from another cluster, so they do not show whether this member's template works.
     return spec.from === undefined ? proveInUse(observed, running, now) : running
   }
   const fallback = state === 'Failed' ? Reason.UnhealthyMember : Reason.Restarting
@@ -61,7 +64,7 @@ function keepLeased(observed: InstanceObserved, { spec }: ClusterLease, now: num
 
 const NOT_READY = 'leased, but not ready: '
 
-/** Why a leased member is down, as `keepLeased` recorded it. */
+/** Returns why a leased member is down, from the Notice condition that `keepLeased` sets. */
 export function outageOf({ status }: ClusterInstance): { reason: string; message: string } | undefined {
   const notice = findCondition(status?.conditions, ConditionType.Notice)
   return notice && { reason: notice.reason, message: notice.message.replace(NOT_READY, '') }

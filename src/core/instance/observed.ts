@@ -1,8 +1,9 @@
 /**
- * The input of `planInstance`. Side effects on a cluster (ensure, probe, gates, destroy) are *actions*. The executor keeps their results as
- * `Evidence`, in memory by instance UID, and plans again at once. So a pass is short, and a call is made only when the plan asks for it.
- * After a restart the evidence is gathered again: no decision depends on earlier memory. When the backend reports that a member may have
- * changed, the controller drops `evidence.member`.
+ * Defines the input of `planInstance`. Calls to a cluster (ensure, probe, check gates, destroy) are actions that the
+ * plan requests. The executor keeps their results in memory as `Evidence`, keyed by instance UID, and plans again at
+ * once. This keeps each reconcile short. After an operator restart the evidence is gathered again, so no decision
+ * depends on memory that was lost. When the backend reports that a member may have changed, the controller drops
+ * `evidence.member`.
  */
 
 import type { ClusterInstance, ManifestEntry, Workloads } from '../../api/v1alpha1/cluster-instance.ts'
@@ -15,24 +16,24 @@ import type { QuarantineRequests } from '../cleanup/quarantine.ts'
 import type { Template } from '../pool/observed.ts'
 import type { BackendSet } from './unmanaged.ts'
 
-/** One look at something that is waited for. Times are epoch milliseconds. */
+/** One poll of something that the planner is waiting for. Times are epoch milliseconds. */
 export interface Look {
   readonly at: number
-  /** When the wait began. Without it, the next look comes after the longest interval. */
+  /** The time at which the wait began. If it is absent, `pollSoon` uses its longest interval for the next poll. */
   readonly since?: number
 }
 
 /** What `Backend.ensure` returned. */
 export interface MemberEvidence {
-  /** How long this answer holds. By default, `Running` holds until the backend tells of a change. */
+  /** How long this result stays valid. By default, a `Running` result is valid until the backend reports a change. */
   readonly validForMs?: number
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
-  /** Absent during normal progress. */
+  /** The reason for a problem. It is absent during normal progress. */
   readonly reason?: Reason
   readonly message: string
-  /** What a running member consists of, by UID. */
+  /** The resources that a running member consists of, each with its UID. */
   readonly creationManifest?: readonly ManifestEntry[]
-  /** Epoch milliseconds. */
+  /** The time of the call, in epoch milliseconds. */
   readonly at: number
 }
 
@@ -41,7 +42,7 @@ export interface ProbeEvidence {
   readonly healthy: boolean
   readonly message?: string
   readonly failuresInARow: number
-  /** Epoch milliseconds. */
+  /** The time of the last probe, in epoch milliseconds. */
   readonly at: number
 }
 
@@ -54,29 +55,29 @@ export interface GateEvidence extends Look {
   readonly activeBootstrap?: string
   /** The value of `InstanceObserved.gates` that was checked. */
   readonly gates?: string | undefined
-  /** The setup can never pass, so the member fails. */
+  /** True if the setup can never pass, in which case the member fails. */
   readonly failed?: boolean
-  /** Once it has passed: the Secrets that the manifests declare, as `namespace/name`. */
+  /** The Secrets that the installed manifests declare, as `namespace/name`. It is set once the setup has passed. */
   readonly secrets?: readonly string[]
 }
 
 export interface WorkloadsEvidence extends Look {
-  /** Absent until the workloads have been watched for long enough to tell. */
+  /** The state of the member's workloads. It is absent until they have been watched for long enough to judge them. */
   readonly result?: Workloads | undefined
 }
 
-/** What `Backend.destroy` returned since the member went to Recycling. Never reused for another UID. */
+/** The latest result of `Backend.destroy` for this instance. It is never reused for an instance with another UID. */
 export interface DestroyEvidence {
   readonly gone: boolean
   readonly remaining: readonly string[]
   readonly lostNode?: string
   /** The readable error message, if the call failed. */
   readonly error?: string
-  /** Epoch milliseconds. */
+  /** The time of the call, in epoch milliseconds. */
   readonly at: number
 }
 
-/** What the backend said about saving, restoring or forking. */
+/** The progress of saving a snapshot, restoring a snapshot or forking a cluster. */
 export interface CopyEvidence extends Look {
   readonly state: 'Copying' | 'Done' | 'Failed'
   readonly message: string
@@ -86,7 +87,7 @@ export interface InspectionEvidence {
   readonly subjects: Inspection
   /** The quarantine requests that existed when the inspection started. */
   readonly requests: QuarantineRequests
-  /** When it ended, epoch milliseconds. */
+  /** The time at which the inspection ended, in epoch milliseconds. */
   readonly at: number
 }
 
@@ -100,20 +101,23 @@ export interface Evidence {
   readonly copy?: CopyEvidence
   readonly fork?: CopyEvidence
   readonly shutdown?: DestroyEvidence
-  /** Whether the kubeconfig Secret of this instance exists, as the cache or a read showed it. */
+  /** Whether this instance's kubeconfig Secret exists, according to the cache or a direct read. */
   readonly kubeconfigPublished?: boolean
 }
 
 /**
- * The lease that holds or held the instance (`holderOf`), else the one that the instance names. A cache may lag behind the
- * binding, so anything that would end the member's use must come from a live read.
+ * The lease that is using or has used the instance (see `holderOf`), or else the lease that the instance names. The
+ * cache may not show a new binding yet, so a state that would get the member recycled must come from a direct API read.
  */
 export type LeaseOfInstance =
   | { readonly state: 'none' }
   | { readonly state: 'found'; readonly lease: ClusterLease }
   | { readonly state: 'absent' }
 
-/** The pool that the instance names, by UID. `absent` must come from a read of the API, as above. */
+/**
+ * The pool that the instance names, matched by UID. `absent` gets an unused member recycled, so it must come from a
+ * direct API read and not from the cache.
+ */
 export type PoolOfInstance =
   | { readonly state: 'none' }
   | { readonly state: 'found'; readonly pool: ClusterPool }
@@ -125,21 +129,24 @@ export interface ForkSource {
 }
 
 export interface InstanceObserved {
-  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  /** A message that names the missing fields and the upgrade command. It is set while an outdated CRD prunes status fields. */
   readonly crdProblem?: string | undefined
-  /** Default: every backend is available. */
+  /** The backends that this operator has. If absent, every backend counts as available. */
   readonly backends?: BackendSet
   readonly instance: ClusterInstance
   readonly pool: PoolOfInstance
-  /** For a Creating member of a stored revision: that of a pin, a pause or a fallback. */
+  /**
+   * The stored template that a Creating member is built from, if that is not the pool's current spec. This happens
+   * while the pool is pinned, paused or falling back to an earlier revision.
+   */
   readonly template?: Template | undefined
-  /** For a Creating member of a pool: the digest of the readiness gates that it must pass. */
+  /** The digest of the readiness gates that the member must pass. It is set only for a Creating member of a pool. */
   readonly gates?: string | undefined
   readonly lease: LeaseOfInstance
-  /** For a member that is reserved for a fork: the lease to copy from, and its member. */
+  /** The lease to copy from and its member. It is set only if this member is reserved for a fork. */
   readonly source?: ForkSource | undefined
   readonly evidence: Evidence
-  /** Gates of the backend, for a member whose pool names none. Default: none. */
+  /** The backend's default readiness gates, which apply if the member's template has none. */
   readonly defaultGates?: readonly ReadinessGate[]
   /** When this process first saw the instance, in epoch milliseconds. The first probes are spread out from this time. */
   readonly watchingSince: number

@@ -1,7 +1,14 @@
 /**
- * Plans one reconcile of a ClusterInstance. The first match applies: unmanaged or CRD outdated -> no writes · Recycling ->
- * teardown · does not name its lease -> repair · in use -> keep · Quarantined -> hold · deleted, orphaned or used before
- * -> Recycling · no finalizer -> add it · Creating · Snapshot · Ready · Failed or Unhealthy -> wait for the pool.
+ * Plans one reconcile of a ClusterInstance. The first case that matches applies:
+ * - This operator cannot manage the member, or the CRD is outdated: the status is not written.
+ * - The member is Recycling: it is torn down.
+ * - A lease is bound to the member, but the member's status does not name it: the status is repaired.
+ * - The member is in use: it is kept running.
+ * - The member is Quarantined: its cleanup is retried, or it waits to be released.
+ * - The member was deleted, has lost its pool or was used before: it goes to Recycling.
+ * - The member has no finalizer: the finalizer is added.
+ * - The member is Snapshot, Creating or Ready: that phase's planner runs.
+ * - The member is Failed or Unhealthy: it waits for its pool to recycle it.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -30,7 +37,7 @@ import { bindingToProve } from './verified-teardown.ts'
 /** How long an instance without a pool stays Failed before it is destroyed. A pool recycles its failed members at once. */
 const STANDALONE_FAILED_MS = 300_000
 
-/** `now` is epoch milliseconds. */
+/** Returns the actions and the new status for one reconcile of an instance. `now` is in epoch milliseconds. */
 export function planInstance(observed: InstanceObserved, now: number): Plan<InstanceAction, InstanceStatus> {
   const step = handsOff(observed, now) ?? stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
@@ -42,7 +49,10 @@ export function planInstance(observed: InstanceObserved, now: number): Plan<Inst
   })
 }
 
-/** No status is written: under an outdated CRD a write would erase the fields that are still stored. */
+/**
+ * Returns a step that writes no status if this operator cannot manage the member or the CRD is outdated. Under an
+ * outdated CRD, a write would erase stored fields that the CRD lacks.
+ */
 function handsOff(observed: InstanceObserved, now: number): Step | undefined {
   const unmanaged = whyUnmanaged(observed.instance, observed.backends)
   if (unmanaged !== undefined)
@@ -88,7 +98,10 @@ function endOfService(observed: InstanceObserved): Cause | undefined {
 const hadLease = ({ instance, lease }: InstanceObserved): boolean =>
   lease.state === 'found' && takenBy(lease.lease) === instance.metadata.uid
 
-/** Editing the member's status does not end the lease, whose requester is still using the cluster. */
+/**
+ * Restores the member's status from its Bound lease if the two disagree. An edit of the member's status must not end
+ * the lease, because its holder is still using the cluster.
+ */
 function repairFromLease({ instance, lease }: InstanceObserved, now: number): Step | undefined {
   if (lease.state !== 'found' || heldBy(lease.lease) !== instance.metadata.uid) return undefined
   const { binding } = lease.lease.status ?? {}
@@ -100,7 +113,10 @@ function repairFromLease({ instance, lease }: InstanceObserved, now: number): St
   return { status: { ...leasedStatus(instance, binding, now), stateSince }, notes: [repaired] }
 }
 
-/** A verified cleanup is retried. A member that was quarantined by hand is left as it is until somebody releases it. */
+/**
+ * Plans the Quarantined phase. A failed verified cleanup is retried. A member that was quarantined by hand stays as it
+ * is until somebody releases it.
+ */
 function quarantined(observed: InstanceObserved, now: number): Step {
   if (bindingToProve(observed) !== undefined) return planTeardown(observed, now)
   const { status } = observed.instance

@@ -1,6 +1,7 @@
 /**
- * Ready: kept running and probed once per interval. `failureThreshold` failures in a row take it straight to Recycling. A probe
- * that changes nothing writes nothing, so an idle pool causes no writes at all.
+ * Plans the Ready phase. The member is kept running and probed once per interval. After `failureThreshold` consecutive
+ * failures it goes straight to Recycling. The status is written only if a probe changes the failure count, so an idle
+ * pool causes no writes.
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'

@@ -30,5 +30,8 @@ const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReas
   [Reason.PoolNotFound, 'pool_deleted'],
 ])
 
-/** Returns undefined for a member that was deleted by hand, which does not count as a recycle. */
+/**
+ * Returns the metric label for the reason of a member's Ready condition, or undefined if there is none, as when a
+ * member is deleted by hand.
+ */
 export const recycleReasonOf = (cause: string): RecycleReason | undefined => BY_CAUSE.get(cause)

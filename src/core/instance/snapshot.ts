@@ -1,6 +1,7 @@
 /**
- * The stages of a member that have to do with snapshots. A golden member is saved instead of becoming Ready. Its cluster is then
- * destroyed, and its object stays in phase Snapshot: the finalizer guards the snapshot, and recycling the object removes it.
+ * Plans saving and restoring snapshots. A golden member is built only to be saved as its pool's snapshot, and never
+ * becomes Ready. Once it is saved, its cluster is destroyed, and its ClusterInstance stays in phase Snapshot to
+ * represent the snapshot. Recycling that object deletes the snapshot, which its finalizer ensures.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -12,8 +13,9 @@ import type { InstanceObserved } from './observed.ts'
 import { note, pollCopy, type Step, type TemplateSources, templateSpec, toFailed, toRecycling } from './step.ts'
 
 /**
- * What has to be installed in a member. A snapshot holds everything but the bootstraps for every member. The golden member runs
- * such a bootstrap only if a later one may depend on it.
+ * Returns the addons and bootstraps to install in a member. A member that is restored from a snapshot needs only the
+ * bootstraps with `everyMember`. The golden member, from which the snapshot is saved, runs such a bootstrap only if an
+ * ordinary bootstrap follows and may depend on it.
  */
 export function installsOf(observed: TemplateSources): Pick<PoolSpec, 'addons' | 'bootstraps'> {
   const { addons, bootstraps } = templateSpec(observed)
@@ -23,7 +25,10 @@ export function installsOf(observed: TemplateSources): Pick<PoolSpec, 'addons' |
   return { addons, bootstraps: bootstraps.slice(0, bootstraps.findLastIndex(({ everyMember }) => !everyMember) + 1) }
 }
 
-/** Returns undefined for a fresh member, and once the restore is recorded. */
+/**
+ * Plans restoring the pool's snapshot into the member. It returns undefined if the member does not start from a
+ * snapshot, or has already been restored.
+ */
 export function planRestore(observed: InstanceObserved, now: number): Step | undefined {
   const { instance, evidence } = observed
   const before = statusOf(instance)
@@ -43,7 +48,7 @@ export function planRestore(observed: InstanceObserved, now: number): Step | und
     const cause = { reason: Reason.Restoring, message: `restoring ${from}: ${copy.message}` }
     return { ...pollCopy(action, copy, now), status: settle(instance, before, cause, now) }
   }
-  // With `provisioned`, a cluster that is lost from here on is not created again without its content.
+  // Setting `provisioned` keeps the backend from recreating the cluster, without the restored content, if it is lost after this point.
   const status = { ...before, provisioned: true, restore: { ...restore, restoredAt: formatTimestamp(now) } }
   const cause = { reason: Reason.Restoring, message: `restored ${from}` }
   return { status: settle(instance, status, cause, now), notes: [note(cause)] }
@@ -51,7 +56,7 @@ export function planRestore(observed: InstanceObserved, now: number): Step | und
 
 const SAVED: Cause = { reason: Reason.SnapshotSaved, message: 'holds the snapshot that members are restored from' }
 
-/** For a golden member that has passed its gates. */
+/** Plans saving a golden member as the pool's snapshot, once the member has passed its readiness gates. */
 export function planSave(observed: InstanceObserved, golden: NonNullable<InstanceStatus['golden']>, now: number): Step {
   const { instance, evidence } = observed
   const { activeBootstrap: _done, ...before } = statusOf(instance)
@@ -71,7 +76,10 @@ export function planSave(observed: InstanceObserved, golden: NonNullable<Instanc
   }
 }
 
-/** Plans the Snapshot phase. `provisioned` turns false when the cluster is gone, which frees its place under the pool's limit. */
+/**
+ * Plans the Snapshot phase, in which the saved member's cluster is destroyed. `provisioned` then becomes false, so that
+ * the member stops counting towards the pool's member limit.
+ */
 export function planSaved(observed: InstanceObserved, now: number): Step {
   const { instance, evidence } = observed
   const before = statusOf(instance)
@@ -87,7 +95,11 @@ export function planSaved(observed: InstanceObserved, now: number): Step {
   return { ...pollCopy({ kind: 'ShutDownGolden' }, shutdown, now), notes }
 }
 
-/** Timestamps have whole seconds. The moment at which the operator first saw the member is exact, unless it has restarted since. */
+/**
+ * Returns how long the member took to become Ready, if its pool reports on snapshots. `creationTimestamp` has only
+ * whole seconds, so the start is the time at which the operator first saw the member. In case the operator has
+ * restarted since, the start is at most one second after `creationTimestamp`.
+ */
 export function readyAfter(observed: InstanceObserved, now: number): Pick<InstanceStatus, 'readyAfterMillis'> {
   const { instance, pool, watchingSince } = observed
   if (pool.state !== 'found' || pool.pool.status?.snapshot === undefined) return {}

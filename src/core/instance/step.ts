@@ -13,9 +13,9 @@ import type { InstanceObserved, Look } from './observed.ts'
 export interface Step {
   readonly actions?: readonly InstanceAction[]
   readonly notes?: readonly Note[]
-  /** If absent, the status is unchanged. */
+  /** The instance's new status. If it is absent, the status stays unchanged. */
   readonly status?: InstanceStatus
-  /** Times at which something may change without an event. */
+  /** The times at which to reconcile again, because something may change then without a watch event. */
   readonly wakeAt?: readonly (number | undefined)[]
 }
 
@@ -43,12 +43,12 @@ export function isInUse({ instance }: InstanceObserved): boolean {
 }
 
 /**
- * How long a transition written by the pool or lease controller is still reported, so that a later restart does not repeat
- * the Event.
+ * How long after the pool or lease controller changed a member's phase the Event for that change is still emitted. The
+ * limit keeps a later operator restart from repeating the Event.
  */
 const REPORT_WINDOW_MS = 60_000
 
-/** The Event of a transition that is not written by a pass over the instance itself. */
+/** Returns the note for the Event about a recent phase change that the pool or lease controller wrote. */
 export function arrival({ instance }: InstanceObserved, cause: Cause, now: number): Note[] {
   const since = parseTimestamp(instance.status?.stateSince)
   return since !== undefined && now - since < REPORT_WINDOW_MS ? [note(cause)] : []
@@ -65,14 +65,20 @@ export const pollCopy = (action: InstanceAction, last: Look | undefined, now: nu
 
 const MIN_POLL_MS = 100
 
-/** Most waits are short. The interval is a fifth of the wait so far, so polling lengthens no wait by more than that. */
+/**
+ * Polls at an interval of one fifth of the time waited so far, between `MIN_POLL_MS` and `longestMs`. Most waits are
+ * short, and this notices their end quickly without polling long waits too often.
+ */
 export function pollSoon(action: InstanceAction, last: Look | undefined, longestMs: number, now: number): Step {
   const fifth = last?.since === undefined ? longestMs : Math.round((last.at - last.since) / 5)
   const intervalMs = Math.min(Math.max(fifth, MIN_POLL_MS), longestMs)
   return poll(action, last === undefined ? now : last.at + intervalMs, intervalMs, now)
 }
 
-/** Ensures an existing member once after an operator restart, and repeatedly while it is not running. */
+/**
+ * Plans the `Backend.ensure` calls for an existing member: once after an operator restart, when the last result
+ * expires, and repeatedly while the member is not running.
+ */
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {
   const { member, kubeconfigPublished } = evidence
   if (member?.state === 'Failed') return {}
@@ -87,18 +93,18 @@ export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<S
 export const poll = (action: InstanceAction, due: number, intervalMs: number, now: number): Step =>
   now >= due ? { actions: [action], wakeAt: [now + intervalMs] } : { wakeAt: [due] }
 
-/** The spec of the member's pool as it is now, or its own if it has no pool. */
+/** Returns the current spec of the member's pool, or the member's own spec if it has no pool. */
 export const currentSpec = ({ instance, pool }: Pick<InstanceObserved, 'instance' | 'pool'>) =>
   pool.state === 'found' ? pool.pool.spec : instance.spec
 
 export type TemplateSources = Pick<InstanceObserved, 'instance' | 'pool' | 'template'>
 
-/** What the member is prepared from. */
+/** Returns the spec from which the member is set up: its stored template if it has one, or else the current spec. */
 export const templateSpec = (observed: TemplateSources) => observed.template?.spec ?? currentSpec(observed)
 
 const DESTROYED: Cause = { reason: Reason.Destroyed, message: 'the cluster is destroyed' }
 
-/** The last step of a teardown: deletes the ClusterInstance, then removes its finalizer. */
+/** Plans the last step of a teardown, which deletes the ClusterInstance and then removes its finalizer. */
 export function removeObject({ instance }: InstanceObserved, cause = DESTROYED): Step {
   const { uid, resourceVersion, deletionTimestamp, finalizers } = instance.metadata
   const notes = [note(cause, cause.reason === Reason.Destroyed ? 'Info' : 'Warning')]

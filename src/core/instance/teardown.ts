@@ -15,9 +15,9 @@ import { bindingToProve, planVerifiedTeardown } from './verified-teardown.ts'
 
 /** Polling interval for a destroy in progress; the backend usually notifies sooner. */
 const DESTROY_POLL_MS = 1_000
-/** Pause after a destroy that failed. */
+/** The delay before a failed `Backend.destroy` call is retried. */
 const DESTROY_RETRY_MS = 5_000
-/** After this long, what is left is shown on the instance and its pool. */
+/** How long a teardown may take before the remaining resources are shown in the Notice condition of the instance and its pool. */
 const SLOW_DESTROY_MS = 60_000
 
 export function planTeardown(observed: InstanceObserved, now: number): Step {
@@ -47,7 +47,11 @@ function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, 
   }
 }
 
-/** What a tenant has started may still run behind a node that is cut off, so a used member keeps its place. */
+/**
+ * Returns the cause to report while a teardown is unfinished. An unused member on a lost host node is `Stranded` and
+ * stops counting towards the pool's limit. A member that was leased keeps counting, because its tenant's workloads may
+ * still run on that node.
+ */
 function pendingCause({ status }: InstanceObserved['instance'], { remaining, lostNode }: DestroyEvidence) {
   const message = `waiting for the deletion of ${remaining.join(', ')}`
   if (lostNode === undefined) return { reason: Reason.DestroyPending, message }

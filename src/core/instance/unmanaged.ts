@@ -1,11 +1,12 @@
 /**
- * Members that this operator must leave alone, such as those of a newer release after a rollback. It can neither check nor
- * destroy their clusters, and deleting their objects would leak them.
+ * Recognizes members that this operator must leave alone, such as those that a newer release created before a rollback.
+ * The operator can neither check nor destroy their clusters, and deleting their ClusterInstances would leak the
+ * clusters.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { INSTANCE_PHASES } from '../../api/v1alpha1/phases.ts'
 
-/** The backends of this operator, by type. */
+/** The set of backend types that this operator supports. */
 export type BackendSet = Pick<ReadonlySet<string>, 'has'>
 
 /**
@@ -15,7 +16,7 @@ export function whyUnmanaged({ spec, status }: ClusterInstance, backends?: Backe
   if (status === undefined) return undefined
   const { phase = 'Creating', createdWith, provisioned, specHash } = status
   if (!INSTANCE_PHASES.includes(phase)) return leftAlone(`its phase ${phase} is unknown to this operator`)
-  // Nothing has been provisioned yet.
+  // A member for which nothing has been provisioned yet has no cluster that could leak.
   if (createdWith === undefined && specHash === undefined && !provisioned) return undefined
   const type = (createdWith?.backend ?? spec.backend)?.type
   if (type === undefined || (createdWith?.cluster ?? spec.cluster) === undefined)

@@ -1,8 +1,10 @@
 /**
- * Teardown with proof, in this order: inspect, record what is new, destroy, inspect again, issue the receipt, remove the
- * instance. A member that is not proven gone by its deadline is quarantined, and retried until it is proven or released.
+ * Plans a teardown that proves that the cluster is gone. It inspects the member, records newly found resources,
+ * destroys the cluster, inspects again, issues the receipt and removes the instance. A member that is not proven gone
+ * by its deadline is quarantined. Its cleanup is then retried until it succeeds or somebody releases the member.
  *
- * IMPORTANT: discoveries are stored before anything is deleted. A volume can only be found through its claim.
+ * IMPORTANT: newly found resources are recorded before anything is deleted, because a PersistentVolume can be found
+ * only through its claim.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -27,7 +29,10 @@ import { note, removeObject, type Step } from './step.ts'
 const DEFAULT_CLEANUP_TIMEOUT_MS = 300_000
 const POLL_MS = 1_000
 const SLOW_POLL_MS = 5_000
-/** After this long, what is left is shown on the instance and its pool. */
+/**
+ * How long a teardown may take before polling slows down and the remaining resources are shown in the Notice condition
+ * of the instance and its pool.
+ */
 const SLOW_AFTER_MS = 30_000
 const QUARANTINE_RETRY_MS = 120_000
 
@@ -35,7 +40,10 @@ const ATTEMPT: Step = {
   actions: [{ kind: 'DestroyMember' }, { kind: 'DeleteOperatorObjects' }, { kind: 'InspectMember' }],
 }
 
-/** Either side of the binding is enough, so losing one of them cannot downgrade the cleanup. */
+/**
+ * Returns the lease binding if it requires a verified cleanup. Both the lease and the instance store the binding, and
+ * either copy is enough, so losing one cannot turn a verified cleanup into an ordinary one.
+ */
 export function bindingToProve(observed: InstanceObserved): LeaseBinding | undefined {
   const { binding } = observed.instance.status ?? {}
   return recipient(observed)?.status?.binding ?? (binding?.cleanupMode === undefined ? undefined : binding)
@@ -68,7 +76,10 @@ export function planVerifiedTeardown(observed: InstanceObserved, binding: LeaseB
   )
 }
 
-/** Every entry of the manifest must have been looked up, and the backend has to agree with the inspection. */
+/**
+ * Returns the inspection with an `unknown` entry for anything that keeps it from being complete: a manifest entry that
+ * was not looked up, a missing manifest, a failed destroy call, or resources that only the backend still sees.
+ */
 function withGaps(
   subjects: Inspection,
   manifest: readonly ManifestEntry[] | undefined,
@@ -99,7 +110,7 @@ const unproven = (subjects: Inspection): string[] =>
 interface Attempt {
   readonly binding: LeaseBinding
   readonly subjects: Inspection
-  /** Epoch milliseconds. */
+  /** The time at which the inspection ended, in epoch milliseconds. */
   readonly at: number
 }
 
@@ -122,7 +133,10 @@ function conclude(observed: InstanceObserved, attempt: Attempt, now: number): St
   return finish(observed, { ...receipt, abandoned: omitUndefined({ at: formatTimestamp(now), reason: release, by }) })
 }
 
-/** Time without a running operator does not count. */
+/**
+ * Returns the time from which the cleanup timeout runs. The timeout starts again after an operator restart, so that the
+ * operator's downtime does not count.
+ */
 const startOf = ({ instance, watchingSince }: InstanceObserved): number =>
   Math.max(parseTimestamp(instance.status?.stateSince) ?? 0, watchingSince)
 
@@ -170,7 +184,8 @@ function hold(observed: InstanceObserved, { subjects, at }: Attempt, receipt: Te
 }
 
 /**
- * The instance is deleted in a later pass, once the receipt is seen on the lease. Without a lease, the receipt is only logged for audit.
+ * Issues the final receipt. If the lease exists, the instance is deleted in a later reconcile, once the receipt appears
+ * on the lease. Otherwise the receipt is only written to the audit log.
  */
 function finish(observed: InstanceObserved, receipt: TeardownReceipt): Step {
   const lease = recipient(observed)

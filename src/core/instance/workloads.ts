@@ -1,7 +1,8 @@
 /**
- * Checks whether the workloads of a member have started, and records the result for its pool, while the pool needs to know. A Ready member
- * is checked in the background. Under a fallback, a member of an unproven template stays Creating until its addons have started, so that no
- * lease gets it before.
+ * Checks whether the workloads in a member have started, and records the result in the member's status for as long as
+ * its pool needs it. A Ready member is checked in the background. If the pool can fall back to an earlier template, a
+ * member of a template that has not worked yet stays Creating until its addons have started, so that no lease gets it
+ * too early.
  */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -21,7 +22,10 @@ import { settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved } from './observed.ts'
 import { pollSoon, type Step } from './step.ts'
 
-/** A workload that never starts is looked at for as long as its member is free. */
+/**
+ * The longest interval between two checks, by the member's phase. A workload that never starts is polled for as long as
+ * its member is not leased.
+ */
 const MAX_POLL_MS = { creating: 2_000, ready: 30_000 }
 
 const FIRST_RESULT_MS = 10_000
@@ -31,7 +35,10 @@ const poolOf = ({ pool }: InstanceObserved): ClusterPool | undefined => (pool.st
 export const latestWorkloads = ({ evidence, instance }: InstanceObserved) =>
   evidence.workloads?.result ?? instance.status?.workloads
 
-/** For a Ready member. A check that found a workload missing is repeated even after the proof, so that the record does not go stale. */
+/**
+ * Plans the background check of a Ready member's workloads. A check that failed or found an unstarted workload is
+ * repeated even after the template is known to work, so that the recorded result does not go stale.
+ */
 export function watchWorkloads(observed: InstanceObserved, now: number): Step {
   const pool = poolOf(observed)
   if (pool === undefined || !holdsForAddons(pool.spec)) return {}
@@ -44,8 +51,9 @@ export function watchWorkloads(observed: InstanceObserved, now: number): Step {
 }
 
 /**
- * For a Leased member. Its holder can change the workloads, so only a check that proves the template is recorded, and without the holder's
- * own workloads.
+ * Adds a check of a Leased member's workloads to `step`, while the pool still waits to learn whether its template
+ * works. The lease holder can change the workloads, so a result is recorded only if it shows that the addons have
+ * started, and the holder's own workloads are left out.
  */
 export function proveInUse(observed: InstanceObserved, step: Step, now: number): Step {
   const { instance, evidence } = observed
@@ -61,7 +69,10 @@ export function proveInUse(observed: InstanceObserved, step: Step, now: number):
   return { ...step, actions: actions.concat(step.actions ?? []), wakeAt: wakeAt.concat(step.wakeAt ?? []) }
 }
 
-/** For a member that has passed its gates. Returns undefined if it may become Ready. */
+/**
+ * Keeps a member that has passed its readiness gates in Creating while its addons' workloads start. It returns
+ * undefined if the member may become Ready.
+ */
 export function awaitWorkloads(observed: InstanceObserved, now: number): Step | undefined {
   const { instance, evidence } = observed
   const pool = poolOf(observed)
@@ -82,15 +93,19 @@ export function awaitWorkloads(observed: InstanceObserved, now: number): Step | 
   }
 }
 
-/** A golden member is never leased. The members that are restored from it are checked instead. */
+/**
+ * Reports whether the member's addons must be checked because its template has not worked yet. A member that is built
+ * for a snapshot is exempt, because it is never leased; the members restored from it are checked instead.
+ */
 function isTrial({ instance: { status } }: InstanceObserved, { spec, status: pool }: ClusterPool): boolean {
   const isProven = [pool?.fallback?.specHash, pool?.workingSpecHash].includes(status?.specHash)
   return holdsForAddons(spec) && !isProven && status?.golden === undefined
 }
 
 /**
- * Without a fallback, a member of an unproven upgrade waits briefly for its addons to start or to show a fault. Otherwise a queue of short
- * jobs would use up each member before it is checked, and the upgrade would never get a result.
+ * Reports whether a member of an upgrade that has not worked yet should wait briefly for its addons to start or to show
+ * a fault. This applies to pools without a fallback. Without the wait, a queue of short jobs would use up each member
+ * before it is checked, and the upgrade would never get a result.
  */
 function awaitsFirstResult(observed: InstanceObserved, pool: ClusterPool, now: number): boolean {
   const workloads = latestWorkloads(observed)

@@ -1,7 +1,9 @@
 /**
- * The actions of a lease pass. The executor runs them in order, then writes the planned status if it differs, fenced by resourceVersion.
- * IMPORTANT: at the first action that loses to another writer, it stops, writes no status and plans again at once. A half-done binding is
- * then resumed or abandoned based on the new observation.
+ * Defines the actions that a reconcile of a ClusterLease can take. The executor runs them in order. It then writes the
+ * planned status if that has changed, with the resourceVersion as a precondition.
+ *
+ * IMPORTANT: if an action conflicts with another writer, the executor stops, writes no status and plans again at once.
+ * The new plan resumes or abandons a half-written binding.
  */
 
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
@@ -11,23 +13,26 @@ export type LeaseAction =
   /** Adds Kobe's finalizer to a lease that needs work after its end. It is always the only action. */
   | { readonly kind: 'AddFinalizer' }
   | { readonly kind: 'RemoveFinalizer' }
-  /** Probes a member before it is handed out; the result goes into `probes` and the plan runs again at once. */
+  /** Checks a member's health before it is handed out. The result is stored in `probes`, and the planner runs again at once. */
   | { readonly kind: 'ProbeCandidate'; readonly name: string; readonly uid: string }
-  /** Writes `status.binding` on the lease, fenced. From then on every pass, even after a crash, finishes or undoes this binding. */
+  /**
+   * Writes `status.binding` on the lease, provided that the lease is unchanged. From then on every reconcile, even
+   * after a crash, finishes or undoes this binding.
+   */
   | { readonly kind: 'RecordIntent'; readonly binding: LeaseBinding }
-  /** Compare-and-swap on the instance: writes `leasedStatus` when UID and resourceVersion are still these. */
+  /** Reserves the member for the lease. It writes `leasedStatus` to the instance only if its UID and resourceVersion still match. */
   | {
       readonly kind: 'ReserveInstance'
       readonly name: string
       readonly uid: string
       readonly resourceVersion: string
       readonly binding: LeaseBinding
-      /** For a verified cleanup: stored in the same write. */
+      /** The resources that the member consists of. It is set for a lease with a verified cleanup, and stored in the same write. */
       readonly creationManifest?: ManifestEntry[]
     }
-  /** Creates the token Secret, owned by the lease. An existing one is kept. */
+  /** Creates the Secret with the lease's connect token, owned by the lease. An existing Secret is kept. */
   | { readonly kind: 'CreateConnectToken' }
-  /** Starts capturing diagnostics in the background; progress is observed in `diagnostics`. */
+  /** Starts capturing diagnostics in the background. Later reconciles see the progress in `LeaseObserved.diagnostics`. */
   | { readonly kind: 'CaptureDiagnostics' }
   /** Deletes the token Secret, which revokes access through `/connect`. */
   | { readonly kind: 'DeleteConnectToken' }

@@ -1,4 +1,4 @@
-/** Assigns free members to the whole queue in order, which avoids head-of-line blocking. */
+/** Assigns free members to all queued leases in queue order, so that a lease that cannot be served does not block those behind it. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerOf } from '../access/owner.ts'
 import type { Candidate } from './candidates.ts'
@@ -8,8 +8,9 @@ import { createSupply } from './supply.ts'
 export type Allowance = (lease: ClusterLease) => number | undefined
 
 /**
- * Matches the queue with the candidates, best first. A lease without a usable candidate or over its quota is skipped. No
- * member is assigned twice.
+ * Returns the member assigned to each lease, keyed by lease UID. Leases are served in queue order, and each gets the
+ * best candidate that it accepts. A lease is skipped if it accepts none or is over its quota. No member is assigned
+ * twice.
  */
 export function assign(
   queue: readonly ClusterLease[],

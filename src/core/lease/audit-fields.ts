@@ -1,4 +1,7 @@
-/** What every audit line says about a lease. Never its metadata, which is free text and may hold secrets. */
+/**
+ * Returns the fields that every audit log line has for a lease. `spec.metadata` is left out, because it is free text
+ * and may contain secrets.
+ */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { splitType } from '../access/owner.ts'
 

@@ -1,4 +1,4 @@
-/** A bound lease ends when it is deleted, expires, goes idle or loses its instance. */
+/** Plans the Bound phase of a lease. The lease ends when it is deleted, expires, goes idle or loses its instance. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -21,7 +21,8 @@ export function planBound(observed: LeaseObserved, now: number): LeaseStep {
   if (lease.metadata.deletionTimestamp !== undefined) {
     return end(observed, 'Released', { reason: Reason.Released, message: 'the lease was deleted' }, now)
   }
-  // An owner reference can be added at any time. With the finalizer, deleting the lease then only ends it.
+  // The finalizer is checked on every reconcile, because an owner reference can be added at any time. It keeps garbage
+  // collection from removing the lease before the lease has been ended properly.
   if (needsFinalizer(lease, observed.pool)) return { actions: [{ kind: 'AddFinalizer' }] }
   const repaired = repairedStatus(observed, now)
   if (repaired === undefined) return keepOrEnd(observed, now)
@@ -39,7 +40,8 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
     const message = `neither used nor kept alive by heartbeats for longer than ${lease.spec.idleTimeout}`
     return end(observed, 'Released', { reason: Reason.IdleTimeout, message }, now)
   }
-  // Our view of the member is stale, or its status was edited and is about to be repaired.
+  // The member's status does not name this lease. Either the cache is stale, or the status was edited and is about to
+  // be repaired, so retry instead of ending the lease.
   if (observed.bound.state === 'found' && needsRepair(observed.bound.instance, lease))
     return { wakeAt: [now + STALE_VIEW_RETRY_MS] }
   const lost = lossOf(observed)
@@ -51,7 +53,10 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   }
 }
 
-/** The lease stays bound while its cluster is down, because the cluster may come back. */
+/**
+ * Updates the lease's Ready condition to show whether its cluster is up. The lease stays Bound while the cluster is
+ * down, because the cluster may recover.
+ */
 function readiness({ lease, bound }: LeaseObserved, now: number): LeaseStep {
   const found = bound.state === 'found' ? outageOf(bound.instance) : undefined
   if (found === undefined) return whyNotReady(lease) ? { status: readinessStatus(lease, undefined, now) } : {}
@@ -67,7 +72,7 @@ const expiredText = (expiry: number): string =>
     ? 'neither expiresAt nor boundAt can be read, so the lease ends now'
     : `expired at ${formatTimestamp(expiry)}`
 
-/** Why the instance can no longer be used through this lease; undefined while it can. */
+/** Returns why the lease can no longer use its instance, or undefined if it still can. */
 function lossOf({ lease, bound }: LeaseObserved): string | undefined {
   const name = lease.status?.clusterName ?? 'unknown'
   if (bound.state !== 'found') return `instance ${name} is gone`

@@ -1,7 +1,7 @@
 /**
- * Which lease gets which free member. "Free" is a positive fact on the instance: phase Ready, no lease, no binding, not being
- * deleted. Members on the current template are handed out first, unless its addons have yet to start; then the oldest. The whole queue is matched in order, so a
- * head that cannot use what is free does not block those behind it, and two leases never go for the same member.
+ * Finds and ranks the free members that leases can get. A member is free if it is Ready, names no lease or binding, and
+ * is not being deleted. Members of a paused pool's serving revision are handed out first, then members of the current
+ * template, unless its addons have yet to start. Among equals, the oldest goes first.
  */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -22,18 +22,21 @@ export const isFree = (instance: ClusterInstance): boolean =>
 export interface Candidate {
   readonly instance: ClusterInstance
   readonly uid: string
-  /** Known to be made from the current template. */
+  /** True if the member is known to be built from the pool's current template. */
   readonly current: boolean
-  /** Made from the revision that a paused pool serves. */
+  /** True if the pool is paused and the member is built from the revision that it serves during the pause. */
   readonly paused: boolean
-  /** How much its template is preferred; higher is better. */
+  /** The rank of the member's template. Members with a higher value are handed out first. */
   readonly preference: number
-  /** The API server's timestamp, whose fixed format sorts as text. */
+  /** The member's `creationTimestamp`, whose fixed format can be sorted as text. */
   readonly createdAt: string
   readonly index: number
 }
 
-/** Returns the free members, best first, without those that are `taken` or chosen by a pending lease's half-done binding. */
+/**
+ * Returns the free members, best first. It leaves out members that are in `taken`, or that a Pending lease has already
+ * chosen in its `status.binding`.
+ */
 export function candidatesOf(
   pool: ClusterPool,
   instances: readonly ClusterInstance[],
@@ -46,17 +49,20 @@ export function candidatesOf(
     .sort(compareCandidates)
 }
 
-/** UIDs of the members that half-done bindings name. */
+/** Returns the UIDs of the members that Pending leases have already chosen in their `status.binding`. */
 export const chosenBy = (pending: readonly ClusterLease[]): ReadonlySet<string> =>
   new Set(pending.flatMap((lease) => lease.status?.binding?.instance.uid ?? []))
 
-/** Best first. No two members of a pool are equal. */
+/** Sorts candidates best first: by preferred template, then oldest, then by index. The index makes the order total within a pool. */
 export const compareCandidates = (left: Candidate, right: Candidate): number =>
   right.preference - left.preference || compareText(left.createdAt, right.createdAt) || left.index - right.index
 
 const compareText = (left: string, right: string): number => (left === right ? 0 : left < right ? -1 : 1)
 
-/** Returns undefined if the instance is not free, is withdrawn, or lacks a field that a binding records. */
+/**
+ * Returns the instance as a candidate for leases. It returns undefined if the instance is not free, lacks a field that
+ * a binding records, or belongs to a revision that was undone or is waiting during a pause.
+ */
 export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candidate | undefined {
   const { metadata, status } = instance
   if (!isFree(instance) || !isBindable(pool, instance) || whyWithdrawn(pool.status, status)) return undefined
@@ -78,7 +84,10 @@ function preferenceOf(pool: ClusterPool, specHash: string | undefined): number {
   return specHash === workingSpecHash ? 2 : 1
 }
 
-/** Whether the instance has every field that a binding records. One that does not is skipped, so it never blocks the others. */
+/**
+ * Reports whether the instance belongs to this pool, is not built for a snapshot, and has every field that a binding
+ * records. Other instances are skipped, so that they cannot block the queue.
+ */
 function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstance): boolean {
   if (status?.golden !== undefined) return false
   const samePool = spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid
@@ -86,7 +95,10 @@ function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstan
   return samePool && known && metadata.uid !== undefined && (metadata.generation ?? 0) >= 1
 }
 
-/** Eligibility for a verified cleanup is decided from the pool's current template, or from that of its pause. */
+/**
+ * Reports whether the lease accepts a member of any earlier template. A lease with a verified cleanup does not, because
+ * its eligibility was checked only against the template that the pool currently serves.
+ */
 export const acceptsStale = (lease: ClusterLease): boolean => lease.spec.allowStale && !wantsProof(lease)
 
 export const accepts = (lease: ClusterLease, candidate: Candidate): boolean =>
@@ -119,14 +131,14 @@ const exact = ({ metadata }: { metadata: { name?: string; uid?: string } }) => (
   uid: metadata.uid ?? '',
 })
 
-/** Whether the instance carries exactly the binding of this lease. */
+/** Reports whether the instance's status has the same binding as the lease. */
 export const instanceCarries = (lease: ClusterLease, instance: ClusterInstance): boolean =>
   lease.status?.binding !== undefined && instance.status?.binding?.bindingId === lease.status.binding.bindingId
 
 export const isReservedFor = ({ status }: ClusterInstance, { metadata }: ClusterLease): boolean =>
   status?.phase === 'Leased' && status.binding?.lease.uid === metadata.uid
 
-/** All that `toCandidate` reads from the pool, for callers that cache its results. */
+/** Returns a cache key made of everything that `toCandidate` reads from the pool. */
 export const candidateInputs = memoize((pool: ClusterPool): string => {
   const { currentSpecHash, workingSpecHash, revisions = [] } = pool.status ?? {}
   const withdrawn = revisions

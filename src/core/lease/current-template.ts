@@ -1,4 +1,4 @@
-/** Whether a cluster was built from its pool's current template. */
+/** Determines whether a cluster was built from its pool's current template, and words the warning if it was not. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -7,7 +7,10 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { describeWorkload } from '../pool/addon-workloads.ts'
 import { describePause, hasUnobservedChange, revisionOfMember, undoAdvice } from '../pool/revisions/history.ts'
 
-/** While this returns a cause, `status.currentSpecHash` may be that of an earlier template. */
+/**
+ * Returns why the pool's current template is not known, or undefined if it is. While it is unknown,
+ * `status.currentSpecHash` may belong to an earlier template.
+ */
 export function whyTemplateUnknown(pool: ClusterPool): string | undefined {
   const unreadable = pool.status?.conditions?.find(({ reason }) => reason === Reason.BootstrapUnreadable)
   if (unreadable !== undefined) return unreadable.message
@@ -17,7 +20,10 @@ export function whyTemplateUnknown(pool: ClusterPool): string | undefined {
 export const isOfEarlierTemplate = ({ status }: ClusterPool, specHash: string | undefined): boolean =>
   status?.currentSpecHash !== undefined && specHash !== status.currentSpecHash
 
-/** What the holder of such a cluster is told; undefined if it is known to be current. */
+/**
+ * Returns a message for the lease holder that says why a cluster with this spec hash may be outdated, or undefined if
+ * it is known to be current.
+ */
 export function whyOutdated(pool: ClusterPool, specHash: string | undefined): string | undefined {
   const { name } = pool.metadata
   if (isOfEarlierTemplate(pool, specHash)) {
@@ -30,14 +36,17 @@ export function whyOutdated(pool: ClusterPool, specHash: string | undefined): st
   return unknown && `the current template of pool ${name} is not known: ${unknown}`
 }
 
-/** The hash of the members that a paused pool serves, if its current template waits. */
+/** Returns the spec hash of the revision that a paused pool serves. It is undefined unless the pause is holding back a newer template. */
 export const pausedHash = ({ status }: ClusterPool): string | undefined => status?.pause && status.fallback?.specHash
 
 export function whyNoneIsFresh(pool: ClusterPool): string | undefined {
   return pausedHash(pool) && describePause(pool.metadata.name, pool.status ?? {})
 }
 
-/** What the holder of a member is told if its template has never worked, and its addons had not started when it was leased. */
+/**
+ * Returns a warning for the lease holder if the member's template has never worked and one of its addons had not
+ * started when it was leased.
+ */
 export function unstartedAddon(
   { metadata, status: pool }: ClusterPool,
   { status }: ClusterInstance,
@@ -54,7 +63,10 @@ export function unstartedAddon(
   return `revision ${revision.number} of pool ${metadata.name} ${state}, and this cluster has it: addon ${first.addon}: ${describeWorkload(first)}${undo}`
 }
 
-/** The addons of a pool's first template are expected to be starting, so its jobs are warned only once it has failed. */
+/**
+ * Describes a revision that has not been shown to work, or returns undefined if no warning is due. A pool's first
+ * template causes a warning only once it has failed, because its addons are expected to be still starting.
+ */
 function unprovenState(pool: ClusterPool['status'], { number, outcome, worked }: Revision): string | undefined {
   const state = outcome === 'Failed' ? 'has failed' : 'has not worked yet'
   if (number !== pool?.revision) return worked ? undefined : state

@@ -11,12 +11,12 @@ import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { wantsProof } from '../cleanup/eligibility.ts'
 
-/** The longest time that diagnostics can delay the end of a lease, whatever their outcome, in milliseconds. */
+/** The longest time for which diagnostics can delay recycling the member of an ended lease. */
 export const DIAGNOSTICS_WAIT_MS = 60_000
 
-/** The state of the capture in this process. */
+/** The state of a lease's diagnostics capture in this operator process. */
 export type CaptureState =
-  /** Not started. */
+  /** The capture has not started. */
   | { readonly state: 'none' }
   | { readonly state: 'running' }
   /** `complete` is false if a limit truncated the bundle. */
@@ -24,7 +24,10 @@ export type CaptureState =
   /** No diagnostics were stored, and the capture is not retried. */
   | { readonly state: 'failed'; readonly message: string }
 
-/** The lease's setting overrides the pool's. A lease with a verified cleanup gets no diagnostics, so that no copy remains. */
+/**
+ * Reports whether diagnostics are to be captured for the lease. The lease's setting overrides the pool's. A lease with
+ * a verified cleanup gets none, so that no copy of its data remains.
+ */
 export const wantsDiagnostics = (lease: ClusterLease, pool: ClusterPool | undefined): boolean =>
   !wantsProof(lease) && (lease.spec.diagnostics ?? pool?.spec.diagnostics?.enabled ?? false)
 
@@ -38,13 +41,16 @@ export function diagnosticsDue(lease: ClusterLease, pool: ClusterPool | undefine
   return deadline !== undefined && now < deadline ? deadline : undefined
 }
 
-/** A lease that is being deleted counts as ended from its deletion, because its planner ends it as soon as it sees it. */
+/**
+ * Returns when the lease ended, in epoch milliseconds. A lease that is being deleted counts as ended from its
+ * `deletionTimestamp`, because the lease planner ends it as soon as it sees the deletion.
+ */
 function endOf({ metadata, status }: ClusterLease): number | undefined {
   const over = status?.phase === LeasePhase.Released || status?.phase === LeasePhase.Expired
   return parseTimestamp(over ? status.endedAt : metadata.deletionTimestamp)
 }
 
-/** The status that records the outcome of the capture. */
+/** Returns the lease's status with the outcome of the diagnostics capture recorded in it. */
 export function capturedStatus(
   lease: ClusterLease,
   status: LeaseStatus,
@@ -69,8 +75,8 @@ const storedText = (complete: boolean): string =>
 const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnostics/bundle`
 
 /**
- * A lease needs a finalizer if work remains after its end (a cleanup receipt, diagnostics), or if it can be garbage-
- * collected with an owner.
+ * Reports whether Kobe's finalizer must be added to the lease. It is needed if work remains after the lease ends (a
+ * cleanup receipt or diagnostics), or if the lease can be garbage-collected with an owner.
  */
 export function needsFinalizer(lease: ClusterLease, pool: ClusterPool | undefined): boolean {
   const { metadata } = lease

@@ -1,7 +1,8 @@
 /**
- * Estimates the remaining wait of a queued lease from measurements. Each member is a slot: a new one frees up after the
- * mean creation time, a failing or recycling one when its replacement is ready, and a leased one when its lease has ended
- * and its replacement is ready. Leases beyond the number of slots wait for further rounds.
+ * Estimates how much longer a queued lease has to wait, from the pool's measured creation and lease times. Each member
+ * is treated as a slot. A Creating member's slot is free after the mean creation time. A failing or recycling member's
+ * slot is free when its replacement is Ready, and a leased member's when its lease has ended and its replacement is
+ * Ready. Leases beyond the number of slots wait for a slot to come free again.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -12,45 +13,48 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { bucketOf, isGolden } from '../pool/member.ts'
 import { phaseOf } from './lease-state.ts'
 
-/** Milliseconds, oldest first. */
+/**
+ * Recent measurements of how long members took to create (`creations`) and how long leases were held (`holds`). The
+ * values are in milliseconds, oldest first.
+ */
 export interface PoolTimes {
   readonly creations: readonly number[]
   readonly holds: readonly number[]
 }
 
 export interface OutlookInput {
-  /** Members of the pool. */
+  /** The members of the pool. */
   readonly instances: readonly ClusterInstance[]
-  /** Leases of the pool, whoever holds them. */
+  /** The leases of the pool, from all requesters. */
   readonly leases: readonly ClusterLease[]
   readonly times: PoolTimes
-  /** Epoch milliseconds. */
+  /** The current time, in epoch milliseconds. */
   readonly now: number
 }
 
 export interface Outlook {
-  /** When the pool's clusters become free, in epoch milliseconds, soonest first. */
+  /** The times at which clusters are expected to become free, in epoch milliseconds, soonest first. */
   readonly places: readonly number[]
-  /** The time between two consecutive leases of one slot, in milliseconds. Absent if unknown. */
+  /** The time that it takes to hold a cluster and then replace it, in milliseconds. It is absent if unknown. */
   readonly roundMs?: number
   readonly basis: Estimate['basis']
 }
 
 export interface Estimate {
-  /** Whole seconds, at least 1. */
+  /** The estimated wait in whole seconds, at least 1. */
   readonly seconds: number
   readonly basis: {
     readonly creations: Measure
     readonly holds: Measure
-    /** Clusters on their way to Ready. */
+    /** The number of clusters that are being created or replaced. */
     readonly coming: number
-    /** Clusters that come free when their leases end. */
+    /** The number of clusters that are leased. */
     readonly leased: number
   }
 }
 
 interface Measure {
-  /** Mean; absent without samples. */
+  /** The mean of the samples, in seconds. It is absent if there are no samples. */
   readonly seconds?: number
   readonly samples: number
 }
@@ -62,7 +66,8 @@ export function outlookOf({ instances: all, leases, times, now }: OutlookInput):
   const creating = instances.filter(({ status }) => (status?.phase ?? 'Creating') === 'Creating')
   const expected = createMs === undefined ? [] : creating.flatMap((instance) => readyAt(instance, createMs))
   const arriving = expected.filter((at) => now - at <= graceMs(createMs)).map((at) => Math.max(now, at))
-  // An overdue member may be Ready at any moment or never, so nothing can be said about the leases that wait for it or behind it.
+  // A member whose creation is overdue may become Ready at any moment or never, so no estimate is given for the leases
+  // that wait for it or are queued behind it.
   const isOverdue = arriving.length < expected.length
   const replaced = instances.filter((instance) => isReplacementDue(instance, now))
   const replacements = createMs === undefined ? [] : replaced.map(() => now + createMs)
@@ -80,7 +85,10 @@ export function outlookOf({ instances: all, leases, times, now }: OutlookInput):
   })
 }
 
-/** `position` 1 is next in the queue. Returns undefined if no cluster is expected, or there are no measurements to estimate from. */
+/**
+ * Estimates the wait at a queue position, where 1 is next. It returns undefined if no cluster is expected, or there are
+ * no measurements to estimate from.
+ */
 export function estimateWait(outlook: Outlook, position: number, now: number): Estimate | undefined {
   const { places, roundMs, basis } = outlook
   const before = Math.max(1, position) - 1
@@ -93,7 +101,10 @@ export function estimateWait(outlook: Outlook, position: number, now: number): E
 
 const MAX_PAUSE_SECONDS = 10
 
-/** Returns when the client should poll again: no later than the estimate, and often enough to notice a wrong one. */
+/**
+ * Returns the seconds after which the client should poll again. This is no later than the estimate, and at most
+ * `MAX_PAUSE_SECONDS` in case the estimate is wrong.
+ */
 export const retryAfterSeconds = (estimateSeconds: number | undefined): number =>
   Math.min(MAX_PAUSE_SECONDS, Math.max(1, estimateSeconds ?? 1))
 
@@ -112,11 +123,17 @@ const HELD_UP: ReadonlySet<string> = new Set([
   Reason.MemberUnreachable,
 ])
 
-/** Nobody can tell when a person will act. */
+/**
+ * Reports whether the member is stuck or unreachable. Such a member is left out of the estimate, because it may need a
+ * person to intervene.
+ */
 const isHeldUp = ({ status }: ClusterInstance): boolean =>
   HELD_UP.has(findCondition(status?.conditions, ConditionType.Notice)?.reason ?? '')
 
-/** A member that takes longer than this to go away is probably stuck, and promises no replacement. */
+/**
+ * A member that has been unhealthy or recycling for longer than this is probably stuck, so the estimate does not count
+ * on its replacement.
+ */
 const MAX_RECYCLING_MS = 300_000
 
 function isReplacementDue(instance: ClusterInstance, now: number): boolean {
@@ -128,7 +145,10 @@ function isReplacementDue(instance: ClusterInstance, now: number): boolean {
   return isLeaving && now - (parseTimestamp(status?.stateSince) ?? now) < MAX_RECYCLING_MS
 }
 
-/** How much longer than the mean a creation may take before it is overdue. Timestamps have whole seconds. */
+/**
+ * Returns how much longer than the mean a creation may take before it counts as overdue. The minimum of 2 s allows for
+ * timestamps having only whole seconds.
+ */
 const graceMs = (createMs = 0): number => Math.max(2_000, createMs / 4)
 
 function readyAt({ metadata }: ClusterInstance, createMs: number): number[] {
@@ -136,7 +156,10 @@ function readyAt({ metadata }: ClusterInstance, createMs: number): number[] {
   return created === undefined ? [] : [created + createMs]
 }
 
-/** The expected end, based on past leases that reached the same age, capped at the expiry. */
+/**
+ * Returns the expected end of a Bound lease, from past leases that lasted longer than its present age, capped at its
+ * expiry. The list is empty if the lease has no expiry.
+ */
 function endsAt({ status }: ClusterLease, { holds }: PoolTimes, now: number): number[] {
   const expiry = parseTimestamp(status?.expiresAt)
   if (expiry === undefined) return []

@@ -1,4 +1,7 @@
-/** Who may fork what. The HTTP API, the lease and the member that is loaded each check it, because the source can end at any time. */
+/**
+ * Decides whether a lease may be forked. The HTTP API, the lease planner and the instance planner each check this,
+ * because the source lease can end at any time.
+ */
 import type { Backend } from '../../api/v1alpha1/backend.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
@@ -11,7 +14,10 @@ type ForkRequest = Pick<ClusterLease['spec'], 'from' | 'requester' | 'poolRef' |
 
 const SOURCE_ENDED = 'it ended before the copy was taken'
 
-/** `source` is the lease that has the name in `from`. A UID in `from` shows that the source existed when the fork was requested. */
+/**
+ * Returns why the fork is refused, or undefined if it is allowed. `source` is the lease that `from` names. If `from`
+ * has a UID, the source existed when the fork was requested, so a missing source has ended since.
+ */
 export function whyNoFork(request: ForkRequest, source: ClusterLease | undefined): string | undefined {
   const uid = request.from?.uid
   if (uid !== undefined && uid !== source?.metadata.uid) return SOURCE_ENDED

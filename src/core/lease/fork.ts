@@ -1,4 +1,7 @@
-/** The extra step of a lease with `spec.from`: between the reservation and Bound, it waits until its member holds the copy. */
+/**
+ * Plans the extra step of a forked lease (one with `spec.from`). After a member is reserved, the lease stays Pending
+ * until the copy of the source cluster has been loaded into that member.
+ */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { isOfEarlierTemplate } from './current-template.ts'
@@ -7,7 +10,10 @@ import { waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
 
-/** An ended source sends no event to its queued forks. */
+/**
+ * How often a queued fork checks its source lease. Polling is needed because the end of the source does not trigger a
+ * reconcile of the fork.
+ */
 const SOURCE_POLL_MS = 5_000
 
 function refuse(observed: LeaseObserved, why: string, now: number): LeaseStep {
@@ -15,7 +21,7 @@ function refuse(observed: LeaseObserved, why: string, now: number): LeaseStep {
   return end(observed, 'Released', { reason: Reason.ForkFailed, message }, now)
 }
 
-/** Ends a fork that cannot succeed before it uses up a member. */
+/** Ends a forked lease that cannot succeed, so that it does not use up a member. It returns undefined if the lease may proceed. */
 export function refuseFork(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, pool, source, supportsFork } = observed
   if (lease.spec.from === undefined) return undefined
@@ -24,7 +30,10 @@ export function refuseFork(observed: LeaseObserved, now: number): LeaseStep | un
   return why === undefined ? undefined : refuse(observed, why, now)
 }
 
-/** A fork has the content of its source, whichever member it is loaded into. */
+/**
+ * Returns why a fork that asks for the current template must be refused. The source's template decides this, because a
+ * fork has its source's content whichever member it is loaded into.
+ */
 function whyStale({ lease, pool, source, instances }: LeaseObserved): string | undefined {
   const member = instances.find(({ metadata }) => metadata.uid === source?.status?.binding?.instance.uid)
   const isStale = !lease.spec.allowStale && pool && member && isOfEarlierTemplate(pool, member.status?.specHash)
@@ -34,7 +43,10 @@ function whyStale({ lease, pool, source, instances }: LeaseObserved): string | u
 export const sourceCheckAt = ({ lease }: LeaseObserved, now: number): number | undefined =>
   lease.spec.from && now + SOURCE_POLL_MS
 
-/** Returns undefined once the reserved member may be handed out. `member` is undefined in the pass that reserves it. */
+/**
+ * Keeps a forked lease waiting until the copy is loaded, and returns undefined once the reserved member may be handed
+ * out. `member` is undefined in the reconcile that reserves it.
+ */
 export function awaitCopy(
   observed: LeaseObserved,
   member: ClusterInstance | undefined,

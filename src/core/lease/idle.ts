@@ -1,7 +1,7 @@
 /**
- * The idle timeout of a bound lease. Heartbeats, requests and open streams through `/connect` count as activity and are
- * stored in `status.lastHeartbeat`, at most once per quarter of the timeout. The writer has its own clock, so the stored
- * time is clamped to when this process saw it.
+ * Implements the idle timeout of a Bound lease. Heartbeats, and requests and open streams through `/connect`, count as
+ * activity. Activity is stored in `status.lastHeartbeat` at most four times per timeout. The writer's clock may differ
+ * from this process's, so the stored time is clamped to around the time at which this process saw the write.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -9,10 +9,10 @@ import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease
 import type { LeaseObserved } from './observed.ts'
 
 const RECORDS_PER_TIMEOUT = 4
-/** Timestamps have whole seconds, and activity is stored up to four times per timeout. */
+/** The shortest idle timeout. It is 4 s because activity is stored up to four times per timeout, and timestamps have only whole seconds. */
 const MIN_IDLE_TIMEOUT_MS = 4_000
 
-/** Returns undefined if the lease never ends for inactivity. */
+/** Returns the lease's idle timeout in milliseconds, or undefined if it has none or is being kept after a failure. */
 function idleTimeoutMs({ spec, status }: ClusterLease): number | undefined {
   if (status?.keptAt !== undefined) return undefined
   const asked = parseDuration(spec.idleTimeout ?? '')
@@ -25,19 +25,19 @@ export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | '
   if (timeout === undefined) return undefined
   const stored = lastStoredActivity(lease)
   if (heardAt === undefined) return stored + timeout
-  // The use may have been at the very end of the stored second.
+  // One second is added because the timestamp is rounded down, and the activity may have been at the very end of that second.
   return clamp(stored + 1_000, heardAt - timeout / RECORDS_PER_TIMEOUT, heardAt) + timeout
 }
 
 /**
- * Who recorded the last activity: someone before this replica started watching, this replica, or another replica or
- * heartbeat.
+ * The writer of the last recorded activity. `earlier` means that it was written before this replica started watching,
+ * `us` is this replica, and `other` is another replica or a heartbeat.
  */
 export type ActivityWriter = 'earlier' | 'us' | 'other'
 
 /**
- * Milliseconds after the last recorded activity before the next write is due; undefined: never. After another writer's
- * update we wait a little longer, so that two writers do not double the rate.
+ * Returns how many milliseconds to wait before recording activity again, or undefined if the lease has no idle timeout.
+ * The wait is a little longer after another writer's update, so that two writers do not double the write rate.
  */
 export function recordPauseMs(lease: ClusterLease, storedBy: ActivityWriter, now: number): number | undefined {
   const timeout = idleTimeoutMs(lease)
@@ -47,13 +47,13 @@ export function recordPauseMs(lease: ClusterLease, storedBy: ActivityWriter, now
   return storedBy === 'us' ? interval : interval * 1.25
 }
 
-/** The status change for a use at `at`; undefined if it is already stored. */
+/** Returns the status change that records activity at time `at`, or undefined if that second is already stored. */
 export function usedStatus({ status }: ClusterLease, at: number): Pick<LeaseStatus, 'lastHeartbeat'> | undefined {
   const lastHeartbeat = formatTimestamp(at)
   return lastHeartbeat === status?.lastHeartbeat ? undefined : { lastHeartbeat }
 }
 
-/** Binding counts as the first activity. */
+/** Returns the time of the last activity in the lease's status. Being bound counts as the first activity. */
 function lastStoredActivity({ status }: ClusterLease): number {
   return Math.max(parseTimestamp(status?.lastHeartbeat) ?? 0, parseTimestamp(status?.boundAt) ?? 0)
 }

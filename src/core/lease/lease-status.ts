@@ -1,4 +1,7 @@
-/** Lease status transitions. Each returns the whole new status, so that one write makes one step. */
+/**
+ * Builds the status for each state transition of a lease. Each function returns the whole new status, so that a
+ * transition takes a single write.
+ */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -89,7 +92,7 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
   const member = [instance, ...observed.instances].find((one) => one?.metadata.uid === binding.instance.uid)
   const url = member && memberUrl(member)
   if (url !== undefined) status.url = url
-  // Always present on a lease that can go idle, so that its absence means that it was lost.
+  // A lease with an idle timeout always gets `lastHeartbeat`, so that a missing value shows that the field was lost.
   if (lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
   return withConditions(lease, status, { bound: true, satisfiable: true, cause: boundTo(binding.instance.name) }, now)
 }
@@ -134,7 +137,7 @@ export function releasedStatus(lease: ClusterLease, now: number): LeaseStatus {
   return endedStatus(lease, LeasePhase.Released, cause, now)
 }
 
-/** Returns the TTL, `min(requested or pool TTL, policy maxTtl)`, and whether the requested one could not be parsed. */
+/** Returns the TTL, `min(requested or pool TTL, policy maxTtl)`. `unreadable` is true if the requested TTL could not be parsed. */
 export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): {
   readonly ttlMs: number
   readonly unreadable: boolean
@@ -144,8 +147,8 @@ export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'po
 }
 
 /**
- * When a bound lease expires, in epoch milliseconds. Derived from `boundAt` if `expiresAt` is missing or invalid; 0 if
- * both are.
+ * Returns when a Bound lease expires, in epoch milliseconds. If `expiresAt` is missing or invalid, the expiry is
+ * derived from `boundAt`. If that is unusable too, the result is 0.
  */
 export function expiryOf(observed: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): number {
   const { expiresAt, boundAt } = leaseStatusOf(observed.lease)

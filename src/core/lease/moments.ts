@@ -1,4 +1,4 @@
-/** The upcoming deadlines of a lease, for `explain` and `plan`. */
+/** Lists the upcoming deadlines of a lease, which the `explain` and `plan` commands show. */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
@@ -12,28 +12,28 @@ import { queueDeadline } from './pending.ts'
 import { retainedUntil } from './terminal.ts'
 
 export const LEASE_MOMENTS = [
-  /** A waiting lease expires. */
+  /** The time at which a queued lease expires if it is still waiting. */
   'QueueTimeout',
-  /** A pool whose members fail to start tries again. */
+  /** The time at which a pool whose members fail to start tries again. */
   'NextAttempt',
-  /** A bound lease ends, unless it is extended. */
+  /** The time at which a Bound lease ends, unless it is extended. */
   'Expires',
-  /** A bound lease is released for inactivity. */
+  /** The time at which a Bound lease is released for inactivity. */
   'IdleTimeout',
-  /** No extension moves the end of a bound lease past this. */
+  /** The latest time to which a Bound lease can be extended. */
   'LatestEnd',
-  /** An ended lease is no longer held up by its diagnostics. */
+  /** The time at which an ended lease's cluster is recycled, even if its diagnostics are unfinished. */
   'DiagnosticsTimeout',
-  /** An ended lease is removed. */
+  /** The time at which an ended lease is deleted. */
   'Removed',
 ] as const
 export type LeaseMomentKind = (typeof LEASE_MOMENTS)[number]
 
 interface LeaseMoment {
   readonly kind: LeaseMomentKind
-  /** Epoch milliseconds. */
+  /** The deadline, in epoch milliseconds. */
   readonly at: number
-  /** A sentence. */
+  /** A sentence that says what happens at the deadline. */
   readonly message: string
 }
 
@@ -50,7 +50,7 @@ function momentsOf(observed: LeaseObserved, now: number): LeaseMoment[] {
   return phase === LeasePhase.Bound ? ofBound(observed) : ofEnded(observed, now)
 }
 
-/** Empty when the deadline does not apply. */
+/** Returns a list with one deadline, or an empty list if `at` is undefined. */
 const moment = (kind: LeaseMomentKind, at: number | undefined, message: string): LeaseMoment[] =>
   at === undefined ? [] : [{ kind, at, message }]
 

@@ -9,8 +9,9 @@ import type { LastServed } from './queue.ts'
 import type { LastProbe, QueueView } from './queue-view.ts'
 
 /**
- * The instance that `status.binding` names, by UID. A cached one is trusted if `instanceCarries` or `isFree` is true for it. Otherwise the
- * cache may lag behind Kobe's own write, so the instance is read from the API server. `absent` comes only from such a read.
+ * The instance that the lease's `status.binding` names, matched by UID. The cached instance is trusted if it has this
+ * lease's binding or is free. Otherwise the cache may lag behind Kobe's own write, so the instance is read from the API
+ * server. `absent` comes only from such a read.
  */
 export type BoundInstance =
   | { readonly state: 'none' }
@@ -18,52 +19,61 @@ export type BoundInstance =
   | { readonly state: 'absent' }
 
 export interface LeaseObserved {
-  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  /** A message that names the missing fields and the upgrade command. It is set while an outdated CRD prunes status fields. */
   readonly crdProblem?: string | undefined
   readonly lease: ClusterLease
-  /** The pool that `spec.poolRef` names now; undefined when there is none. */
+  /** The pool that `spec.poolRef` names, or undefined if it does not exist. */
   readonly pool: ClusterPool | undefined
-  /** Every Pending lease of the pool, this one included. The queue is a view of them; nothing is remembered. */
+  /** Every Pending lease of the pool, including this one. The queue is computed from these leases and is not stored. */
   readonly pending: readonly ClusterLease[]
   /** Every instance of the pool. */
   readonly instances: readonly ClusterInstance[]
-  /** UIDs of the members that leases hold or held (`takenBy`), regardless of the members' own status. Default: none. */
+  /**
+   * The UIDs of the members that leases are using or have used (see `takenBy`), whatever the members' own status says.
+   * It defaults to an empty set.
+   */
   readonly taken?: ReadonlySet<string>
   /** The view of `pending` and `instances` that the pool's leases share. If absent, the planner builds its own. */
   readonly queue?: QueueView | undefined
-  /** This process chose the `bound` instance for the lease and has not finished binding it. */
+  /** True if this process has chosen the `bound` instance for the lease and has not finished binding it. */
   readonly isBinding?: boolean
   readonly bound: BoundInstance
-  /** Last probes by instance UID. */
+  /** The latest health probe of each member, keyed by instance UID. */
   readonly probes: ReadonlyMap<string, LastProbe>
   /**
    * When each requester (`ownerOf`) was last given a member of this pool, in epoch milliseconds. It is only a hint for the queue order, and
    * an unknown requester counts as never served.
    */
   readonly lastServed: LastServed
-  /** The backend of the revision that serves, which a pin or a pause may choose. Default: that of the pool's spec. */
+  /**
+   * The backend of the revision that the pool serves, which can differ from the spec's while the pool is pinned or
+   * paused. It defaults to the backend in the pool's spec.
+   */
   readonly servingBackend?: PoolSpec['backend'] | undefined
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
-  /** For a fork: the lease with the name in `spec.from`, and whether the backend of the pool can copy it. */
+  /** The lease that `spec.from` names, if this lease is a fork. `supportsFork` says whether the pool's backend can copy its cluster. */
   readonly source?: ClusterLease | undefined
   readonly supportsFork?: boolean
   /** The inspection of the free member that a lease with a verified cleanup has chosen. */
   readonly inspection?: Inspection | undefined
-  /** Why the AccessPolicy of the requester grants it nothing. */
+  /** The reason why the requester's AccessPolicy does not allow this lease. It is undefined if the lease is allowed. */
   readonly refusal?: string | undefined
-  /** The limits from the requester's AccessPolicy. Absent if it grants nothing, or if there are no limits. */
+  /** The limits from the requester's AccessPolicy. They are absent if the policy refuses the lease, or if the lease is unlimited. */
   readonly policy?: LeasePolicy | undefined
-  /** Active leases of the requester, this one not counted, and how many it may have. Absent if the quota cannot be reached. */
+  /**
+   * The number of the requester's other leases that have a member (`held`), and the most leases that it may have
+   * (`cap`). It is absent if all of the requester's active leases fit within the quota.
+   */
   readonly quota?: { readonly held: number; readonly cap: number } | undefined
   readonly connectTokenExists: boolean
   /**
-   * When this process last saw activity on the lease, or began watching it; epoch milliseconds. Absent: the stored time is
-   * used.
+   * The time at which this process last saw activity on the lease or began watching it, in epoch milliseconds. If it is
+   * absent, the time in the lease's status is used.
    */
   readonly heardAt?: number | undefined
-  /** Defaults to state `none`. */
+  /** The state of the lease's diagnostics capture. It defaults to `none`. */
   readonly diagnostics?: CaptureState | undefined
-  /** A new UUID, used when this pass begins a binding. */
+  /** A new UUID, which is used if this reconcile begins a binding. */
   readonly bindingId: string
 }

@@ -1,4 +1,7 @@
-/** Plans a Pending lease: it ends early, is bound, or reports why it waits. A half-done binding is finished or abandoned first. */
+/**
+ * Plans the Pending phase of a lease. The lease ends early, is bound to a member, or reports why it waits. A
+ * half-written binding is first finished or abandoned.
+ */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -24,9 +27,9 @@ import { end, type LeaseStep, leaseNote } from './step.ts'
 import { awaitInventory, beginVerifiedBinding, refuseIneligible } from './verified.ts'
 import { waitReason } from './wait-reason.ts'
 
-/** How long a lease waits for a pool that does not exist: long enough for manifests applied in any order. */
+/** How long a lease waits for a pool that does not exist. This is long enough for manifests to be applied in any order. */
 const POOL_MISSING_TIMEOUT_MS = 300_000
-/** How long a lease waits while its AccessPolicy grants it nothing: long enough to replace or fix the policy. */
+/** How long a lease waits while its AccessPolicy refuses it. This is long enough to replace or fix the policy. */
 const NOT_ALLOWED_TIMEOUT_MS = 300_000
 
 export function planPending(observed: LeaseObserved, now: number): LeaseStep {
@@ -40,7 +43,7 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
     )
   }
   const binding = lease.status?.binding ?? reservationOf(observed)
-  // The member is already reserved, so the binding is completed regardless.
+  // The member is already reserved for this lease, so the binding is completed even if the lease has timed out in the meantime.
   if (binding !== undefined && bound.state === 'found' && isReserved(bound.instance, binding)) {
     return finish(observed, binding, [], now)
   }
@@ -67,7 +70,10 @@ function resume(observed: LeaseObserved, binding: LeaseBinding, instance: Cluste
   )
 }
 
-/** Another lease may have won the member since the intent was recorded, whatever the member's status says now. */
+/**
+ * Reports whether the member that this lease chose earlier can still be reserved. `taken` is checked too, because
+ * another lease may have got the member even if the member's status does not show that.
+ */
 const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolean =>
   isFree(instance) &&
   !whyWithdrawn(observed.pool?.status, instance.status) &&
@@ -76,7 +82,10 @@ const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolea
 const isReserved = ({ status }: ClusterInstance, { bindingId }: LeaseBinding): boolean =>
   status?.binding?.bindingId === bindingId && status.phase === InstancePhase.Leased
 
-/** Returns the binding of a lease that has reserved its member without recording an intent. */
+/**
+ * Returns the binding from the member's status, if the member is reserved for this lease. It is used when the lease has
+ * no `status.binding` yet.
+ */
 const reservationOf = ({ lease, bound }: LeaseObserved): LeaseBinding | undefined =>
   bound.state === 'found' && isReservedFor(bound.instance, lease) ? bound.instance.status?.binding : undefined
 
@@ -109,7 +118,10 @@ export function queueDeadline(observed: LeaseObserved): number | undefined {
   return earliest(queueTimeoutAt(observed), refusalEnd(observed))
 }
 
-/** The wait starts when the refusal was first seen, which is when the lease became Stalled. */
+/**
+ * Returns when a lease that its AccessPolicy refuses times out. The timeout runs from when the refusal was first seen,
+ * which is when the Stalled condition was set.
+ */
 function refusalEnd({ lease, refusal }: LeaseObserved): number | undefined {
   if (refusal === undefined) return undefined
   const since = findCondition(lease.status?.conditions, ConditionType.Stalled)?.lastTransitionTime
@@ -132,7 +144,8 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
   if (wantsProof(lease)) return { ...beginVerifiedBinding(lease, binding), notes }
-  // A lost intent is replaced first. Otherwise the member would be recycled for not matching it.
+  // If the lease still has a binding to a member that it lost, that binding is replaced first. Otherwise the new member
+  // would be recycled, because its binding would not match the lease's.
   const intent: LeaseAction[] = lease.status?.binding === undefined ? [] : [{ kind: 'RecordIntent', binding }]
   const step = finish(observed, binding, [...intent, reserve(chosen, binding)], now)
   return { ...step, notes: [...notes, ...(step.notes ?? [])] }
@@ -141,7 +154,10 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
 const mayHave = ({ refusal, quota }: LeaseObserved): boolean =>
   refusal === undefined && (quota === undefined || quota.held < quota.cap)
 
-/** The binder leaves out leases that have an intent, so a lease that has lost its intent needs a view of its own. */
+/**
+ * Returns the queue in which this lease waits. The binder's shared view leaves out leases that have a `status.binding`,
+ * so a lease whose binding has failed needs a view that includes it.
+ */
 function queueOf(observed: LeaseObserved, now: number): QueueView {
   if (observed.queue !== undefined && observed.lease.status?.binding === undefined) return observed.queue
   const { pool, instances, probes, lastServed, taken } = observed
@@ -162,7 +178,7 @@ const probeOf = ({ metadata }: ClusterInstance): LeaseAction => ({
   uid: metadata.uid,
 })
 
-/** The pending leases, with this one's failed binding removed so that it rejoins the queue. */
+/** Returns the pool's Pending leases, with this lease's failed binding removed so that it rejoins the queue. */
 function asQueued({ lease, pending }: LeaseObserved) {
   const { binding: _lost, ...status } = leaseStatusOf(lease)
   return pending.map((other) => (other.metadata.uid === lease.metadata.uid ? { ...lease, status } : other))
@@ -184,7 +200,10 @@ function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAct
   return { kind: 'ReserveInstance', name, uid, resourceVersion, binding }
 }
 
-/** Finishes a binding: completes the instance's side, creates the token, and sets the lease to Bound. */
+/**
+ * Finishes a binding: it runs the `first` actions, which reserve the member, then creates the connect token and sets
+ * the lease to Bound.
+ */
 function finish(observed: LeaseObserved, binding: LeaseBinding, first: readonly LeaseAction[], now: number): LeaseStep {
   const reserved = first.length === 0 && observed.bound.state === 'found' ? observed.bound.instance : undefined
   const copying = awaitCopy(observed, reserved, now)
@@ -208,7 +227,8 @@ function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[],
   return {
     status: waitingStatus(lease, position, cause, now),
     notes: [...notes, leaseNote(cause, 'Debug')],
-    // Wake up when members that just failed a probe may be tried again, and when the pool's pause ends.
+    // Reconcile again when the lease times out, when a member that failed its probe may be retried, when the pool's
+    // backoff ends, and when a fork must check its source.
     wakeAt: [
       queueDeadline(observed),
       ...queue.retryAt,

@@ -1,4 +1,7 @@
-/** Extending a bound lease: at most `maxExtensions` times, and never past `boundAt` + the longest life the policy allows. */
+/**
+ * Plans the extension of a Bound lease. A lease can be extended at most `maxExtensions` times, and never beyond
+ * `boundAt` plus the maximum lifetime that its policy allows.
+ */
 import { formatDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -9,11 +12,11 @@ import { leaseStatusOf } from './lease-status.ts'
 export type ExtensionRefusal = 'NotBound' | 'Expired' | 'MaxExtensions' | 'MaxTtl' | 'InvalidDuration' | 'InvalidState'
 
 type ExtensionPlan =
-  /** Write this status, fenced by UID and resourceVersion. */
+  /** The extension is allowed. The caller must write `status` with the lease's UID and resourceVersion as preconditions. */
   | { readonly allowed: true; readonly status: LeaseStatus; readonly expiresAt: number }
   | { readonly allowed: false; readonly refusal: ExtensionRefusal; readonly message: string }
 
-/** `extendMs` is added to the present expiry; `now` is epoch milliseconds. */
+/** Plans adding `extendMs` to the lease's current expiry, or returns why that is refused. `now` is in epoch milliseconds. */
 export function planExtension(lease: ClusterLease, policy: LeasePolicy, extendMs: number, now: number): ExtensionPlan {
   const status = leaseStatusOf(lease)
   const refused = refusalOf(status, policy, now)
@@ -27,7 +30,10 @@ export function planExtension(lease: ClusterLease, policy: LeasePolicy, extendMs
   return { allowed: true, status: { ...status, ...extended }, expiresAt }
 }
 
-/** Lets the lease end `keepMs` from now, or as late as the policy allows. A later expiry counts as an extension. */
+/**
+ * Returns the status of a lease that is kept for debugging. The lease ends `keepMs` from now, or as late as the policy
+ * allows. If that is later than the current expiry, it counts as an extension.
+ */
 export function planKeep(lease: ClusterLease, policy: LeasePolicy, keepMs: number, now: number): LeaseStatus {
   const status = leaseStatusOf(lease)
   const expiry = momentOf(status.expiresAt)
@@ -37,7 +43,10 @@ export function planKeep(lease: ClusterLease, policy: LeasePolicy, keepMs: numbe
   return { ...(extension.allowed ? extension.status : shortened), keptAt: formatTimestamp(now) }
 }
 
-/** First match, in the documented order: phase, times, expiry, count. */
+/**
+ * Returns the first reason why the lease cannot be extended. It checks the phase, the timestamps, the expiry and the
+ * number of extensions, in that order.
+ */
 function refusalOf(status: LeaseStatus, { maxExtensions }: LeasePolicy, now: number): ExtensionPlan | undefined {
   if (status.phase !== LeasePhase.Bound) {
     return refuse('NotBound', `Cannot extend TTL: lease is not in Bound phase (current: ${status.phase})`)
@@ -51,7 +60,7 @@ function refusalOf(status: LeaseStatus, { maxExtensions }: LeasePolicy, now: num
   return used ? refuse('MaxExtensions', `Maximum extensions (${maxExtensions}) reached`) : undefined
 }
 
-/** NaN when there is none. */
+/** Parses a timestamp to epoch milliseconds, or returns NaN if it is missing or invalid. */
 const momentOf = (text: string | undefined): number => parseTimestamp(text) ?? Number.NaN
 
 const refuse = (refusal: ExtensionRefusal, message: string): ExtensionPlan => ({ allowed: false, refusal, message })

@@ -1,12 +1,13 @@
 /**
- * `planLease`: what one pass over a ClusterLease does.
- * Pending: ended early (deleted, pool going, cleanup impossible, queue timeout) · bound (two-sided, fenced) · explained.
- * Bound: kept until it expires, goes without use, is deleted, or loses its instance.
- * Released or Expired: token gone, instance let go, then the object goes.
+ * Plans one reconcile of a ClusterLease, according to its phase:
+ * - A Pending lease is bound to a member, or reports why it waits. It ends early if it or its pool is deleted, if its
+ *   verified cleanup or fork is impossible, or if it times out in the queue.
+ * - A Bound lease is kept until it expires, goes idle, is deleted or loses its instance.
+ * - A Released or Expired lease loses its token, and is deleted once its instance has started recycling.
  *
- * A binding is three writes: the reservation on the instance (compare-and-swap), the token, and Bound on the lease. A verified
- * cleanup records its intent on the lease first.
- * Whatever a crash leaves between them is finished or given up here from what is observed.
+ * A binding takes three writes: the reservation on the instance (compare-and-swap), the token Secret, and phase Bound
+ * on the lease. A lease with a verified cleanup first records the intended binding in its own status. If the operator
+ * crashes between these writes, the next plan finishes or abandons the binding.
  */
 
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -26,7 +27,7 @@ import { restoreBinding } from './restore.ts'
 import type { LeaseStep } from './step.ts'
 import { planTerminal } from './terminal.ts'
 
-/** `now` is epoch milliseconds. */
+/** Returns the actions and the new status for one reconcile of a lease. `now` is in epoch milliseconds. */
 export function planLease(observed: LeaseObserved, now: number): Plan<LeaseAction, LeaseStatus> {
   const step = stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
@@ -45,7 +46,10 @@ function stepOf(observed: LeaseObserved, now: number): LeaseStep {
   return phase === LeasePhase.Bound ? planBound(observed, now) : planTerminal(observed, now)
 }
 
-/** No lease is bound or ended, and a queued lease reports why. The proxy enforces expiry on its own. */
+/**
+ * Plans a lease while a CRD is outdated. No lease is bound or ended then, and a queued lease reports the cause. The
+ * `/connect` proxy still enforces expiry.
+ */
 function paused({ lease }: LeaseObserved, message: string, now: number): LeaseStep {
   if (!isQueued(lease)) return {}
   return { status: waitingStatus(lease, leaseStatusOf(lease).queuePosition, { reason: Reason.Paused, message }, now) }

@@ -1,6 +1,6 @@
 /**
- * State shared by the reconciles of a pool's waiting leases: queue order, assignments and members. Each part is computed
- * lazily and once.
+ * Builds the view that the reconciles of a pool's queued leases share: the queue order, the assignment of members to
+ * leases, and the list of members. Each part is computed once, on first use.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -13,23 +13,26 @@ import { type Allowance, assign } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
 import { type LastServed, queueOrder } from './queue.ts'
 
-/** A member whose probe passed so recently is handed out without another. */
+/**
+ * How long a probe result stays valid. A member that passed a probe this recently is handed out without another, and
+ * one that failed is skipped for this long.
+ */
 export const PROBE_FRESH_MS = 2_000
 
-/** The last probe of a member, by any controller. */
+/** The result of a member's latest health probe, whichever controller made it. */
 export interface LastProbe {
   readonly healthy: boolean
-  /** Epoch milliseconds. */
+  /** The time of the probe, in epoch milliseconds. */
   readonly at: number
 }
 
 export interface QueueView {
-  /** Place of the lease with that UID, 1 is next; 0 when it is not in the queue. */
+  /** Returns the queue position of the lease with this UID, where 1 is next, or 0 if the lease is not queued. */
   position(uid: string): number
-  /** The member assigned to the lease. */
+  /** Returns the member that is assigned to the lease with this UID. */
   memberFor(uid: string): ClusterInstance | undefined
   members(): readonly Member[]
-  /** When members that failed their probe just now may be tried again, epoch milliseconds; the view is outdated then. */
+  /** The times at which members that have just failed a probe may be tried again, in epoch milliseconds. The view must be rebuilt then. */
   readonly retryAt: readonly number[]
 }
 
@@ -37,19 +40,19 @@ export interface QueueInput {
   readonly pool: ClusterPool | undefined
   /** Every Pending lease of the pool. */
   readonly pending: readonly ClusterLease[]
-  /** Called to explain why a lease waits, or to find the free members. */
+  /** Returns the pool's instances. It is called only to find the free members or to explain why a lease waits. */
   readonly instances: () => readonly ClusterInstance[]
-  /** UIDs of members that other leases have, or had. Default: none. */
+  /** The UIDs of the members that other leases are using or have used. It defaults to an empty set. */
   readonly taken?: ReadonlySet<string>
-  /** Free members that no pending lease has chosen and no other has taken, best first. Default: found among the instances. */
+  /** The free members that no lease has chosen or used, best first. If absent, they are computed from `instances`. */
   readonly candidates?: Iterable<Candidate>
   readonly probes: ReadonlyMap<string, LastProbe>
   readonly lastServed: LastServed
-  /** Default: no limits. */
+  /** Returns how many more members a lease's requester may hold. If absent, no quota applies. */
   readonly allowance?: Allowance
 }
 
-/** `now` is epoch milliseconds. */
+/** Builds the view of a pool's queue. `now` is in epoch milliseconds. */
 export function viewQueue(input: QueueInput, now: number): QueueView {
   const { pool, pending, probes, lastServed } = input
   const queue = once(() => queueOrder(pending, lastServed))

@@ -1,7 +1,7 @@
 /**
- * The queue of a pool: a sorted view of its Pending leases. Order: priority; then one lease per requester in turn, the
- * requester that was served longest ago first; then age. So one that asks for 500 members delays another by at most one
- * member per turn.
+ * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, requesters take turns
+ * with one lease each, starting with the requester that was served longest ago. Remaining ties go to the older lease. A
+ * requester that asks for 500 members therefore delays another by at most one member per round.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
@@ -19,10 +19,10 @@ export type LastServed = Pick<ReadonlyMap<string, number>, 'get'>
 
 interface Waiting {
   readonly lease: ClusterLease
-  /** The API server's timestamp, whose fixed format sorts as text. */
+  /** The lease's `creationTimestamp`, whose fixed format can be sorted as text. */
   readonly createdAt: string
   readonly requester: string
-  /** Place among the leases of the same requester and priority, oldest first. */
+  /** The lease's index among the leases with the same requester and priority, oldest first. */
   readonly turn: number
 }
 
@@ -53,7 +53,7 @@ function withTurns(leases: readonly ClusterLease[]): Waiting[] {
 
 type QueueEntry = Pick<Waiting, 'lease' | 'createdAt'>
 
-/** Timestamps have whole seconds, so ties are broken by name and every pass sees the same order. */
+/** Sorts leases oldest first. Timestamps have only whole seconds, so ties are broken by name to give every reconcile the same order. */
 const byAge = (left: QueueEntry, right: QueueEntry): number =>
   compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
 

@@ -1,13 +1,13 @@
 /**
- * A bound lease never ends because its status is incomplete. What is missing is written back first: that repairs a manual edit,
- * and exposes a CRD that drops the field.
+ * Repairs the incomplete status of a Bound lease, so that the lease does not end because of it. Writing the missing
+ * fields back undoes a manual edit, and reveals an outdated CRD that prunes them.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { expiryOf, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
-/** Returns undefined if nothing is missing, or nothing can be recovered. */
+/** Returns the lease's status with a missing field restored, or undefined if nothing is missing or nothing can be recovered. */
 export function repairedStatus(observed: LeaseObserved, now: number): LeaseStatus | undefined {
   const { lease, bound } = observed
   const status = leaseStatusOf(lease)

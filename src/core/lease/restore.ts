@@ -1,6 +1,6 @@
 /**
- * A lease whose status was edited back to Pending has had its cluster, and its kubeconfig is in use. It gets that cluster
- * back or ends; it never gets another one behind the same kubeconfig.
+ * Handles a bound lease whose status was edited back to Pending. Its kubeconfig is already in use, so the lease either
+ * gets the same cluster back or ends. It never gets a different cluster behind the same kubeconfig.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -11,11 +11,12 @@ import { boundStatus, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
 
-/** Returns undefined if the Pending lease was never bound. */
+/** Restores or ends a Pending lease that was bound before. It returns undefined if the lease was never bound. */
 export function restoreBinding(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, bound, connectTokenExists } = observed
   const before = leaseStatusOf(lease)
-  // The binding is only half done, or has not begun. No kubeconfig exists before the token does.
+  // The lease was never bound if its binding is still in progress or it has no token yet, because no kubeconfig can
+  // exist without the token.
   if (!before.boundAt && (before.binding || observed.isBinding || !connectTokenExists)) return undefined
   const { binding, phase, stateSince } = (bound.state === 'found' && bound.instance.status) || {}
   const isNamed = binding?.lease.uid === lease.metadata.uid
@@ -28,7 +29,10 @@ export function restoreBinding(observed: LeaseObserved, now: number): LeaseStep 
   return wasBound ? end(observed, LeasePhase.Released, { reason: Reason.InstanceVanished, message }, now) : undefined
 }
 
-/** The TTL runs from the first binding and extensions stay spent. The idle timer starts again. */
+/**
+ * Returns the Bound status of a restored lease. The TTL still runs from the original binding, and used extensions still
+ * count. The idle timer starts again.
+ */
 function restoredStatus(
   observed: LeaseObserved,
   binding: LeaseBinding,

@@ -8,15 +8,15 @@ import type { LeaseObserved } from './observed.ts'
 export interface LeaseStep {
   readonly actions?: readonly LeaseAction[]
   readonly notes?: readonly Note[]
-  /** If absent, the status is unchanged. */
+  /** The lease's new status. If it is absent, the status stays unchanged. */
   readonly status?: LeaseStatus
-  /** Times at which something may change without an event. */
+  /** The times at which to reconcile again, because something may change then without a watch event. */
   readonly wakeAt?: readonly (number | undefined)[]
 }
 
 export const leaseNote = (cause: LeaseCause, level: Note['level'] = 'Info'): Note => ({ ...cause, level })
 
-/** Ends the lease; the pass after it cleans up. */
+/** Returns the step that ends the lease. The cleanup happens in the next reconcile. */
 export const end = (
   observed: LeaseObserved,
   phase: 'Released' | 'Expired',

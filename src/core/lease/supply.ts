@@ -1,4 +1,4 @@
-/** Hands out free members lazily, because a large pool has far more than a queue needs. */
+/** Hands out free members to leases. It reads the candidates lazily, because a large pool has far more of them than its queue needs. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { accepts, type Candidate } from './candidates.ts'
 
@@ -9,7 +9,7 @@ interface Supply {
   takeFor(lease: ClusterLease): Candidate | undefined
 }
 
-/** `candidates` must be sorted best first. */
+/** Creates a supply of free members from `candidates`, which must be sorted best first. */
 export function createSupply(candidates: Iterable<Candidate>): Supply {
   const source = candidates[Symbol.iterator]()
   /** Candidates that earlier leases could not use. */

@@ -1,6 +1,6 @@
 /**
- * Cleanup of an ended lease: revoke its token, wait for the instance to start recycling, then delete the lease. One that
- * the operator ended stays readable for a while.
+ * Plans the cleanup of an ended lease: it revokes the token, waits for the instance to start recycling, and then
+ * deletes the lease. A lease that the operator ended is kept for a while, so that its requester can see why.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -20,9 +20,12 @@ import { type LeaseStep, leaseNote } from './step.ts'
 import { endedByOperator, whyEnded } from './trouble.ts'
 import { awaitReceipt } from './verified.ts'
 
-/** How long a lease that its requester did not end itself can still be read: long enough to learn why it ended. */
+/** How long a lease that the operator ended is kept, so that its requester can read why it ended. */
 const ENDED_RETENTION_MS = 300_000
-/** The job of a lost cluster is still running, and may be busy with something else before it next uses the cluster. */
+/**
+ * How long a lease is kept after its cluster was lost or the lease was revoked. This is longer because the job is still
+ * running, and may not notice until it next uses the cluster.
+ */
 const LOST_RETENTION_MS = 3_600_000
 
 export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
@@ -38,7 +41,7 @@ export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
   return { ...step, ...deletionNotice(observed, step, now), actions: [...revoke, ...(step.actions ?? [])] }
 }
 
-/** `kubectl delete` hangs while the lease is kept, so the lease and an Event say what for. */
+/** Explains in the lease's status and in an Event why its deletion is delayed, because `kubectl delete` hangs until the lease is gone. */
 function deletionNotice({ lease }: LeaseObserved, { status, notes: [kept] = [] }: LeaseStep, now: number): LeaseStep {
   if (lease.metadata.deletionTimestamp === undefined || status !== undefined || kept === undefined) return {}
   const cause = { reason: kept.reason, message: `deletion waits: ${kept.message}` }
@@ -50,7 +53,10 @@ function deletionNotice({ lease }: LeaseObserved, { status, notes: [kept] = [] }
   return { status: { ...before, message, conditions }, notes: [{ ...cause, level }] }
 }
 
-/** At this point access is revoked, and the member is still as its user left it. */
+/**
+ * Starts or awaits the capture of diagnostics, and records its outcome. At this point the lease's access is revoked,
+ * and the member is still as its user left it.
+ */
 function diagnosticsStep({ lease, pool, diagnostics = { state: 'none' } }: LeaseObserved, now: number): LeaseStep {
   const deadline = diagnosticsDue(lease, pool, now)
   if (deadline === undefined) return {}
@@ -78,8 +84,8 @@ function keepForReceipt({ lease }: LeaseObserved): LeaseStep {
 }
 
 /**
- * The lease stays until its instance starts recycling. If the instance's status was edited, the lease is the only record
- * that it was used.
+ * Reports whether the ended lease must be kept because its instance has not started recycling. If the instance's status
+ * was edited, the lease is the only record that the instance was used.
  */
 const isHeld = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
   (instanceCarries(lease, instance) && instance.status?.phase === InstancePhase.Leased) ||
@@ -97,8 +103,9 @@ export function retainedUntil({ lease }: LeaseObserved): number {
 }
 
 /**
- * A lease released by its requester is deleted promptly and its token is garbage-collected; the proxy refuses the token
- * meanwhile. Verified cleanups and diagnostics need an explicit deletion.
+ * Reports whether deleting the token Secret can be left to garbage collection. That is so if the lease itself is about
+ * to be deleted, and the proxy refuses the token in the meantime. A lease that is kept longer, as for a verified
+ * cleanup or diagnostics, needs its token deleted explicitly.
  */
 function tokenIsGarbageCollected(observed: LeaseObserved, now: number): boolean {
   const { lease, pool } = observed

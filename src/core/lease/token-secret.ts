@@ -1,4 +1,7 @@
-/** The Secret that holds a lease's connect token. The controller and the HTTP API both create it, whichever comes first. */
+/**
+ * Renders the Secret that stores a lease's connect token. Either the lease controller or the HTTP API creates it,
+ * whichever comes first.
+ */
 import type { Secret } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
@@ -9,7 +12,10 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 
 export const TOKEN_BYTES = 32
 
-/** The Secret of an earlier lease of the same name grants nothing on this one. */
+/**
+ * Reports whether the Secret is owned by this lease. The UID is compared, so that the token of an earlier lease with
+ * the same name gives no access.
+ */
 export const isTokenOf = (secret: Secret, { metadata }: ClusterLease): boolean =>
   secret.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) ?? false
 

@@ -1,16 +1,16 @@
-/** Why the cluster of a lease cannot be used, as its conditions record it. HTTP answers and the proxy pass this on. */
+/** Reads from a lease's conditions why its cluster cannot be used. The HTTP API and the proxy pass the reason on to the caller. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { type Condition, ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { phaseOf } from './lease-state.ts'
 
-/** Why a bound lease's cluster is down; undefined while it is up. */
+/** Returns the condition that says why a Bound lease's cluster is down, or undefined while it is up. */
 export function whyNotReady(lease: ClusterLease): Condition | undefined {
   return phaseOf(lease) === LeasePhase.Bound ? falseCondition(lease, ConditionType.Ready) : undefined
 }
 
-/** Undefined until the lease has ended, and for one that was ended by editing its phase. */
+/** Returns the condition that says why the lease ended. It is undefined if the lease has not ended, or was ended by editing its phase. */
 export function whyEnded(lease: ClusterLease): Condition | undefined {
   const phase = phaseOf(lease)
   return phase === LeasePhase.Pending || phase === LeasePhase.Bound

@@ -1,16 +1,25 @@
-/** The name under which the host's ingress controller serves a vkobe member. */
+/** Builds the host name and URL under which the host cluster's ingress controller serves a vkobe member. */
 import type { GuestIngress } from '../../api/v1alpha1/backend-vkobe.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { hashedName } from '../sync/names.ts'
 
-/** Leaves 28 characters of a DNS label for the guest's own prefixes. */
+/**
+ * How many characters of the member's name appear in its host name. This leaves 28 characters of the DNS label for
+ * prefixes that the member's own Ingresses add.
+ */
 const READABLE_LENGTH = 20
 
-/** One label, so that one wildcard certificate serves all members. It ends with a hash of the UID, so it is never used twice. */
+/**
+ * Returns the member's host name. It adds a single DNS label to the domain, so that one wildcard certificate covers all
+ * members. The label ends with a hash of the member's UID, so it is never reused.
+ */
 export const memberHost = ({ name, uid = '' }: { name: string; uid?: string }, { domain }: GuestIngress): string =>
   `${hashedName(name.slice(0, READABLE_LENGTH), uid)}.${domain}`
 
-/** Follows the spec that the member was created with, not the pool's present one. */
+/**
+ * Returns the ingress URL of a vkobe member, or undefined if it has none. The URL follows the settings that the member
+ * was created with, not the pool's current spec.
+ */
 export function memberUrl({ metadata, status }: ClusterInstance): string | undefined {
   const backend = status?.createdWith?.backend
   const ingress = backend?.type === 'vkobe' ? backend.vkobe?.ingress : undefined

@@ -1,6 +1,7 @@
 /**
- * The extra steps of a lease with a verified cleanup. Its binding pauses after the intent: the token is created and the
- * member inspected, so that the reservation can store the complete manifest.
+ * Plans the extra steps of a lease with a verified cleanup. After the lease has chosen a member, its token is created
+ * and the member is inspected. Only then is the member reserved, so that the reservation can store the complete list of
+ * resources that must later be proven gone.
  */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -36,7 +37,7 @@ export const beginVerifiedBinding = (lease: ClusterLease, binding: LeaseBinding)
   status: { ...leaseStatusOf(lease), binding },
 })
 
-/** Returns undefined once the inspection is complete and the member may be reserved. */
+/** Keeps the lease waiting until the inspection of its member is complete. It returns undefined once the member may be reserved. */
 export function awaitInventory(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, inspection = [] } = observed
   const retained = inspection.find(({ state }) => state === 'retained')
@@ -51,7 +52,10 @@ export function awaitInventory(observed: LeaseObserved, now: number): LeaseStep 
   return hasToken ? undefined : { actions: [{ kind: 'CreateConnectToken' }] }
 }
 
-/** Keeps an ended lease until its instance is gone and its receipt is final; undefined after that. */
+/**
+ * Keeps an ended lease until its instance is gone and its teardown receipt is final. It returns undefined after that,
+ * or if no receipt is due.
+ */
 export function awaitReceipt({ lease, bound }: LeaseObserved, now: number): LeaseStep | undefined {
   const { binding, endedAt, teardownReceipt } = lease.status ?? {}
   if (binding === undefined || !isOwedReceipt(lease)) return undefined

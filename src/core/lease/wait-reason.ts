@@ -1,4 +1,4 @@
-/** Why a lease waits: one of NotAllowed, Warming, AllLeased, QuotaReached, Quarantined, HostFull, UpgradeFloor, Backoff, Paused. First match. */
+/** Explains why a queued lease waits. The first entry of `RULES` that returns a cause applies, and the default is Warming. */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -36,7 +36,7 @@ const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   atCeiling,
 ]
 
-/** `members` returns the pool's members. It is called only if the pool exists. */
+/** Returns the reason why a queued lease waits. `members` returns the pool's members, and is called only if the pool exists. */
 export function waitReason(observed: LeaseObserved, members: () => readonly Member[], now: number): LeaseCause {
   const { pool, lease } = observed
   if (pool === undefined)
@@ -52,7 +52,7 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
   return { reason: Reason.Warming, message: withPoolNotice('a member is about to be created', pool) }
 }
 
-/** Cached, because every lease in a queue needs the same grouping of members. */
+/** Groups members by bucket. The result is cached, because every lease in a queue needs the same grouping. */
 const byBucket = memoize((members: readonly Member[]) => Map.groupBy(members, (member) => member.bucket))
 
 function inBucket({ members }: WaitContext, bucket: Bucket): readonly Member[] {
@@ -77,7 +77,10 @@ function awaitingResume({ pool, observed }: WaitContext): LeaseCause | undefined
   return why === undefined ? undefined : { reason: Reason.Paused, message: `no fresh member is made: ${why}` }
 }
 
-/** What keeps the new template from working does not delay a lease that accepts the last one that worked. */
+/**
+ * Explains the wait while the pool creates members from an earlier template. The new template's problems are not given
+ * as the reason, because they do not delay a lease that accepts the earlier one.
+ */
 function fallingBack(context: WaitContext): LeaseCause | undefined {
   const { pool, observed } = context
   const fallback = pool.status?.fallback
@@ -106,7 +109,8 @@ function provisioning(context: WaitContext): LeaseCause | undefined {
     }
   }
   const why = blocked?.message ?? ''
-  // Members are also held for missing rights or settings, which no free room would bring.
+  // A member can also be blocked by missing permissions or settings. That is not reported as HostFull, because more
+  // capacity would not help.
   return (blocked?.notice?.reason ?? Reason.Unschedulable) === Reason.Unschedulable
     ? { reason: Reason.HostFull, message: `the host cannot take another member: ${why}` }
     : { reason: Reason.Paused, message: `the pool cannot create members: ${why}` }
@@ -120,7 +124,7 @@ function sizeHint(context: WaitContext): string {
     : `${fields.warm} keeps ${options.warm} Ready in advance`
 }
 
-/** Something is free, but the lease refuses members of an earlier template. */
+/** Explains the wait if outdated members are free, but the lease accepts only members of the current template. */
 function onlyStale(context: WaitContext): LeaseCause | undefined {
   const { options, observed, pool } = context
   const stale = inBucket(context, 'ready').some((member) => member.drifted && !whyWithdrawn(pool.status, member))
@@ -176,7 +180,7 @@ function atCeiling(context: WaitContext): LeaseCause | undefined {
       message: withPoolNotice(`${limit}, with ${plural(quarantined, 'quarantined member')}`, pool),
     }
   if (inBucket(context, 'recycling').length + inBucket(context, 'unhealthy').length === 0) return undefined
-  // Without counts: each change of the message is a write to every lease in the queue.
+  // The message contains no member counts, because each change of the message causes a write to every lease in the queue.
   return {
     reason: Reason.Warming,
     message: withPoolNotice(

@@ -1,4 +1,4 @@
-/** What each type of receiver is sent. */
+/** Builds the request bodies for each type of notification receiver: webhook, Slack and PagerDuty. */
 import { withoutCodes } from '../../api/causes.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { NOTIFICATION_EVENTS, type NotificationEvent, type Receiver } from '../../api/v1alpha1/notifications.ts'
@@ -19,7 +19,7 @@ const ABOUT_OPERATIONS = NOTIFICATION_EVENTS.filter(
   (event) => ![...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event),
 )
 const DEFAULT_EVENTS: Readonly<Record<Receiver['type'], readonly NotificationEvent[]>> = {
-  // A program that was written for these events expects an operation in each request.
+  // By default a webhook gets only events about operations, because its handler may expect an `operation` in every request.
   webhook: ABOUT_OPERATIONS,
   slack: [...ABOUT_OPERATIONS, ...ABOUT_DUE_WORK],
   pagerDuty: [...NEEDS_A_PERSON, 'Blocked'],
@@ -51,8 +51,9 @@ export function subscribes({ type, events = [...DEFAULT_EVENTS[type]] }: Receive
 }
 
 /**
- * An alert stays open until the nodes on which an operation failed are repaired. For a success, the notification's own reason is used,
- * because the cluster's status is written after it.
+ * Reports whether a notification must be withheld because it would resolve a PagerDuty alert while failed nodes are
+ * still unrepaired. A success is judged by the notification's own reason, because the cluster's status is written only
+ * afterwards.
  */
 export function resolvesTooEarly(
   { type }: Receiver,
@@ -63,7 +64,7 @@ export function resolvesTooEarly(
   return event === 'Resumed' ? hasFailedNodes : reason === NodeReason.EarlierFailureRemains
 }
 
-/** One body for each request. They hold no credentials: the sender adds PagerDuty's routing key. */
+/** Returns the request bodies to send for a notification. They contain no credentials; the sender adds PagerDuty's routing key. */
 export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notification: Notification): object[] {
   const { type } = receiver
   switch (type) {
@@ -78,7 +79,10 @@ export function payloadsFor(receiver: Receiver, cluster: ClusterRef, notificatio
   }
 }
 
-/** The message is cut to fit `maxLength`, so that the remedy after it is never lost. */
+/**
+ * Returns the one-line summary of a notification. The message is truncated before the remedy is appended, so that the
+ * remedy always fits within `maxLength`.
+ */
 function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = Number.POSITIVE_INFINITY): string {
   const { event, operation, message, remedy } = notification
   const subject = operation === undefined ? 'Cluster' : `${operation.type} ${operation.name} on cluster`
@@ -88,7 +92,10 @@ function summaryOf(cluster: ClusterRef, notification: Notification, maxLength = 
   return `${headline}: ${withoutCodes(message)}`.slice(0, maxLength - next.length) + next
 }
 
-/** Otherwise a freeze reason could mention a whole channel or hide a link. */
+/**
+ * Escapes Slack's control characters. Otherwise user-supplied text, such as a freeze reason, could mention a whole
+ * channel or disguise a link.
+ */
 const escapeSlack = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 
@@ -96,8 +103,9 @@ const isInformational = (event: NotificationEvent): boolean =>
   ![...NEEDS_A_PERSON, ...RESOLVES, ...ABOUT_THE_CLUSTER, ...ABOUT_DUE_WORK].includes(event)
 
 /**
- * One alert for the operations of a cluster, so that a later one resolves the alert of a failed one, one for its state and one for
- * blocked work. Informational events share a fourth, because a trigger for an alert that is already open notifies nobody.
+ * Returns the PagerDuty events for a notification. Each cluster has up to four alerts. All its operations share one, so
+ * that a later operation resolves the alert of a failed one. The second is for the cluster's state, and the third for
+ * blocked work. Informational events use a fourth, because triggering an alert that is already open notifies nobody.
  */
 function pagerDutyEvents({ events = [] }: Receiver, cluster: ClusterRef, notification: Notification): object[] {
   const { event, time, operation, reason, message, remedy } = notification

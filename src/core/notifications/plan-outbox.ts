@@ -1,4 +1,7 @@
-/** A cluster's outbox: notifications are stored before they are sent, and each receiver gets its own in order. */
+/**
+ * Plans a managed cluster's outbox of notifications. Notifications are stored before they are sent, and each receiver
+ * gets its notifications in order.
+ */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -22,7 +25,7 @@ export interface Delivery {
   readonly receiver: string
   readonly notification: Notification
   readonly failures: number
-  /** Both in epoch milliseconds. */
+  /** The time at which the notification was queued, in epoch milliseconds. `dueAt` is the time of the next attempt, in the same unit. */
   readonly queuedAt: number
   readonly dueAt: number
   readonly lastError?: string
@@ -35,12 +38,15 @@ export interface Outbox {
   readonly pending: readonly Delivery[]
 }
 
-/** `rejected`: the receiver will never take this message. `failed`: a later attempt may work. */
+/**
+ * The result of sending a notification. `failed` means that a later attempt may work, and `rejected` that the receiver
+ * will never accept this message.
+ */
 export type SendResult =
   | { readonly state: 'sent' }
   | { readonly state: 'failed' | 'rejected'; readonly error: string; readonly retryAfterMs?: number }
 
-/** Without a result, it is still in flight. */
+/** An attempt to send a notification. `result` is absent while the request is in flight. */
 export interface Attempt {
   readonly id: string
   readonly result?: SendResult
@@ -51,7 +57,7 @@ export interface OutboxObserved {
   readonly receivers: readonly Receiver[]
   readonly operations: readonly NodeOperation[]
   readonly outbox: Outbox | undefined
-  /** By receiver; attempts that the outbox does not reflect yet. */
+  /** The send attempts whose outcome is not yet stored in the outbox, keyed by receiver name. */
   readonly attempts: ReadonlyMap<string, Attempt>
 }
 
@@ -60,7 +66,7 @@ export interface Send {
   readonly notification: Notification
 }
 
-/** Keeps the outbox within the size of a ConfigMap. */
+/** The most undelivered notifications that are kept for one receiver. The limit keeps the outbox within the size of a ConfigMap. */
 const MAX_PENDING_PER_RECEIVER = 25
 const RETRY_HOURS = 24
 const HOUR_MS = 3_600_000

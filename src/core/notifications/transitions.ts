@@ -1,4 +1,4 @@
-/** Which notifications follow from the difference between the operations last seen and those present now. */
+/** Derives notifications by comparing a cluster and its operations with the state in which they were last seen. */
 import { remedyText } from '../../api/remedy.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -20,17 +20,20 @@ export interface OperationRef {
 }
 
 export interface Notification {
-  /** Stays the same across retries. */
+  /** The notification's ID, which stays the same across retries. */
   readonly id: string
   readonly event: NotificationEvent
   readonly time: string
-  /** Absent for events about the cluster. */
+  /** The operation that the event is about. It is absent for events about the cluster itself. */
   readonly operation?: OperationRef
   readonly reason: string
   readonly message: string
   /** What to do about a failure or a freeze, with commands in backticks. */
   readonly remedy?: string
-  /** The longest gaps of an operation that has ended, if it had any or could not watch. */
+  /**
+   * The longest periods in which a workload had no Ready pod during an operation that has ended. It is set only if
+   * there were such periods, or if Kobe could not watch for them.
+   */
   readonly gaps?: GapRecord
 }
 
@@ -47,7 +50,10 @@ export interface Transitions {
 
 const MAX_MESSAGE_LENGTH = 1_000
 
-/** Without `seen`, notifications have just been configured: operations that ended earlier are not reported. */
+/**
+ * Returns the notifications for what has changed in the operations since `seen`. If `seen` is undefined, notifications
+ * have just been configured, and operations that have already ended are not reported.
+ */
 export function findTransitions(
   seen: readonly SeenOperation[] | undefined,
   operations: readonly NodeOperation[],
@@ -69,7 +75,7 @@ export function findTransitions(
   }
 }
 
-/** The end of an operation is reported before the start of its successor. */
+/** Sorts operations by their end, with unfinished ones last, so that the end of one operation is reported before the start of the next. */
 function byEnd(a: NodeOperation, b: NodeOperation): number {
   const key = ({ status, metadata }: NodeOperation): string => `${status?.finishedAt ?? 'open'} ${metadata.uid}`
   return key(a) < key(b) ? -1 : 1
@@ -100,7 +106,10 @@ function transitionsOf(operation: NodeOperation, before: SeenOperation | undefin
   return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
 }
 
-/** Undelivered notifications share one object, which limits their size. */
+/**
+ * The most availability gaps that one notification lists. All undelivered notifications are stored in one ConfigMap, so
+ * each must be small.
+ */
 const MAX_GAPS = 5
 
 function reportOf(
@@ -114,7 +123,8 @@ function reportOf(
         .slice(0, MAX_MESSAGE_LENGTH / 2)
     : ''
   if (gaps === undefined || summary === '') return { message: text.slice(0, MAX_MESSAGE_LENGTH) }
-  // The gaps follow the failure in the text, so a long one would hide them.
+  // The summary of availability gaps comes last in the message. A long message is therefore shortened before the
+  // summary, so that truncation does not remove it.
   const message =
     text.length <= MAX_MESSAGE_LENGTH ? text : `${text.slice(0, MAX_MESSAGE_LENGTH - summary.length - 4)}... ${summary}`
   return {
@@ -155,13 +165,19 @@ const deletionOf = ({ name, uid, type, eventCount }: SeenOperation, now: number)
   message: 'the operation was deleted',
 })
 
-/** Whether the last event of a pair, such as `Alert` and `Recovered`, was the first of the two, and how many there were. */
+/**
+ * What has been reported of a pair of events, such as `Alert` and `Recovered`. `isAlert` is true if the last event was
+ * the first of the pair, and `eventCount` is the number of events so far.
+ */
 export interface SeenState {
   readonly isAlert: boolean
   readonly eventCount: number
 }
 
-/** A cluster that an operation takes out of Alert has not recovered until it is Running. */
+/**
+ * Returns a notification if the cluster has entered state Alert or has recovered from it. A cluster that leaves Alert
+ * because an operation starts counts as recovered only once it is Running.
+ */
 export function findStateChange(
   seen: SeenState | undefined,
   { metadata, status }: ManagedCluster,
@@ -184,7 +200,10 @@ export function findStateChange(
   return { seen: { isAlert: !isAlert, eventCount: eventCount + 1 }, notifications: [notification] }
 }
 
-/** Blocked work is reported once, even if its reason changes. */
+/**
+ * Returns a notification if the cluster's automatic work has become blocked or unblocked. Blocked work is reported
+ * once, even if the reason changes.
+ */
 export function findBlockedChange(
   seen: SeenState | undefined,
   cluster: ManagedCluster,

@@ -1,4 +1,4 @@
-/** Reports addons whose workloads do not start in the members of the current template, and addon fields without effect. */
+/** Reports addons whose workloads do not start in members of the current template, and addon fields that have no effect. */
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
 import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -14,11 +14,14 @@ interface FailingWorkload {
   readonly workload: UnstartedWorkload
 }
 
-/** The members of the current template that are not leased and have been checked. */
+/** Returns the Ready and Creating members of the current template whose workloads have been checked. */
 const checked = ({ by }: PoolFacts): Member[] =>
   [...by.ready, ...by.creating].filter(({ drifted, fallback, workloads }) => !drifted && !fallback && workloads)
 
-/** Excused workloads hold no upgrade, but leases still lack them, so they are reported after the others. */
+/**
+ * Returns a failing addon workload in a member of the current template. Workloads that the upgrade does not wait for
+ * (`excused`) are returned only if no other fails; they are still reported because leased clusters lack them.
+ */
 export function failingWorkload(facts: PoolFacts): FailingWorkload | undefined {
   const { observed, proof, now } = facts
   const failing = checked(facts).flatMap((member) =>

@@ -1,4 +1,4 @@
-/** Which workloads of a member's addons an upgrade waits for. The pool, instance and lease planners share these rules. */
+/** Decides which workloads of a member's addons an upgrade waits for. The pool, instance and lease planners all use these functions. */
 import type { UnstartedWorkload, Workloads } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 
@@ -6,11 +6,17 @@ export const holdsForAddons = ({ addons }: PoolSpec): boolean => addons.some(({ 
 
 export const hasFallback = ({ upgradePolicy }: PoolSpec): boolean => upgradePolicy?.fallback === 'LastWorking'
 
-/** Whether the pool, as it last reported, waits for the addons of its current template to start for the first time. */
+/**
+ * Reports whether, according to its status, the pool is still waiting for the addons of its current template to start
+ * for the first time.
+ */
 export const awaitsAddons = ({ spec, status }: ClusterPool): boolean =>
   holdsForAddons(spec) && (status?.workingSpecHash === undefined || status.workingSpecHash !== status.currentSpecHash)
 
-/** The workloads that have not started, without those of addons that opted out and those that are `excused`. */
+/**
+ * Returns the unstarted addon workloads that an upgrade waits for. It leaves out addons with `holdUpgrade: false` and
+ * the workloads in `excused`.
+ */
 export function awaitedWorkloads(
   { addons }: PoolSpec,
   workloads: Workloads | undefined,
@@ -20,7 +26,10 @@ export function awaitedWorkloads(
   return (workloads?.notStarted ?? []).filter(({ addon, workload }) => holds(addon) && !excused.includes(workload))
 }
 
-/** False for workloads that were never read. */
+/**
+ * Reports whether all workloads that an upgrade waits for have started. It returns false if the workloads have not been
+ * checked or could not be read.
+ */
 export const haveStarted = (spec: PoolSpec, workloads: Workloads | undefined, excused?: readonly string[]): boolean =>
   workloads !== undefined && workloads.error === undefined && awaitedWorkloads(spec, workloads, excused).length === 0
 

@@ -1,12 +1,12 @@
 /**
- * How many outdated members of a pool may be recycled now.
- * Budgets are counted against what is observed in each pass, never against what an earlier pass meant to do.
+ * Computes how many outdated members of a pool may be recycled now. The budget is computed from the members that each
+ * reconcile observes, never from what an earlier reconcile planned.
  */
 
 export interface Budget {
-  /** Members that serve now. */
+  /** The number of members that can serve leases now. */
   readonly available: number
-  /** Serving members that must be left afterwards. */
+  /** The number of available members that must remain after recycling. */
   readonly floor: number
   /** The maximum number of members being recycled at once. */
   readonly limit: number

@@ -1,6 +1,7 @@
 /**
- * The conditions of a pool, following kstatus. `Reconciling` and `Stalled` are present only while true, and never together. `Ready` reports
- * whether the pool matches its spec. A pool that waits is Reconciling; it is Stalled only if someone has to intervene.
+ * Computes a pool's conditions, following the kstatus conventions. `Reconciling` and `Stalled` are present only while
+ * they are true, and never together. `Ready` reports whether the pool matches its spec. A pool that waits is
+ * Reconciling; it is Stalled only if someone has to intervene.
  */
 
 import type { PoolStatus, UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -38,7 +39,9 @@ export function poolConditions(context: ConditionContext): NonNullable<PoolStatu
     [ConditionType.Notice, asFinding(context.notice)],
   ]
   const { pool } = context.facts.observed
-  // A notice, and the wait for a BootstrapConfig, are timed from their conditions, so they do not inherit the time of another cause.
+  // Drop the Notice condition if its reason changes, and the Reconciling condition if its reason changes to
+  // BootstrapUnreadable. This resets their `lastTransitionTime`, from which the notice's age and the grace period for a
+  // missing BootstrapConfig are measured.
   const before = pool.status?.conditions?.filter(({ type, reason }) => {
     if (type === ConditionType.Notice) return reason === context.notice?.reason
     return (

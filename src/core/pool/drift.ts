@@ -1,4 +1,4 @@
-/** Whether a pool member was created from a template other than the current one. */
+/** Determines whether a pool member was created from a template other than the current one, by comparing spec hashes. */
 
 import type { KnownHash } from './observed.ts'
 import { LOCAL_CHART_HASH_VERSION } from './spec-hash.ts'
@@ -10,8 +10,12 @@ export interface Stamp {
 }
 
 /**
- * `current`: same template. `drifted`: another template. `incomparable`: stamped by another algorithm with the same template, or by an
- * algorithm of a later release; the member is stamped again and never replaced for that. `unstamped`: the template is unknown.
+ * The result of comparing a member's spec hash with the pool's:
+ * - `current`: the member has the current template.
+ * - `drifted`: the member has another template.
+ * - `incomparable`: the hash comes from another version of the algorithm, and either stands for the same template or
+ *   was written by a later release. The member gets a new hash and is not replaced.
+ * - `unstamped`: the member has no hash, so its template is unknown.
  */
 export type Drift = 'current' | 'drifted' | 'incomparable' | 'unstamped'
 

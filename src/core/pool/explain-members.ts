@@ -1,4 +1,4 @@
-/** Explains why members of a pool are outdated. It uses only the objects, so every replica and tool agrees. */
+/** Explains why members of a pool are outdated. It uses only the API objects, so every replica and tool gives the same answer. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -11,11 +11,20 @@ export interface MemberExplanation {
   readonly name: string
   readonly phase: string
   readonly specHash?: string
-  /** `unknown`: not stamped, or stamped by another algorithm. */
+  /**
+   * Whether the member has the current template. It is `unknown` if the member's spec hash is missing or cannot be
+   * compared with the pool's.
+   */
   readonly state: 'current' | 'drifted' | 'unknown'
-  /** The sources that differ from the current template. Empty if nothing differs or the difference is unknown. */
+  /**
+   * The inputs of the spec hash that differ from the current template. The list is empty if nothing differs or the
+   * difference is unknown.
+   */
   readonly sources: readonly SpecSource[]
-  /** Changes of cluster, backend and resources since it was made; values that may hold secrets are left out. */
+  /**
+   * The changes to the pool's `cluster`, `backend` and `resources` since the member was created. Values that may
+   * contain secrets are left out.
+   */
   readonly changes: readonly InputChange[]
 }
 
@@ -46,7 +55,7 @@ const causes = (pool: ClusterPool, instance: ClusterInstance): Pick<MemberExplan
   changes: templateChanges(pool, instance).map(withoutSecrets),
 })
 
-/** The hash that the pool last reported. */
+/** Returns the spec hash from the pool's status. */
 export function currentHash({ status }: ClusterPool): SpecHashState {
   if (status?.currentSpecHash === undefined) {
     return { state: 'unreadable', reason: 'NotObserved', message: 'the operator has not looked at the pool yet' }

@@ -1,4 +1,7 @@
-/** The state that the rules of `planPool` share: members by bucket, resolved settings, and the decisions of earlier rules in the pass. */
+/**
+ * Defines the state that the rules of `planPool` share: the members grouped by bucket, the resolved settings, and the
+ * decisions of earlier rules in the same reconcile.
+ */
 
 import type { TrialStatus } from '../../api/v1alpha1/pool-revisions.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -19,46 +22,56 @@ export interface PoolFacts {
   readonly observed: PoolObserved
   readonly now: number
   readonly options: PoolOptions
-  /** Without the golden members, which are in `snapshots`. */
+  /** The pool's members, except those that are built for a snapshot, which are in `snapshots.goldens`. */
   readonly members: readonly Member[]
   readonly snapshots: SnapshotFacts
-  /** Without the members in `withdrawn`. */
+  /** The members grouped by bucket, except those in `withdrawn`. */
   readonly by: Readonly<Record<Bucket, readonly Member[]>>
-  /** Ready members that an undo or a pause keeps from leases. They take places, but count for neither the target nor the floor. */
+  /**
+   * The Ready members that are kept from leases because their revision was undone or is waiting during a pause. They
+   * count towards the pool's member limit, but not towards its warm target or its minimum of Ready members during an
+   * upgrade.
+   */
   readonly withdrawn: readonly Member[]
-  /** UIDs of members that a lease has already chosen: neither recycled for drift nor counted as free. */
+  /**
+   * The UIDs of the Ready members that a Pending lease has already chosen. They are not counted as free, and are not
+   * recycled for being outdated.
+   */
   readonly claimed: ReadonlySet<string>
   /**
-   * UIDs of the members that any lease names, in any phase. One that still shows as Ready may have been reserved by a write that is not in
-   * the cache yet, so it does not count as available.
+   * The UIDs of the members that any lease's binding names, whatever the lease's phase. Such a member does not count as
+   * available even if it shows as Ready, because the write that reserved it may not be in the cache yet.
    */
   readonly named: ReadonlySet<string>
-  /** Leases that wait and have neither chosen nor reserved a member yet. */
+  /** The number of waiting leases that have neither chosen nor reserved a member. */
   readonly queueDepth: number
-  /** Those of the current template. */
+  /** The creation failures of members of the current template. */
   readonly failures: FailureAccount
   readonly proof: TemplateProof
   readonly history: History
-  /** Set until the current template has worked. */
+  /** The progress of trying out the current template. It is undefined once the template has worked. */
   readonly trial: Trial | undefined
   readonly substitute: Substitute | undefined
-  /** Set while the pool is refilled from `substitute`. */
+  /** The earlier template from which new members are created, with its failures. It is set while the pool is refilled from `substitute`. */
   readonly fallback: Fallback | undefined
   /** The features that the pool requests and its backend does not support. */
   readonly unsupported: readonly Unsupported[]
 }
 
 export interface Trial extends TrialStatus {
-  /** The template follows another one. A pool's first template is no upgrade, and never stalls the pool. */
+  /**
+   * True if the template replaces an earlier one. A pool's first template is not an upgrade, and its failure never
+   * marks the pool Stalled.
+   */
   readonly isUpgrade: boolean
   readonly isUntried: boolean
-  /** A member has failed or has not started its addons, so Kobe keeps trying even if no lease needs a member. */
+  /** True if a member has failed or has not started its addons. Kobe then keeps trying the template even if no lease needs a member. */
   readonly isRetried: boolean
-  /** When unstarted addons fail the template, in epoch milliseconds. */
+  /** The time at which the template counts as failed if its addons have still not started, in epoch milliseconds. */
   readonly deadline?: number
 }
 
-/** Whether the current template waits for a resume, while an earlier revision serves. */
+/** Reports whether the pool is paused and serves an earlier revision, so that its current template waits for `kobe pool resume`. */
 export const awaitsResume = ({ history, fallback }: PoolFacts): boolean =>
   history.pause !== undefined && fallback !== undefined
 
@@ -66,9 +79,9 @@ export const awaitsResume = ({ history, fallback }: PoolFacts): boolean =>
 export interface PartialPlan {
   readonly actions: readonly PoolAction[]
   readonly notes: readonly Note[]
-  /** Members that this pass recycles, with the reason. */
+  /** The UIDs of the members that this reconcile recycles, each with the reason. */
   readonly recycled: ReadonlyMap<string, PoolRecycleReason>
-  /** Times at which something may change without an event. */
+  /** The times at which to reconcile again, because something may change then without a watch event. */
   readonly wakeAt: readonly (number | undefined)[]
 }
 
@@ -82,9 +95,9 @@ export interface RuleOutcome {
 
 export interface PoolRule {
   readonly name: string
-  /** Whether the rule runs while creation is in backoff (rule 2). */
+  /** Whether the rule runs while member creation is in backoff after a failure. */
   readonly inBackoff: boolean
-  /** Whether the rule runs while the operator's own writes are not in the cache yet (rule 0). */
+  /** Whether the rule runs while the operator's own earlier writes have not reached its cache. */
   readonly unseenWrites: boolean
   readonly apply: (facts: PoolFacts, planned: PartialPlan) => RuleOutcome
 }
@@ -101,18 +114,18 @@ export function addOutcome(planned: PartialPlan, outcome: RuleOutcome): PartialP
   }
 }
 
-/** The managed members of a bucket that no earlier rule of this pass recycles. */
+/** Returns the given members without those that this operator cannot manage or that an earlier rule has decided to recycle. */
 export const remaining = (members: readonly Member[], planned: PartialPlan): Member[] =>
   members.filter((member) => member.unmanaged === undefined && !planned.recycled.has(member.uid))
 
-/** The highest number that a member has had, or gets in this pass. */
+/** Returns the highest index that any member of the pool has ever had, including members that this reconcile creates. */
 export function highestIndex({ observed, members, snapshots }: PoolFacts, { actions }: PartialPlan): number {
   const created = actions.map((action) => (action.kind === 'CreateInstance' ? action.index : 0))
   const existing = [...members, ...snapshots.goldens].map((member) => member.index)
   return Math.max(observed.pool.status?.highestIndex ?? 0, ...existing, ...created)
 }
 
-/** A note about one member. */
+/** Builds a note whose subject is one member's ClusterInstance. */
 export const memberNote = (
   member: Member,
   { reason, message, level = 'Info' }: { reason: Reason; message: string; level?: Note['level'] },

@@ -1,8 +1,9 @@
 /**
- * Counts creation failures. A failure is a member of the current template that became Failed or stayed Creating for longer than
- * `creatingTimeout`; a member that is merely still booting does not count. Each failure is recorded by UID in the pool's status before the
- * member is recycled, so it counts once even if the operator restarts. The count is reset when a member becomes usable after the last
- * failure, or when the template or its gates change. A failed restore is counted against its snapshot instead, so a fresh member follows without a pause.
+ * Counts creation failures. A failure is a member of the current template that became Failed or stayed Creating for
+ * longer than `creatingTimeout`. Each failure is recorded by UID in the pool's status before the member is recycled, so
+ * it counts once even if the operator restarts. The count is reset when a member becomes Ready after the last failure,
+ * or when the template or its readiness gates change. A failed restore is counted against its snapshot instead, so that
+ * a member can be built from scratch without a backoff.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -15,15 +16,15 @@ import type { SpecHashState } from './observed.ts'
 import type { PoolOptions } from './resolve-options.ts'
 import { hasNewGates } from './revisions/history.ts'
 
-/** The schema keeps that many records. */
+/** The most failure records that the CRD's schema allows in the status. */
 const MAX_RECORDS = 64
 
 export interface FailureAccount {
   readonly consecutive: number
   readonly records: readonly CreationFailure[]
-  /** Failures first seen in this pass. */
+  /** The failures that this reconcile is the first to see. */
   readonly fresh: readonly CreationFailure[]
-  /** Epoch milliseconds before which nothing is created; absent without failures. */
+  /** The end of the backoff, in epoch milliseconds. No member is created before then. It is absent if there are no failures. */
   readonly nextAttemptAt?: number
   readonly lastReason?: string
 }
@@ -59,14 +60,18 @@ export function accountFailures(input: FailureInput): FailureAccount {
   const records = keepRecords([...before, ...fresh], members, consecutive)
   if (consecutive === 0) return { consecutive, records, fresh }
   const recorded = status?.nextAttemptAt === undefined ? undefined : parseTimestamp(status.nextAttemptAt)
-  // Stored times have whole seconds. Rounding up keeps the pause from ending early, and gives every pass the same time.
+  // The time is rounded up to a whole second, as it will be stored. This keeps the backoff from ending early, and gives
+  // every reconcile the same time.
   const pausedUntil = Math.ceil((now + backoffMs(consecutive, options.backoff)) / 1000) * 1000
   const nextAttemptAt = fresh.length > 0 ? pausedUntil : (recorded ?? now)
   const lastReason = reasonText(fresh.at(-1)) ?? status?.lastFailureReason
   return omitUndefined({ consecutive, records, fresh, nextAttemptAt, lastReason })
 }
 
-/** Whether the member has been Creating for longer than allowed. One that the host has no room for is held, not stuck. */
+/**
+ * Reports whether the member has been Creating for longer than `creatingTimeout`. A member that the host cannot
+ * schedule does not count as stuck.
+ */
 export const isStuckCreating = (member: Member, options: PoolOptions, now: number): boolean =>
   member.bucket === 'creating' && !member.unschedulable && now - member.since > options.creatingTimeoutMs
 
@@ -76,7 +81,7 @@ export function failureOf(
 ): CreationFailure[] {
   const stuck = isStuckCreating(member, options, now)
   const failed = member.bucket === 'unhealthy' && member.failed
-  // A member of a superseded template says nothing about the present one.
+  // An outdated member's failure does not count, because it says nothing about the current template.
   if ((!stuck && !failed) || member.drifted) return []
   const hash = member.specHash ?? (specHash.state === 'known' ? specHash.hash : undefined)
   const message = failed
@@ -96,7 +101,10 @@ export function failureOf(
 
 export const lastKnownCause = ({ message }: Member): string => (message === undefined ? '' : `: ${message}`)
 
-/** A bootstrap that still runs is the likely culprit, so it is named. */
+/**
+ * Returns the reason for a member that timed out while Creating. If a bootstrap is still running, it is the likely
+ * cause, so the reason is BootstrapTimeout.
+ */
 export const timeoutReason = (member: Member): Reason =>
   member.activeBootstrap === undefined ? Reason.CreatingTimeout : Reason.BootstrapTimeout
 
@@ -109,11 +117,15 @@ function isReset({ status, members, specHash }: FailureInput, records: readonly 
   )
     return true
   const lastFailure = Math.max(0, ...records.map((record) => parseTimestamp(record.at) ?? 0))
-  // Strictly later: the order within one second is unknown, and a wrong reset would hide a failure.
+  // The member must have become Ready strictly after the last failure. The order within one second is unknown, and a
+  // wrong reset would hide a failure.
   return lastFailure > 0 && members.some((member) => !member.drifted && (member.readySince ?? 0) > lastFailure)
 }
 
-/** Records outlive a reset while their member exists: forgetting one earlier would count it a second time. */
+/**
+ * Returns the failure records to keep in the status. After the count is reset, a record is kept while its member
+ * exists, because the member would otherwise be counted as a new failure.
+ */
 function keepRecords(
   records: readonly CreationFailure[],
   members: readonly Member[],

@@ -1,4 +1,7 @@
-/** Says what the fallback does while the current template fails, or why it cannot help. */
+/**
+ * Words the part of a pool's notice that says whether the pool is refilled from an earlier template while its current
+ * one fails, or why it cannot be.
+ */
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { plural } from '../../base/plural.ts'
 import type { Note } from '../plan.ts'
@@ -12,11 +15,15 @@ export function withFallbackState(cause: Note, facts: PoolFacts): Note {
 
 export function failingFallback(facts: PoolFacts): Note | undefined {
   const { fails, text = '' } = fallbackState(facts) ?? {}
-  // Under `kobe up`, every edit of a local chart makes the stored template unusable. That matters only if the new one fails.
+  // An unusable stored template gets no notice of its own, because under `kobe up` every edit of a local chart causes
+  // one. It is mentioned only if the new template fails too.
   return fails && facts.fallback ? { reason: Reason.FallbackFailed, message: text, level: 'Warning' } : undefined
 }
 
-/** What a fallback or a pause does about the current template, or undefined if there is nothing to say. */
+/**
+ * Describes how the pool is refilled during a fallback or a pause, or returns undefined if neither applies. `fails` is
+ * true if the earlier template cannot be built.
+ */
 function fallbackState({
   fallback,
   substitute,

@@ -1,7 +1,8 @@
 /**
- * `upgradePolicy.fallback: LastWorking`. While the current template is not proven, the pool is refilled from the last one that was, and
- * one extra member tries the current one. Members of the old template are exempt from rules 2 to 4, and have a failure count and a
- * backoff of their own. A pause refills the pool in the same way, but does not try the current template.
+ * Implements `upgradePolicy.fallback: LastWorking`. Until the current template has worked, the pool is refilled from
+ * the last template that did, and one extra member tries the current one. Members of the old template are not recycled
+ * as outdated, and have their own failure count and backoff. A pause refills the pool in the same way, but does not try
+ * the current template.
  */
 
 import { accountFailures, type FailureAccount } from './failures.ts'
@@ -16,14 +17,21 @@ export interface Fallback {
   readonly failures: FailureAccount
 }
 
-/** Whether a member is made from the earlier revision. If only the gates were edited, they alone tell it from the member that tries them. */
+/**
+ * Reports whether a member is built from the earlier template that the pool is refilled from. If only the readiness
+ * gates were edited, both templates have the same spec hash, so the gates are compared too.
+ */
 export const isRefill = (
   member: MemberStamp,
   { hash, gates }: UsableTemplate,
   currentHash: string | undefined,
 ): boolean => member.specHash === hash && (hash !== currentHash || (member.gates ?? gates) === gates)
 
-/** A member whose first stamp was lost has no template yet. It gets the old one, so that there is never a second trial. */
+/**
+ * Returns the members with `fallback` set on those of the earlier template. A new member whose first status write was
+ * lost has no template yet. It is assigned the earlier one, so that only one member at a time tries the current
+ * template.
+ */
 export function markFallback(
   members: readonly Member[],
   { instances, specHash }: PoolObserved,

@@ -70,7 +70,10 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   return { ...facts, trial: revisionTrialOf(facts) }
 }
 
-/** A pause stops the replacement of members, except for the return to a pinned revision. */
+/**
+ * Resolves the pool's settings. A pause sets `maxRecycling` to 0 so that no outdated member is replaced, unless the
+ * pool is returning to a pinned revision.
+ */
 function optionsOf(
   { pool, capabilities }: PoolObserved,
   { pause, pin }: History,
@@ -82,7 +85,10 @@ function optionsOf(
     : { ...options, maxRecycling: 0 }
 }
 
-/** It counts as unhealthy, but is never recycled. A lost `createdWith` is restored if the member has the current template. */
+/**
+ * Flags a member that this operator cannot manage. It is never recycled, and counts as unhealthy if it was Ready or
+ * Creating. A lost `createdWith` is written again if the member has the current template.
+ */
 function asUnmanaged(member: Member, instance: ClusterInstance, { backends, specHash }: PoolObserved): Member {
   const unmanaged = whyUnmanaged(instance, backends)
   if (unmanaged === undefined) return member
@@ -92,7 +98,7 @@ function asUnmanaged(member: Member, instance: ClusterInstance, { backends, spec
   return { ...member, unmanaged, bucket, failed: false, needsStamp: isCurrent && !(backend && cluster) }
 }
 
-/** A member with a bound lease counts as leased even before its edited status is repaired. */
+/** Counts a member as leased if a Bound lease names it, even if the member's status was edited and has not been repaired yet. */
 function asHeld(member: Member, { status }: ClusterInstance, held: ReadonlySet<string>): Member {
   const isGoing = status?.phase === InstancePhase.Recycling || member.bucket === 'quarantined'
   return member.bucket === 'leased' || isGoing || !held.has(member.uid) ? member : { ...member, bucket: 'leased' }

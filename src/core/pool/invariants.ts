@@ -1,6 +1,6 @@
 /**
- * Invariants that are cheap to check at runtime. A violation is a bug: it is logged and counted in
- * `kobe_invariant_violations_total`. Tests check the others.
+ * Checks the pool invariants that are cheap to check at runtime; tests check the others. A violation is a bug, and is
+ * logged and counted in `kobe_invariant_violations_total`.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -8,7 +8,7 @@ import { isGolden } from './member.ts'
 import type { PoolObserved } from './observed.ts'
 
 interface BrokenInvariant {
-  /** `I1` or `I3` of the design. */
+  /** The invariant's ID in docs/architecture.md: `I1` or `I3`. */
   readonly invariant: string
   readonly message: string
 }
@@ -20,7 +20,7 @@ export function brokenInvariants({ instances }: PoolObserved, status: PoolStatus
   return [...oneMemberEach(instances), ...bucketsAddUp(members, status)]
 }
 
-/** I1: a lease holds at most one member. */
+/** Checks that no lease has more than one member (invariant I1). */
 function oneMemberEach(instances: readonly ClusterInstance[]): BrokenInvariant[] {
   const holders = new Map<string, string>()
   const broken: BrokenInvariant[] = []
@@ -35,7 +35,7 @@ function oneMemberEach(instances: readonly ClusterInstance[]): BrokenInvariant[]
   return broken
 }
 
-/** I3: each member is in exactly one bucket. */
+/** Checks that the member counts in the pool's status add up to the number of members (invariant I3). */
 function bucketsAddUp(instances: readonly ClusterInstance[], status: PoolStatus): BrokenInvariant[] {
   const { ready, leased, creating, recycling, unhealthy, quarantined } = status
   const sum = ready + leased + creating + recycling + unhealthy + quarantined

@@ -1,10 +1,13 @@
-/** Which setting of a pool makes a lease wait. */
+/** Determines which of a pool's size settings makes a lease wait. */
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ceilingField, type PoolOptions } from './resolve-options.ts'
 
 export type SizeSetting = 'warm' | 'ceiling' | 'maxConcurrentCreates'
 
-/** `place` is the lease's place in the queue, from 1. `taken` counts the members that are leased or quarantined. */
+/**
+ * Returns the setting that makes a lease wait. `place` is the lease's position in the queue, starting at 1. `taken` is
+ * the number of leased or quarantined members.
+ */
 export function limitingSetting(
   { ceiling, maxConcurrentCreates }: PoolOptions,
   place: number,
@@ -14,7 +17,7 @@ export function limitingSetting(
   return place > maxConcurrentCreates ? 'maxConcurrentCreates' : 'warm'
 }
 
-/** The fields that hold these options, for messages. */
+/** Returns the path of the spec field behind each setting, for use in messages. */
 export const sizeFields = (spec: PoolSpec): Record<SizeSetting | 'queueTimeoutMs', string> => ({
   warm: spec.scaling === undefined ? 'spec.size' : 'spec.scaling.minReady',
   ceiling: ceilingField(spec),

@@ -1,4 +1,7 @@
-/** One instance as the pool planner sees it: in exactly one bucket, so that the buckets always add up. */
+/**
+ * Converts a ClusterInstance into a `Member`, the pool planner's view of it. Every member is in exactly one bucket (a
+ * coarse phase), so that the counts in the pool's status add up.
+ */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -18,34 +21,34 @@ export interface Member {
   readonly name: string
   readonly uid: string
   readonly resourceVersion: string
-  /** The n of `pool-<pool>-<n>`; 0 when the name has another form. */
+  /** The number n in the name `pool-<pool>-<n>`, or 0 if the name has another form. */
   readonly index: number
   readonly bucket: Bucket
   /** The member was created from an outdated template. False while the current hash is unknown. */
   readonly drifted: boolean
-  /** The member has the template that the pool is refilled from while the current one is not proven. */
+  /** True if the member is built from the earlier template that the pool is refilled from during a fallback or a pause. */
   readonly fallback?: boolean
-  /** The member was checked with other readiness gates than the current ones. It is set only while those are untested. */
+  /** True if the member became Ready under earlier readiness gates. It is set only until a member has passed the current gates. */
   readonly hasOldGates?: boolean
-  /** The member is not stamped yet, or was stamped by another algorithm. Its stamp is never used to detect drift. */
+  /** True if the pool must write its spec hash to the member, because the member has none or has one from another algorithm version. */
   readonly needsStamp: boolean
   readonly specHash?: string | undefined
   readonly gates?: string | undefined
   readonly createdAt: number
-  /** When the member entered its phase. */
+  /** The time at which the member entered its phase, in epoch milliseconds. */
   readonly since: number
-  /** When it first became Ready. */
+  /** The time at which the member first became Ready, in epoch milliseconds. */
   readonly readySince?: number | undefined
-  /** When the member became idle. */
+  /** The time at which the member became idle, in epoch milliseconds. */
   readonly idleSince: number
-  /** The host has no room for the member. It is held, and counts as neither stuck nor failed. */
+  /** True if the host cannot schedule the member. The member keeps waiting, and counts as neither stuck nor failed. */
   readonly unschedulable: boolean
   readonly failed: boolean
   /** What delays the member, as reported by the instance controller. */
   readonly notice: { readonly reason: string; readonly message: string } | undefined
-  /** Why this operator leaves it alone. */
+  /** The reason why this operator cannot manage the member and leaves it alone. */
   readonly unmanaged?: string
-  /** Why it is being recycled: reason of its Ready condition. */
+  /** The reason of the member's Ready condition if that is False. For a Recycling member, this is why it is recycled. */
   readonly recycleCause?: string | undefined
   readonly activeBootstrap?: string | undefined
   readonly message?: string | undefined
@@ -55,31 +58,42 @@ export interface Member {
   readonly workloads?: InstanceStatus['workloads'] | undefined
 }
 
-/** Whether the member can show that the current template and gates work. */
+/** Reports whether the member has the current template and readiness gates, and so can show that they work. */
 export const isOfCurrentRevision = ({ drifted, fallback, hasOldGates }: Member): boolean =>
   !drifted && !fallback && !hasOldGates
 
-/** A golden member is in no bucket of its pool, and never counts towards the target. */
+/**
+ * Reports whether the instance is a golden member, which is built only to be saved as the pool's snapshot. It is in no
+ * bucket, and never counts towards the warm target.
+ */
 export const isGolden = ({ status }: ClusterInstance): boolean => status?.golden !== undefined
 
-/** Stranded members give up their places, but no more than the pool has: a node that never ends pods must not fill the host. */
+/**
+ * Returns how many members count towards the pool's limit (`ceiling`). Members that are stranded on a lost host node do
+ * not count, so that they can be replaced. At most `ceiling` of them are exempt, so that a node that never terminates
+ * its pods cannot make the pool fill the host.
+ */
 export function placesOf(members: readonly Member[], ceiling: number): number {
   return members.length - Math.min(ceiling, strandedOf(members).length)
 }
 
-/** Cached, because every lease in a queue asks. */
+/** Returns the members whose teardown is stuck on a lost host node. The result is cached, because every lease in a queue needs it. */
 const strandedOf = memoize((members: readonly Member[]) =>
   members.filter(({ notice }) => notice?.reason === Reason.Stranded),
 )
 
-/** Large pools are planned many times a second with few changes, so results are cached for frozen objects. */
+/**
+ * A cache of `toMember` results for frozen instances. A large pool is planned many times a second, and few of its
+ * instances change in between.
+ */
 const kept = new WeakMap<ClusterInstance, { readonly member: Member; readonly specHash: SpecHashState }>()
 
 export function toMember(instance: ClusterInstance, specHash: SpecHashState): Member {
   const known = kept.get(instance)
   if (known !== undefined && isSameHash(known.specHash, specHash)) return known.member
   const member = makeMember(instance, specHash)
-  // Across versions the verdict depends on `formerHash`, which not every caller has.
+  // A member whose hash has another algorithm version is not cached, because the result depends on `formerHash`, which
+  // not every caller passes.
   const isComparable = specHash.state !== 'known' || specHash.version === instance.status?.specHashVersion
   if (Object.isFrozen(instance) && isComparable) kept.set(instance, { member, specHash })
   return member
@@ -98,7 +112,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
   const provisioned = findCondition(status?.conditions, ConditionType.Provisioned)
   const ready = findCondition(status?.conditions, ConditionType.Ready)
   const { drifted, needsStamp } = stampOf(instance, specHash)
-  // Every member has the same fields, which makes the many scans of a large pool faster.
+  // Every field is set, even if undefined, so that all members have the same object shape. That speeds up the many scans of a large pool.
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -126,8 +140,8 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
 }
 
 /**
- * Returns the first bucket that matches. A member that refers to a lease counts as leased even before its phase is written. A used member
- * that was set to Ready by hand counts as recycling.
+ * Returns the member's bucket. A member that refers to a lease counts as leased even before its phase is written. A
+ * used member that was set back to Ready by hand counts as recycling.
  */
 export function bucketOf(instance: ClusterInstance): Bucket {
   const { metadata, status } = instance
@@ -153,12 +167,13 @@ type Stamp = Pick<Member, 'drifted' | 'needsStamp'>
 function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   const { specHash, specHashVersion } = status ?? {}
   if (current.state !== 'known') return { drifted: false, needsStamp: false }
-  // The hash was lost, but the digests that it is made of show the current template.
+  // The member's spec hash was lost, but its digests of the hash's inputs match the current template, so the hash can be written again.
   if (specHash === undefined && current.sources !== undefined && sameStatus(status?.specHashSources, current.sources))
     return { drifted: false, needsStamp: true }
   const drift = driftOf(omitUndefined({ hash: specHash, version: specHashVersion }), current)
-  // A member is unstamped if the operator died between creating and stamping it. Nothing is provisioned before the stamp, so one that is
-  // still Creating can be stamped now. The template of a usable one is unknown, so it is replaced.
+  // A member has no spec hash if the operator died between creating it and writing its first status. Nothing is
+  // provisioned before that write, so a member that is still Creating can be given the hash now. In any later phase its
+  // template is unknown, so it is replaced.
   const creating = (status?.phase ?? 'Creating') === 'Creating'
   return {
     drifted: drift === 'drifted' || (drift === 'unstamped' && !creating),

@@ -1,6 +1,7 @@
 /**
- * The one thing that a person should know first about a pool: why it waits or fails, and what to do. It becomes the `Notice`
- * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
+ * Chooses a pool's notice: the most important thing to tell a person about why the pool waits or fails, and what to do.
+ * The notice becomes the `Notice` condition and an Event, and so reaches `kubectl get`, the CLI and waiting leases. The
+ * first entry of `CAUSES` that applies is used.
  */
 
 import { parseDuration } from '../../api/duration.ts'
@@ -62,7 +63,10 @@ export function poolNotice(facts: PoolFacts, planned: PartialPlan): Note | undef
 
 const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, creationFailures, addonNotStarted])
 
-/** The causes that call for a change to the pool, its BootstrapConfigs or its CRDs. */
+/**
+ * Returns why the pool is Stalled, or undefined if it is not. Each of these causes needs a change to the pool, its
+ * BootstrapConfigs or the CRDs.
+ */
 export function stalledCause(facts: PoolFacts): Note | undefined {
   const isOverdue = facts.now >= (bootstrapDeadline(facts) ?? Number.POSITIVE_INFINITY)
   const bootstrap = isOverdue ? missingBootstrap(facts) : undefined
@@ -76,10 +80,16 @@ export function stalledCause(facts: PoolFacts): Note | undefined {
   )
 }
 
-/** Long enough for a pool and its BootstrapConfigs that are applied in any order. */
+/**
+ * How long a BootstrapConfig may be missing before the pool is Stalled. This lets a pool and its BootstrapConfigs be
+ * applied in any order.
+ */
 const BOOTSTRAP_GRACE_MS = 60_000
 
-/** When a missing BootstrapConfig stalls the pool, epoch milliseconds. The wait starts with the `Reconciling` condition. */
+/**
+ * Returns the time at which a missing BootstrapConfig makes the pool Stalled, in epoch milliseconds. The grace period
+ * starts when the `Reconciling` condition first reports it.
+ */
 export function bootstrapDeadline(facts: PoolFacts): number | undefined {
   const { metadata, status } = facts.observed.pool
   if (missingBootstrap(facts) === undefined || metadata.deletionTimestamp !== undefined) return undefined
@@ -154,7 +164,7 @@ function creationFailures(facts: PoolFacts, planned: PartialPlan): Note | undefi
   )
 }
 
-/** A member that takes up a place under the ceiling and will not go away by itself. */
+/** Returns a warning about a member that counts towards the pool's limit and will not go away by itself, such as a quarantined one. */
 function blockedMember(facts: PoolFacts): Note | undefined {
   const { quarantined, unhealthy, recycling, leased } = facts.by
   const goldens = facts.snapshots.goldens.filter((golden) => !isStaying(golden))
@@ -192,14 +202,20 @@ function impossibleUpgrade(facts: PoolFacts): Note | undefined {
   )
 }
 
-/** Every new member waits for its addons and gates for a while, so this is reported only while no up-to-date member is free. */
+/**
+ * Reports a member that is waiting for its addons, gates or bootstraps. Every new member does so for a while, so this
+ * is reported only while no up-to-date member is Ready.
+ */
 function pendingSetup({ by }: PoolFacts): Note | undefined {
   const member = by.creating.find((one) => isOfCurrentRevision(one) && isInSetup(one))
   if (member?.notice === undefined || by.ready.some(isOfCurrentRevision)) return undefined
   return info(member.notice.reason, `${member.name}: ${member.notice.message}`)
 }
 
-/** It has no counts, because each change of the message is a write to every lease in the queue. */
+/**
+ * Reports that leases wait because of `maxConcurrentCreates`. The message has no member counts, because each change of
+ * it causes a write to every lease in the queue.
+ */
 function createsLimited(facts: PoolFacts): Note | undefined {
   const { by, options, queueDepth } = facts
   const taken = by.leased.length + by.quarantined.length
@@ -225,7 +241,10 @@ function keptSurplus(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   return info(Reason.UpgradePaused, message)
 }
 
-/** A lowered limit ends no lease, so the pool stays above it for a while. */
+/**
+ * Reports that the pool has more members than its limit allows. This happens after the limit is lowered, because that
+ * does not end any lease.
+ */
 function overCeiling({ by: { leased, ready }, options, observed }: PoolFacts): Note | undefined {
   if (leased.length === 0 || leased.length + ready.length <= options.ceiling) return undefined
   return info(
@@ -247,7 +266,7 @@ function atCeiling(facts: PoolFacts): Note | undefined {
   return info(Reason.AtCeiling, `the upgrade waits for room under the pool's limit of ${options.ceiling}; ${remedy}`)
 }
 
-/** Accepted, because published manifests must keep working. */
+/** Returns a warning about settings that have no effect. They are not rejected, because existing manifests must keep working. */
 export function ignoredSettings({ observed, options }: PoolFacts): Note | undefined {
   const { spec } = observed.pool
   const parts = [...(observed.ignoredSettings ?? []), ...snapshotsIgnored(observed)]
@@ -264,7 +283,7 @@ export function ignoredSettings({ observed, options }: PoolFacts): Note | undefi
   return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
 }
 
-/** The schema checks only the form of a duration. */
+/** Returns a message for each duration that is too long to be used. The CRD's schema checks only a duration's format, not its length. */
 function overlongDurations({ ttl, queueTimeout, creatingTimeout, cleanupTimeout, scaling }: PoolSpec): string[] {
   const durations = {
     ttl,

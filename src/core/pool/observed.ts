@@ -1,4 +1,4 @@
-/** The input of `planPool`. The pool controller gathers it before each pass; nothing is read while planning. */
+/** Defines the input of `planPool`. The pool controller gathers it before each reconcile, so that the planner itself reads nothing. */
 
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -14,22 +14,25 @@ export interface KnownHash {
   readonly state: 'known'
   readonly hash: string
   readonly version: number
-  /** The hash of this template under the previous version, if that differs. It is computed only when needed. */
+  /**
+   * Returns this template's hash under the previous version of the algorithm, if that differs. It is a function so that
+   * it is computed only when needed.
+   */
   readonly formerHash?: () => string | undefined
-  /** A digest of each source. Without them, the source that changed is not reported. */
+  /** A separate digest for each input of the hash. Without them, Kobe cannot report which input has changed. */
   readonly sources?: SpecHashSources
-  /** See `templateDigest`. Without it, the template is not stored. */
+  /** The digest that identifies the stored copy of the template (see `templateDigest`). Without it, the template is not stored. */
   readonly digest?: string
-  /** See `gatesDigest`. */
+  /** The digest of the template's readiness gates (see `gatesDigest`). */
   readonly gates?: string
-  /** The digests that a pin compares. They are computed only when needed. */
+  /** Returns a digest for each part of the template. A pin compares these to find out what has changed in the manifest. */
   readonly parts?: () => TemplateParts
   readonly inputs?: SpecHashInputs
-  /** The inputs of `status.currentSpecHash`, if that is another hash and this process has seen them. */
+  /** The hash inputs behind `status.currentSpecHash`. They are set if that hash differs from this one and this process has seen them. */
   readonly previousInputs?: SpecHashInputs
 }
 
-/** The hash of the current template, or why it cannot be computed. Drift decisions wait until it can. */
+/** The hash of the current template, or why it cannot be computed. No member counts as outdated while the hash is unreadable. */
 export type SpecHashState =
   | KnownHash
   | { readonly state: 'unreadable'; readonly reason: string; readonly message: string }
@@ -42,74 +45,77 @@ export interface Template {
   readonly bootstrapConfigs: readonly BootstrapConfig[]
 }
 
-/** A stored template, with the hash that this operator gives it. */
+/** A stored template that members can be built from, with its hash as this operator computes it. */
 export interface UsableTemplate extends Template, Omit<KnownHash, 'state'> {
   readonly state: 'usable'
 }
 
 export type StoredTemplate = UsableTemplate | { readonly state: 'unusable'; readonly message: string }
 
-/** The templates of a pool's revisions. Each is decoded and hashed only when a planner asks for it. */
+/** The stored templates of a pool's revisions. Each is decoded and hashed only when a planner asks for it. */
 export interface StoredTemplates {
   readonly digests: readonly string[]
-  /** The digest of the one that a release without revisions has stored. */
+  /** The digest of the template that was stored by a Kobe release without revisions, if there is one. */
   readonly earlierRelease?: string | undefined
   /** The digests of the pool's template Secrets that have no owner, as after a restore. They are also in `digests`. */
   readonly ownerless: readonly string[]
-  /** Returns the part of the history that is stored with a template. */
+  /** Returns the part of the pool's revision history that is stored with a template. */
   recordOf(digest: string): StoredRecord | undefined
-  /** Whether it is stored and can be decoded. */
+  /** Reports whether the template with this digest is stored and can be decoded. */
   isIntact(digest: string): boolean
   read(build: Build): StoredTemplate
 }
 
 export interface CurrentTemplate {
-  /** Under a pin, its spec has the pinned template in place of the applied one. */
+  /** The pool. While it is pinned by `kobe pool undo`, the template fields of its spec are replaced with those of the pinned revision. */
   readonly pool: ClusterPool
   readonly specHash: SpecHashState
-  /** Set while a pin holds. */
+  /** The template of the pinned revision. It is set only while the pool is pinned. */
   readonly pinned?: StoredTemplate
-  /** The hash of the manifest while a pin holds. Without a pin, that is `specHash`. */
+  /** The hash of the template in the pool's manifest. It is set only while the pool is pinned; otherwise it equals `specHash`. */
   readonly applied?: SpecHashState
 }
 
-/** What has happened to leases since the pool's status last counted it. No decision depends on these counts. */
+/**
+ * The job results and queue timeouts that have not been counted in the pool's status yet. They are only reported, and
+ * no decision depends on them.
+ */
 export interface LeaseReports {
   readonly jobs: readonly { readonly specHash: string; readonly result: JobResult }[]
   readonly queueTimeouts: number
 }
 
-/** What the backend of the pool can do; a part of the capabilities every backend declares. */
+/** The capabilities of the pool's backend that the pool planner needs. */
 export interface PoolCapabilities {
-  /** Readiness gate types that can ever pass. */
+  /** The types of readiness gate that can pass on this backend. */
   readonly gates: ReadonlySet<string>
   readonly runsBootstrapJobs: boolean
-  /** Whether addons are installed into members. Default true. */
+  /** Whether the backend installs addons into members. The default is true. */
   readonly installsAddons?: boolean
-  /** Whether members can be saved and restored. Default false. */
+  /** Whether members can be saved as snapshots and restored. The default is false. */
   readonly hasSnapshots?: boolean
-  /** Completes "backend x has no snapshots ...". */
+  /** The reason why the backend has no snapshots, worded to follow "backend x has no snapshots". */
   readonly whyNoSnapshots?: string
   /** The default limit of members that are Creating at once. It is 0 if the operator does not have this backend. */
   readonly maxConcurrentCreates: number
-  /** The backends that the operator has. Set only if it lacks this one. */
+  /** The backends that the operator has. It is set only if the pool's backend is not among them. */
   readonly availableBackends?: readonly string[]
 }
 
 export interface PoolObserved extends CurrentTemplate {
-  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  /** A message that names the missing fields and the upgrade command. It is set while an outdated CRD prunes status fields. */
   readonly crdProblem?: string | undefined
-  /** Default: every backend is available. */
+  /** The backends that this operator has. If absent, every backend counts as available. */
   readonly backends?: BackendSet
-  /** Every instance of the pool, deleting ones included. */
+  /** Every instance of the pool, including those that are being deleted. */
   readonly instances: readonly ClusterInstance[]
   /** The pool's leases in every phase. The Pending ones are the queue, and the others show which members are taken. */
   readonly leases: readonly ClusterLease[]
   readonly templates: StoredTemplates
   readonly reports?: LeaseReports | undefined
-  /** Names of the pool's BootstrapConfigs that have a job. If absent, each is assumed to have one. */
+  /** The names of the pool's BootstrapConfigs that run a Job. If absent, all are assumed to run one. */
   readonly bootstrapJobs?: ReadonlySet<string>
-  /** What the backend itself finds wrong with the template. */
+  /** The settings of the template that the backend does not support, each with its path and a description. */
   readonly unsupportedSettings?: readonly { readonly path: string; readonly what: string }[] | undefined
   readonly capabilities: PoolCapabilities
   /** One sentence for each setting that the backend ignores. */
@@ -117,8 +123,9 @@ export interface PoolObserved extends CurrentTemplate {
   /** Why the API server refused the last attempt to create a member. */
   readonly createRefusal?: string | undefined
   /**
-   * False while a create or delete of an earlier pass has not been seen in the caches. Then nothing is planned that counts
-   * members (creates, drift recycles, scale-down); otherwise a lagging cache would make the same member twice.
+   * False while a create or delete from an earlier reconcile has not reached the caches. Rules that count members
+   * (creating, replacing outdated members, scaling down) are skipped then, because a lagging cache would make them act
+   * twice.
    */
   readonly expectationsMet: boolean
 }

@@ -1,6 +1,7 @@
 /**
- * The phase of a pool: a summary for people and for public clients, computed last and read by no rule. First match:
- * Quarantined, ScalingDown (being deleted), Failing, Backoff, Idle, ScalingDown, Healthy, ScalingUp.
+ * Computes a pool's phase, which is a summary for people and API clients. No pool rule depends on it. The first phase
+ * that applies is used: Quarantined, ScalingDown (if the pool is being deleted), Failing, Backoff, Idle, ScalingDown,
+ * Healthy, ScalingUp.
  */
 
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
@@ -26,7 +27,7 @@ export function poolPhase(facts: PoolFacts, planned: PartialPlan, upgrading: boo
 function isFailing(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): boolean {
   const { by, failures, observed } = facts
   if (observed.crdProblem !== undefined) return true
-  // A pool that is Failing refuses leases, and this one can serve them.
+  // A pool that can still be refilled from an earlier template is not Failing, because a Failing pool refuses new leases.
   if (facts.fallback !== undefined && facts.fallback.failures.consecutive < FAILING_AFTER) return false
   if (cannotCreate(facts, planned) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
   return failures.consecutive >= FAILING_AFTER && by.ready.length + by.leased.length === 0
@@ -34,12 +35,16 @@ function isFailing(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): 
 
 function isWhole(facts: PoolFacts, upgrading: boolean): boolean {
   const usable = facts.by.ready.length + facts.by.leased.length
-  // A pool that is scaled to zero and has a waiting lease meets its target, but is scaling up.
+  // A pool with a warm target of zero always meets its target. If a lease is waiting and no member is usable, it is
+  // still reported as scaling up.
   const serves = (upgrading && facts.options.warm > 0) || facts.queueDepth === 0 || usable > 0
   return serves && usable >= healthyAt(facts, upgrading)
 }
 
-/** The number of Ready and Leased members at which the pool is healthy. During an upgrade, the configured floor is enough. */
+/**
+ * Returns the number of Ready and Leased members at which the pool is healthy. During an upgrade,
+ * `minReadyDuringUpgrade` members are enough.
+ */
 export function healthyAt({ options }: PoolFacts, upgrading: boolean): number {
   const target = Math.min(options.warm, options.ceiling)
   return upgrading ? Math.min(options.floor, target) : target

@@ -1,9 +1,8 @@
 /**
- * `planPool`: what one pass over a ClusterPool does, decided from what is observed. Rules in this order, each seeing what those
- * before it decided:
- * 0 own writes unseen · 1 unhealthy · 2 backoff · 3 drifted Creating · withdrawn and golden members · 4 drifted Ready · 5 stuck Creating ·
- * 6 scale up · fallback · 7 scale down · store templates. Rules 0 and 2 are gates over the others. A pool without our finalizer gets it first and nothing else; a pool
- * that is being deleted has a plan of its own.
+ * Plans one reconcile of a ClusterPool. The rules run in the order of `RULES`, and each sees what the earlier ones have
+ * decided. Some rules are skipped while the operator's own writes have not reached its cache, or while creation is in
+ * backoff. A pool without Kobe's finalizer gets only the finalizer, and a pool that is being deleted has a separate
+ * plan.
  */
 
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -62,7 +61,7 @@ const RULES: readonly PoolRule[] = [
   storeTemplatesRule,
 ]
 
-/** `now` is epoch milliseconds. */
+/** Returns the actions and the new status for one reconcile of a pool. `now` is in epoch milliseconds. */
 export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, PoolStatus> {
   const restore = planRestore(observed, now)
   if (restore !== undefined) return restore
@@ -86,7 +85,10 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
 const startDeadlines = ({ members }: PoolFacts): number[] =>
   members.filter(({ workloads }) => workloads?.notStarted.length).map(startingUntil)
 
-/** Ignored settings are reported even while a more urgent cause takes their place in the notice. */
+/**
+ * Returns the notes of the plan together with the pool's notice. Ignored settings get a note even while the notice
+ * shows a more urgent cause.
+ */
 function notesOf(facts: PoolFacts, { notes }: PartialPlan, notice: Note | undefined): readonly Note[] {
   if (notice === undefined || notice.reason === Reason.UpgradeFailed) return notes
   const ignored = notice.reason === Reason.SpecIgnored ? undefined : ignoredSettings(facts)
@@ -108,7 +110,10 @@ function runRules(facts: PoolFacts): PartialPlan {
   return runs.reduce((planned, rule) => addOutcome(planned, rule.apply(facts, planned)), start)
 }
 
-/** Runs before the rules: notes on what blocks them, new failures, and missing stamps. */
+/**
+ * Returns what is planned before any rule runs: notes on new failures and on what blocks the rules, and the actions
+ * that write missing spec hashes.
+ */
 function gates(facts: PoolFacts): RuleOutcome {
   const notes = [
     ...failureNotes(facts.failures),
@@ -131,7 +136,10 @@ const failureNotes = ({ fresh, consecutive }: FailureAccount): Note[] =>
     about: { kind: 'ClusterInstance', name: failure.name, uid: failure.uid },
   }))
 
-/** Warns about settings that are accepted for compatibility but cannot have the intended effect. */
+/**
+ * Warns if `minReadyDuringUpgrade` is so high that no upgrade could ever replace a member. Such a setting is still
+ * accepted, for compatibility.
+ */
 function ineffectiveSettingNotes(facts: PoolFacts): Note[] {
   const never = whyFloorUnreachable(facts)
   if (never === undefined) return []
@@ -139,7 +147,7 @@ function ineffectiveSettingNotes(facts: PoolFacts): Note[] {
   return [{ reason: Reason.FloorNeverSatisfied, message, level: 'Warning' }]
 }
 
-/** A stuck deletion counts against the ceiling, so it is reported. */
+/** Warns about members that have been Recycling for longer than `creatingTimeout`, because they still count towards the pool's limit. */
 function stuckRecycling({ by, options, now }: PoolFacts): Note[] {
   return by.recycling
     .filter((member) => member.recycleCause !== undefined && now - member.since > options.creatingTimeoutMs)

@@ -1,8 +1,8 @@
 /**
- * Whether the current template works. It is proven once one of its members is Ready and the workloads of that member's addons have
- * started. Until then the upgrade is held, so that a broken template does not replace a working one. The proof is stored in the pool's
- * status, because the member that gave it may be leased and gone a moment later. After an edit of the readiness gates, a
- * member must also have passed the new ones.
+ * Decides whether the current template works. It is proven to work once one of its members is Ready and the workloads
+ * of that member's addons have started. Until then the upgrade is held, so that a broken template does not replace a
+ * working one. The result is stored in the pool's status, because that member may be leased and gone a moment later.
+ * After the readiness gates are edited, a member must also have passed the new gates.
  */
 
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'
@@ -14,16 +14,19 @@ import { currentRevision, type History, hasUntestedGates } from './revisions/his
 
 export interface TemplateProof {
   readonly hasWorked: boolean
-  /** Old members stay because the current template has not worked. Unless its gates were edited, that needs addons to wait for or a fallback. */
+  /**
+   * True while outdated members are kept because the current template has not worked yet. This applies only if the pool
+   * has addons to wait for, has a fallback, or has edited readiness gates.
+   */
   readonly isPending: boolean
-  /** The template has worked, but no member has passed its edited readiness gates. */
+  /** True if the template has worked, but no member has passed its edited readiness gates. */
   readonly triesGates?: boolean
   readonly workingSpecHash: string | undefined
-  /** The workloads that did not start in the old members either. */
+  /** The workloads that the upgrade does not wait for, because they did not start in the old members either. */
   readonly excused: readonly string[]
 }
 
-/** A workload without a known fault is taken to be starting for this long. */
+/** How long an unstarted workload that shows no specific fault counts as still starting. After that it counts as failing. */
 const STARTING_MS = 60_000
 
 export const startingUntil = ({ since }: Member): number => since + STARTING_MS
@@ -31,7 +34,10 @@ export const startingUntil = ({ since }: Member): number => since + STARTING_MS
 export const isFailing = (member: Member, { reason }: UnstartedWorkload, now: number): boolean =>
   reason !== undefined || now >= startingUntil(member)
 
-/** A member that is still Creating is checked with the current gates, whichever it was created for. */
+/**
+ * Sets `hasOldGates` on members that became Ready under earlier readiness gates, while the current gates are untested.
+ * A member that is still Creating is left out, because it is checked against the current gates.
+ */
 export function markOldGates(members: Member[], history: History): Member[] {
   if (!hasUntestedGates(history)) return members
   const gates = currentRevision(history)?.gates
@@ -61,7 +67,8 @@ function proofOfTemplate(observed: PoolObserved, members: readonly Member[], now
   if (specHash.hash === stored.workingSpecHash) return { ...stored, hasWorked: true, isPending: false }
   const excused = failingInAllOld(pool, members, now) ?? stored.excused
   const own = members.filter((member) => member.specHash === specHash.hash && member.readySince !== undefined)
-  // A holder may have repaired or removed a workload, so a used member proves nothing while a free one shows a fault.
+  // A lease holder may have repaired or removed a workload. A leased member therefore does not prove the template while
+  // a free member shows a fault.
   const isRefuted = own.some(
     ({ bucket, workloads }) =>
       bucket === 'ready' && awaitedWorkloads(spec, workloads, excused).some(({ reason }) => reason),
@@ -79,15 +86,17 @@ export const failingIn = (member: Member, now: number): string[] =>
   (member.workloads?.notStarted ?? []).filter((one) => isFailing(member, one, now)).map(({ workload }) => workload)
 
 /**
- * Returns undefined if the old members cannot tell. Leased ones are left out, because their last check may be from before their pods had
- * time to start. So are those of a failed upgrade, which must not excuse the same fault in the next one.
+ * Returns the workloads that fail in every free member of the previous template, or undefined if those members give no
+ * reliable answer. Leased members are left out, because their last check may be from before their pods had time to
+ * start. Members of a failed upgrade are left out too, so that their fault is not tolerated in the next upgrade.
  */
 function failingInAllOld({ spec, status }: ClusterPool, members: readonly Member[], now: number): string[] | undefined {
   const working = status?.workingSpecHash
   const old = members.filter(
     ({ bucket, drifted, specHash }) => bucket === 'ready' && drifted && specHash === (working ?? specHash),
   )
-  // Under a fallback, the old members may be seconds old. What their template was proven with is more reliable.
+  // During a fallback, members of the old template may be only seconds old and still starting. The list that was stored
+  // when their template was proven is more reliable.
   if (old.length === 0 || (hasFallback(spec) && working !== undefined)) return undefined
   const [first = [], ...others] = old.map((member) => failingIn(member, now))
   return first.filter((workload) => others.every((failing) => failing.includes(workload)))

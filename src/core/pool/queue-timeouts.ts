@@ -1,4 +1,7 @@
-/** Counts the leases that timed out in a pool's queue, so that every replica can list them without reading the pool's usage. */
+/**
+ * Counts in the pool's status the leases that timed out in its queue, so that every replica can report them without
+ * reading the pool's usage records.
+ */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { PoolStatus } from '../../api/v1alpha1/pool-status.ts'
@@ -12,7 +15,10 @@ export function recentQueueTimeouts({ status }: ClusterPool, now: number): Queue
   return now - (parseTimestamp(status?.queueTimeouts?.lastAt) ?? 0) < RECENT_MS ? status?.queueTimeouts : undefined
 }
 
-/** An old count stays in the status, so that an idle pool writes nothing. */
+/**
+ * Adds newly reported queue timeouts to the count. An old count is left in the status and not cleared, so that an idle
+ * pool causes no writes.
+ */
 export function countQueueTimeouts({ pool, reports }: PoolObserved, now: number): QueueTimeouts {
   if (!reports?.queueTimeouts) return pool.status?.queueTimeouts
   const lastAt = formatTimestamp(now)

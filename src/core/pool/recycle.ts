@@ -4,7 +4,7 @@ import type { PoolAction, PoolRecycleReason } from './action.ts'
 import { memberNote, type RuleOutcome } from './facts.ts'
 import type { Member } from './member.ts'
 
-/** The actions that recycle these members, and the notes that say why. */
+/** Returns the actions that recycle these members, and the notes that say why. */
 export function recycle(
   members: readonly Member[],
   causeOf: (member: Member) => RecycleCause,

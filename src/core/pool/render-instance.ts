@@ -1,4 +1,7 @@
-/** Renders a new pool member with its labels, its owner and its finalizer, which must exist before anything is provisioned. */
+/**
+ * Renders the ClusterInstance for a new pool member. It has Kobe's finalizer from the start, because the finalizer must
+ * exist before anything is provisioned.
+ */
 
 import { type Draft, ownerReference } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'

@@ -1,25 +1,28 @@
-/** The settings of a pool with all defaults applied. Durations are milliseconds. */
+/** Resolves a pool's settings by applying all defaults. Durations are in milliseconds. */
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool, FailureBackoff } from '../../api/v1alpha1/cluster-pool.ts'
 import { type BackoffOptions, DEFAULT_BACKOFF } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
-/** In a fixed pool, creation stops at this many members above `size`, counting leased and recycling ones. */
+/** How many members above `size` a fixed-size pool may have if it sets no `maxClusters`. Leased and recycling members count too. */
 const FIXED_POOL_HEADROOM = 10
 const DEFAULT_CREATING_TIMEOUT_MS = 600_000
 
 export interface PoolOptions {
   /** True when `spec.scaling` is set; `spec.size` is then ignored. */
   readonly scales: boolean
-  /** Members kept Ready: `scaling.minReady`, else `size`. */
+  /** The number of members to keep Ready: `scaling.minReady`, or else `size`. */
   readonly warm: number
   /** The maximum number of members in any state: `scaling.maxClusters`, else `maxClusters`, else size + 10. */
   readonly ceiling: number
-  /** Total Ready that a drift recycle must leave. Default: `warm`. */
+  /** The number of Ready members that must remain while outdated ones are recycled (`minReadyDuringUpgrade`). It defaults to `warm`. */
   readonly floor: number
-  /** Drift recycles under way at once. Default 1; 0 pauses them. */
+  /** The most outdated members that may be recycled at once. The default is 1, and 0 pauses their replacement. */
   readonly maxRecycling: number
-  /** Members above `warm` while a drifted Ready member remains. Default 1; 0 when `warm` is 0. */
+  /**
+   * The number of extra members above `warm` that the pool creates while an outdated Ready member remains. The default
+   * is 1, and it is always 0 if `warm` is 0.
+   */
   readonly maxSurge: number
   readonly scaleUpThreshold: number
   /** How long a surplus member is idle before it is removed. If absent, it is never removed for lack of demand. */
@@ -32,7 +35,7 @@ export interface PoolOptions {
   readonly maxConcurrentCreates: number
 }
 
-/** Cached for frozen specs, because every waiting lease needs them. */
+/** A cache of the resolved options of frozen specs, because every waiting lease needs them. */
 const kept = new WeakMap<ClusterPool['spec'], Omit<PoolOptions, 'maxConcurrentCreates'>>()
 
 export function resolvePoolOptions(spec: ClusterPool['spec'], maxConcurrentCreates: number): PoolOptions {
@@ -81,6 +84,6 @@ function backoffOf(spec: FailureBackoff | undefined): BackoffOptions {
   }
 }
 
-/** The field that sets the ceiling, for messages. */
+/** Returns the path of the spec field that sets the pool's member limit, for use in messages. */
 export const ceilingField = ({ scaling }: ClusterPool['spec']): string =>
   scaling === undefined ? 'spec.maxClusters' : 'spec.scaling.maxClusters'

@@ -1,4 +1,4 @@
-/** Defaults that stored pools depend on, but that a new pool should not get without a word. */
+/** Warns about risky default settings in a new pool. The defaults cannot be changed, because existing pools depend on them. */
 
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -6,7 +6,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 
 export function riskyDefaults({ backend, addons, bootstraps, upgradePolicy }: PoolSpec): string[] {
-  // The API server has filled in the default by now, so a k3s backend without settings is all that shows of it.
+  // The API server has already applied the default, so a k3s backend without any settings is taken to mean that the user chose no backend.
   const hasDefaultBackend = backend.type === 'k3s' && Object.keys(backend).length === 1
   const canBreak = addons.length + bootstraps.length > 0 || backend.type !== 'embedded'
   return [
@@ -18,7 +18,10 @@ export function riskyDefaults({ backend, addons, bootstraps, upgradePolicy }: Po
   ].filter((warning) => warning !== false)
 }
 
-/** For a new pool. A mistake in a file of `--pool-file` ends its command instead. */
+/**
+ * Returns the warnings about risky defaults as notes for a new pool. A pool from `--pool-file` gets none, because a
+ * mistake in that file makes the command fail instead.
+ */
 export function riskyDefaultNotes({ metadata, spec }: ClusterPool): Note[] {
   if (metadata.annotations?.[Annotation.selfContained] === 'true') return []
   return riskyDefaults(spec).map((message) => ({ reason: Reason.RiskyDefault, message, level: 'Warning' }))

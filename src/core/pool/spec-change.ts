@@ -1,4 +1,4 @@
-/** Reports once which source of the spec hash changed, which explains every rolling upgrade. */
+/** Describes what has changed between two templates of a pool, so that every rolling upgrade can be explained. */
 
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Revision } from '../../api/v1alpha1/pool-revisions.ts'
@@ -15,7 +15,7 @@ import type { Named, SpecHashInputs } from './spec-hash.ts'
 import { differences, type InputChange, LOCAL_CHART_HASH_VERSION, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
 import { shapingFields } from './template-fields.ts'
 
-/** A readable description of each source. */
+/** A readable description of each input of the spec hash. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
   spec: 'the spec of the pool',
   operator: 'KOBE_SYNC_IMAGE of the operator',
@@ -26,13 +26,19 @@ const MEANING: Readonly<Record<SpecSource, string>> = {
 const MAX_PATHS = 10
 const MAX_PATH_LENGTH = 200
 
-/** Returns nothing if no source changed, or if the digests are unknown or come from an algorithm of a later release. */
+/**
+ * Returns the inputs of the spec hash whose digests differ. The list is empty if the digests are unknown or were
+ * written by a later release's algorithm.
+ */
 export function changedSources(before: SpecHashSources | undefined, after: SpecHashSources | undefined): SpecSource[] {
   if (before === undefined || after === undefined || before.version > LOCAL_CHART_HASH_VERSION) return []
   return SPEC_SOURCES.filter((source) => before[source] !== after[source])
 }
 
-/** The status holds the digests of the previous template, so each change is reported once, even across restarts. */
+/**
+ * Returns a note that says what has changed in the template. The comparison is with the digests in the pool's status,
+ * so each change is reported once, even across operator restarts.
+ */
 export function specChangedNotes({ pool, specHash }: PoolObserved, history: History): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)
@@ -59,7 +65,10 @@ function detail({ status }: ClusterPool, history: History): string {
   return changes.length === 0 ? '' : `: ${someOf(changes)}`
 }
 
-/** Adds the readiness gates, and the fields of the backend that are hashed only through its fingerprint, so that a change can name them. */
+/**
+ * Returns the hash inputs with the readiness gates added, and with the backend fields that the hash covers only through
+ * the backend's fingerprint. Reports of a change can then name these fields too.
+ */
 export function describedInputs(inputs: SpecHashInputs, spec: PoolSpec): SpecHashInputs {
   const { backend } = inputs.spec
   const written = spec.backend
@@ -68,22 +77,28 @@ export function describedInputs(inputs: SpecHashInputs, spec: PoolSpec): SpecHas
   return { ...inputs, spec: { ...inputs.spec, ...shapingFields(spec), backend: { ...backend, block } } }
 }
 
-/** The fields that differ, such as `spec.addons[shop].manifest`. Values may be secret, so none is included. */
+/** Returns the paths of the fields that differ, such as `spec.addons[shop].manifest`. Values are left out, because they may be secret. */
 export const changedPaths = (before: SpecHashInputs, after: SpecHashInputs): string[] =>
   abridged(allPaths(before, after))
 
-/** A version is no secret, and is what people want to know of an upgrade. */
+/**
+ * Returns the old and new Kubernetes version, if it has changed. Unlike other values, the version is shown, because it
+ * is not secret and is what users most want to know.
+ */
 export function changedVersion(before: SpecHashInputs, after: SpecHashInputs): Revision['version'] {
   const [from, to] = [before, after].map(({ spec }) => spec.cluster?.version.slice(0, MAX_PATH_LENGTH))
   return from === undefined || to === undefined || from === to ? undefined : { from, to }
 }
 
-/** Returns the changes from `pinned` to `undone` that `edited` has left as they were. */
+/** Returns the changes that were undone (the differences between `pinned` and `undone`) and that the `edited` manifest still contains. */
 export function remainingChanges(pinned: SpecHashInputs, undone: SpecHashInputs, edited: SpecHashInputs): string[] {
   return abridged(untouchedBy(allPaths(pinned, undone), allPaths(undone, edited)))
 }
 
-/** Returns the changes whose field none of the later changes is part of, or contains. */
+/**
+ * Returns the changes that none of the `later` changes has touched. A later change touches a field if it is to that
+ * field, to its parent or to one of its children.
+ */
 export function untouchedBy(changes: readonly string[], later: readonly string[]): string[] {
   const fieldOf = (change: string): string => change.replace(/ (added|removed|reordered)$/, '')
   const contains = (outer: string, inner: string): boolean =>
@@ -130,7 +145,10 @@ function changedItems(list: string, before: readonly Named[], after: readonly Na
   return paths.length === 0 && differences(before, after, list).length > 0 ? [`${list} reordered`] : paths
 }
 
-/** Manifests, parameters, arguments and free-form blocks may contain secrets, so only their path is shown. */
+/**
+ * Removes the values from a change unless its field is known to be harmless. Manifests, parameters, arguments and
+ * free-form blocks may contain secrets, so only their path is shown.
+ */
 export function withoutSecrets(change: InputChange): InputChange {
   const { source, path } = change
   const plain = source === 'operator' || (source === 'spec' && PLAIN.test(path))

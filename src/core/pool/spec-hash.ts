@@ -1,8 +1,12 @@
 /**
- * The spec hash: 16 hex digits over everything that shapes a member. Four sources:
- * 1 what the user wrote that shapes a member; 2 operator configuration (vkobe pools only); 3 the content of each BootstrapConfig;
- * 4 the workload the backend would make now. `template-fields.ts` says which fields of the spec count. An addon's `holdUpgrade`, the
- * order of keys and spelled-out defaults make no difference.
+ * Computes the spec hash, 16 hex digits that cover everything a member is built from. The hash has four inputs, called
+ * sources:
+ * - `spec`: the template fields of the pool's spec, as listed in `template-fields.ts`.
+ * - `operator`: the operator's configuration, for vkobe pools only.
+ * - `bootstraps`: the content of each BootstrapConfig.
+ * - `workload`: the backend's fingerprint of what it would create now.
+ *
+ * An addon's `holdUpgrade`, the order of keys and explicitly written defaults do not affect the hash.
  */
 
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
@@ -15,15 +19,17 @@ import { isBranch } from '../status-equality.ts'
 import { rollingFields, type ShapingSpec, shapingFields } from './template-fields.ts'
 
 /**
- * The version of the algorithm below. IMPORTANT: *any* change that gives the same manifest another hash needs a new version, and
- * `formerHash` for the pools that it affects. Their members are then stamped again, and no pool is rolled.
+ * The version of the hash algorithm.
+ *
+ * IMPORTANT: *any* change that gives the same manifest another hash needs a new version, and a `formerHash` for the
+ * pools that it affects. Their members then get the new hash without being replaced.
  */
 export const SPEC_HASH_VERSION = 1
-/** Differs only in the digest of local charts, so only pools with one use it. It is the newest version. */
+/** The newest version of the hash algorithm. It differs only in how local charts are digested, so only pools with a local chart use it. */
 export const LOCAL_CHART_HASH_VERSION = 2
 
 interface OperatorHashConfig {
-  /** `KOBE_SYNC_IMAGE`; shapes members of vkobe pools only. */
+  /** The value of `KOBE_SYNC_IMAGE`. It affects only members of vkobe pools. */
   readonly kobeSyncImage?: string
 }
 
@@ -37,7 +43,7 @@ export interface Named {
   readonly name: string
 }
 
-/** The four sources, as plain values. */
+/** The four inputs of the spec hash, as plain values. */
 export interface SpecHashInputs {
   readonly spec: {
     readonly backend: BackendInput
@@ -56,11 +62,14 @@ export interface SpecHashFacts {
   readonly operator: OperatorHashConfig
   /** The BootstrapConfigs that the pool names, in the order of its references. */
   readonly bootstraps: readonly BootstrapConfig[]
-  /** The digest of each local chart, by the name of its addon. */
+  /** The digest of each local Helm chart, keyed by the name of its addon. */
   readonly charts?: ReadonlyMap<string, string>
-  /** `Backend.fingerprint` of the pool's backend and template. */
+  /** The result of `Backend.fingerprint` for the pool's template. */
   readonly fingerprint: unknown
-  /** `status.restart`. A pool that was never restarted has none, and so keeps its hash. */
+  /**
+   * The pool's `status.restart`, which `kobe pool restart` sets in order to change the hash. It is undefined for a pool
+   * that was never restarted, and then does not affect the hash.
+   */
   readonly restart?: number | undefined
 }
 
@@ -75,7 +84,7 @@ export function specHashInputs({
   const { spec } = pool
   return {
     spec: {
-      // A field counts as it is written, unless a line below makes its equivalent spellings equal.
+      // Each field is hashed as it is written. The properties that follow normalize the fields that have several equivalent spellings.
       ...rollingFields(spec),
       backend: backendInput(spec.backend),
       cluster: { ...spec.cluster, agents: spec.cluster.agents ?? 0 },
@@ -92,14 +101,17 @@ export function specHashInputs({
   }
 }
 
-/** The text that is hashed. */
+/** Returns the canonical JSON text that is hashed. */
 export const specHashText = (inputs: SpecHashInputs): string => canonicalJson(inputs)
 
-/** `sha256Hex` returns the SHA-256 of a UTF-8 text in lower case hex. */
+/** Returns the spec hash of the inputs. `sha256Hex` must return the SHA-256 of a UTF-8 text in lowercase hex. */
 export const specHash = (inputs: SpecHashInputs, sha256Hex: (text: string) => string): string =>
   sha256Hex(specHashText(inputs)).slice(0, 16)
 
-/** Returns a digest of each source, which shows later which one changed without storing the inputs. */
+/**
+ * Returns a separate digest of each input of the spec hash. They show later which input has changed, without the inputs
+ * themselves being stored.
+ */
 export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string) => string): SpecHashSources {
   const digest = (source: unknown) => shortDigest(source, sha256Hex)
   return {
@@ -112,8 +124,11 @@ export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string
 }
 
 /**
- * Identifies what the user wrote, whichever Kobe builds it. It takes the backend as written, because some of its fields reach the spec
- * hash only through the fingerprint. IMPORTANT: a release that gives the same manifest another digest ends every pin.
+ * Returns a digest of the template as the user wrote it, which does not depend on the Kobe release. It includes the
+ * backend settings as written, because the spec hash covers some of them only through the backend's fingerprint.
+ *
+ * IMPORTANT: a release that gives the same manifest another digest ends the pin of every pool that `kobe pool undo` has
+ * pinned.
  */
 export function templateDigest(
   { spec, bootstraps }: SpecHashInputs,
@@ -123,7 +138,7 @@ export function templateDigest(
   return shortDigest([{ ...spec, backend, restart: undefined }, bootstraps], sha256Hex)
 }
 
-/** The parts of `templateDigest`, which tell a pin who has edited the template. */
+/** Separate digests of a template's parts. A pin uses them to tell an edit of the pool's spec from an edit of a BootstrapConfig. */
 export interface TemplateParts {
   /** The digest of the template in the pool's own spec. */
   readonly spec: string
@@ -141,29 +156,35 @@ export function templateParts(
   }
 }
 
-/** Identifies the fields that only shape new members, which are the readiness gates. */
+/** Returns a digest of the fields that affect only new members, which are the readiness gates. */
 export const gatesDigest = (spec: ShapingSpec, sha256Hex: (text: string) => string): string =>
   shortDigest(shapingFields(spec), sha256Hex)
 
 const shortDigest = (value: unknown, sha256Hex: (text: string) => string): string =>
   sha256Hex(canonicalJson(value)).slice(0, 16)
 
-/** Only the block of the chosen backend shapes a member. Its block may be left out: then its defaults hold. */
+/**
+ * Returns the backend settings that go into the spec hash. Only the settings of the selected backend type count, with
+ * its defaults filled in.
+ */
 function backendInput(backend: PoolSpec['backend']): BackendInput {
   const { type, datastore, k3s, capi, vkobe, vcluster, embedded } = backend
   const blocks: Record<string, unknown> = {
     k3s: { ...K3S_DEFAULTS, ...k3s },
     capi: capi && { ...capi, namespacePerMember: capi.namespacePerMember || undefined },
-    // `controlPlane` counts through the backend's fingerprint, which knows its default.
+    // `controlPlane` is left out here. It reaches the hash through the backend's fingerprint, which applies its default.
     vkobe: { ...VKOBE_DEFAULTS, ...vkobe, controlPlane: undefined, metricsApi: vkobe?.metricsApi || undefined },
     vcluster: vcluster ?? {},
-    // `workloads` and `nodes` count through the backend's fingerprint, which knows their default.
+    // `workloads` and `nodes` are left out here. They reach the hash through the backend's fingerprint, which applies their defaults.
     embedded: { isolation: embedded?.isolation ?? 'process', storage: embedded?.storage ?? 'sqlite' },
   }
   return { type, datastore, block: blocks[type] }
 }
 
-/** A limit without a request is its request; a quantity may be written as a number. */
+/**
+ * Normalizes resources for hashing. A missing request defaults to its limit, and a quantity that is written as a number
+ * becomes a string.
+ */
 function resourcesInput(resources: PoolSpec['resources']): unknown {
   const limits = quantities(resources?.limits)
   return { limits, requests: { ...limits, ...quantities(resources?.requests) } }
@@ -174,20 +195,20 @@ const quantities = (map: Record<string, string | number> | undefined): Record<st
 
 export type SpecSource = keyof SpecHashInputs
 
-/** One place where two sets of inputs differ. */
+/** One field in which two sets of hash inputs differ. */
 export interface InputChange {
   readonly source: SpecSource
-  /** Where in the source, such as `cluster.version` or `addons[0].url`. */
+  /** The path of the field within its source, such as `cluster.version` or `addons[0].url`. */
   readonly path: string
-  /** Absent if the value was added. */
+  /** The old value. It is absent if the field was added. */
   readonly before?: unknown
-  /** Absent if the value was removed. */
+  /** The new value. It is absent if the field was removed. */
   readonly after?: unknown
 }
 
 export const SPEC_SOURCES = ['spec', 'operator', 'bootstraps', 'workload'] as const satisfies readonly SpecSource[]
 
-/** Why two hashes differ: every changed leaf, source by source. Empty when the inputs mean the same. */
+/** Returns every field in which two sets of hash inputs differ. The list is empty if the inputs are equivalent. */
 export function explainDrift(before: SpecHashInputs, after: SpecHashInputs): InputChange[] {
   return SPEC_SOURCES.flatMap((source) =>
     differences(before[source], after[source], '').map((change) => ({ source, ...change })),

@@ -1,4 +1,4 @@
-/** Stamps the members that have no stamp, or one of another algorithm. */
+/** Returns the actions that write the spec hash to members that have none, or have one from another version of the algorithm. */
 import type { Origin } from '../instance/instance-status.ts'
 import type { PoolAction } from './action.ts'
 import { EMPTY_PLAN, type PoolFacts } from './facts.ts'
@@ -13,7 +13,8 @@ export function stamps(facts: PoolFacts): PoolAction[] {
       member.needsStamp &&
       (member.unmanaged !== undefined || (member.bucket !== 'recycling' && member.bucket !== 'quarantined')),
   )
-  // A pool writes its status before it creates a member. If both have none, they came from a backup, and the member is not new.
+  // A pool writes its own status before it creates a member. So if neither has a status, both were restored from a
+  // backup. Such a member is not new, and gets no snapshot origin.
   const origins = unstamped.length > 0 && pool.status?.currentSpecHash ? lostOrigins(facts, unstamped) : undefined
   return unstamped.flatMap(({ name, uid, resourceVersion, fallback, bucket }): PoolAction | [] => {
     const specHash = (fallback && facts.fallback?.template) || facts.observed.specHash
@@ -26,7 +27,8 @@ export function stamps(facts: PoolFacts): PoolAction[] {
       resourceVersion,
       specHash: specHash.hash,
       specHashVersion: specHash.version,
-      // A member that is already in use may have passed other gates.
+      // The current readiness gates are recorded only for a Creating member, because a member in a later phase may have
+      // passed other gates.
       ...(bucket === 'creating' && specHash.gates && { gates: specHash.gates }),
       ...(origin && { origin }),
     }
@@ -34,8 +36,9 @@ export function stamps(facts: PoolFacts): PoolAction[] {
 }
 
 /**
- * A member's origin is part of its first status, which is a second write after its creation. If that write was lost, nothing is
- * provisioned yet, so the origin is chosen again. A member that a lease may be waiting for does not become golden.
+ * Chooses again, for new members whose first status write was lost, whether each is saved as a snapshot (golden) or
+ * restored from one. That is safe because nothing is provisioned before that write. No member becomes golden while a
+ * lease is waiting.
  */
 function lostOrigins(facts: PoolFacts, unstamped: readonly Member[]): Map<string, Origin | undefined> {
   const bare = facts.observed.instances.filter(({ status }) => status?.createdWith === undefined)

@@ -1,4 +1,4 @@
-/** Computes the whole status of a pool in each pass, so that fields which no longer apply are cleared. */
+/** Computes a pool's whole status anew in each reconcile, so that fields that no longer apply are cleared. */
 
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -68,7 +68,7 @@ function proofStatus({ proof: { workingSpecHash, excused }, fallback }: PoolFact
   })
 }
 
-/** The part of the surge that fits under the ceiling: the extra members that exist, and the free places. */
+/** Returns how much of the surge fits under the pool's member limit: the extra members that already exist, plus the free slots. */
 function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: Target): number {
   const onBoard = Math.max(0, have - warm)
   return Math.min(surge, onBoard + Math.max(0, options.ceiling - placesOf(members, options.ceiling)))
@@ -76,7 +76,10 @@ function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: 
 
 type Indexes = Pick<PoolStatus, 'highestIndex' | 'maxAttemptedIndex' | 'lastReadyMaxIndex'>
 
-/** High-water marks: they include what this pass is about to create, as the status is written first. */
+/**
+ * Returns the highest member indexes so far. They include the members that this reconcile is about to create, because
+ * the status is written before those members.
+ */
 function indexes(facts: PoolFacts, planned: PartialPlan): Indexes {
   const { observed, by } = facts
   const before = observed.pool.status

@@ -1,17 +1,26 @@
-/** How many members should be Ready or Creating: `warm + surge + queue`, plus extra ones when demand outruns creation. */
+/**
+ * Computes how many members of a pool should be Ready or Creating: the warm target, plus the surge of an upgrade, plus
+ * one for each queued lease, plus extra members when leases arrive faster than members are created.
+ */
 
 import { awaitsResume, type PartialPlan, type PoolFacts, remaining } from './facts.ts'
 import { isOfCurrentRevision } from './member.ts'
 
 export interface Target {
   readonly warm: number
-  /** Extra members while drifted Ready ones remain. */
+  /** The number of extra members to keep while outdated Ready members remain. */
   readonly surge: number
   readonly queue: number
-  /** Scaling pools with few Ready members: those leased so recently that demand has outrun creation. */
+  /**
+   * The number of extra members for recent demand. In a scaling pool with at most `scaleUpThreshold` Ready members,
+   * there is one for each member that was leased within `scaleDownAfter`.
+   */
   readonly demand: number
   readonly total: number
-  /** Ready and clean Creating members that count towards it. Under a fallback, its Creating members count instead of the trial. */
+  /**
+   * The number of members that count towards `total`: free Ready members and up-to-date Creating members. During a
+   * fallback or a pause, the Creating members of the earlier template count instead of those of the current one.
+   */
   readonly have: number
 }
 
@@ -33,13 +42,14 @@ export function targetOf(facts: PoolFacts, planned: PartialPlan): Target {
   }
 }
 
-/** Whether a member of the current template is Ready or on its way. */
+/** Reports whether a member of the current revision is Ready or Creating. */
 export const hasTrial = ({ by }: PoolFacts, planned: PartialPlan): boolean =>
   remaining([...by.ready, ...by.creating], planned).some(isOfCurrentRevision)
 
 /**
- * How many members of the current revision the pool lacks. Under a fallback it has one, unless it is paused or needs no member. Edited
- * gates are tried by one member too, which comes on top of the target.
+ * Returns how many members of the current revision the pool must create. During a fallback it needs just one, to try
+ * the template, and none if it is paused or needs no members at all. Edited readiness gates are also tried by one
+ * member, in addition to the target.
  */
 export function missingCurrent(facts: PoolFacts, planned: PartialPlan): number {
   const { total, have } = targetOf(facts, planned)

@@ -1,18 +1,25 @@
 /**
- * What an edit of each field of a pool's spec does to its members. The spec hash, the stored templates, `kobe pool diff` and
- * `kobe pool undo` all follow from this table, and a new field does not compile until it has a row.
+ * Defines how an edit of each field of a pool's spec affects its members. The spec hash, the stored templates, `kobe
+ * pool diff` and `kobe pool undo` all follow the `EFFECTS` table. A new spec field does not compile until it has an
+ * entry there.
  */
 
 import type { PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 
 /**
- * - `rolls`: the field is part of the spec hash, so an edit replaces the members. It is stored with a revision, and an undo restores it.
- * - `shapesNew`: an edit applies only to new members. The field is stored with a revision too, and an undo restores it.
- * - `neither`: the field configures the pool and not its members, so it keeps its value under a pin.
+ * The effect of editing a field:
+ * - `rolls`: the field is part of the spec hash, so an edit replaces the members. It is stored with a revision, and an
+ *   undo restores it.
+ * - `shapesNew`: an edit applies only to new members. The field is also stored with a revision, and an undo restores
+ *   it.
+ * - `neither`: the field configures the pool and not its members, so an undo leaves it unchanged.
  */
 type Effect = 'rolls' | 'shapesNew' | 'neither'
 
-/** IMPORTANT: a new field that rolls must have no default, because a default would change the hash of every existing pool. */
+/**
+ * IMPORTANT: a new field with the effect `rolls` must have no default, because a default would change the hash of every
+ * existing pool and so replace all their members.
+ */
 const EFFECTS = {
   backend: 'rolls',
   cluster: 'rolls',
@@ -44,7 +51,7 @@ export type ShapingSpec = Pick<PoolSpec, FieldWith<'shapesNew'>>
 /** The fields that a member is made from, and that a revision stores. */
 export type TemplateSpec = RollingSpec & ShapingSpec
 
-/** A field that the table lacks comes from a newer CRD. This release does nothing with it. */
+/** Returns the effect of editing a spec field. A field that is not in `EFFECTS` comes from a newer CRD, and this release ignores it. */
 const effectOf = (field: string): Effect => (EFFECTS as Readonly<Record<string, Effect>>)[field] ?? 'neither'
 
 function fieldsWith<E extends Effect>(spec: Partial<PoolSpec>, effect: E): Pick<PoolSpec, FieldWith<E>> {

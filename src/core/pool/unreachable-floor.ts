@@ -1,10 +1,13 @@
-/** Detects upgrade policies under which no outdated member can be replaced without violating the floor. */
+/** Detects upgrade policies under which no outdated member can ever be replaced without going below `minReadyDuringUpgrade` (the floor). */
 import type { PoolFacts } from './facts.ts'
 
-/** Returns why the floor is unreachable and what to change, or undefined if an upgrade can proceed. */
+/**
+ * Returns why no member can be replaced without going below `minReadyDuringUpgrade`, and what to change. It returns
+ * undefined if an upgrade can proceed.
+ */
 export function whyFloorUnreachable({ options }: PoolFacts): string | undefined {
   const { warm, ceiling, floor, maxSurge } = options
-  // The largest possible number of members above the warm target. The ceiling can be a tighter limit than `maxSurge`.
+  // This is the largest possible number of members above the warm target. The pool's member limit can allow fewer than `maxSurge`.
   const room = Math.min(maxSurge, Math.max(0, ceiling - warm))
   if (warm === 0 || floor < warm + room) return undefined
   const surge =

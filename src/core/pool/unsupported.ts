@@ -1,4 +1,7 @@
-/** Finds features that a pool requests and its backend does not support. Such a pool is Stalled, never silently Ready without them. */
+/**
+ * Finds features that a pool requests and its backend does not support. Such a pool becomes Stalled, so that it never
+ * silently serves members without those features.
+ */
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { PoolObserved } from './observed.ts'
 
@@ -6,7 +9,7 @@ export interface Unsupported {
   /** The path of the field that requests the feature. */
   readonly path: string
   readonly what: string
-  /** The backends that the operator has. Set only if the backend itself is missing. */
+  /** The backends that the operator has. It is set only if the operator lacks the pool's backend. */
   readonly alternatives?: readonly string[]
 }
 
@@ -21,13 +24,14 @@ export function unsupportedParts({
   unsupportedSettings = [],
 }: PoolRequirements): Unsupported[] {
   const { spec } = pool
-  // Nothing may ever be created: this operator does not have the backend.
+  // A limit of 0 means that this operator does not have the pool's backend.
   if (capabilities.maxConcurrentCreates <= 0)
     return [{ path: BACKEND_TYPE_PATH, what: 'clusters', alternatives: capabilities.availableBackends ?? [] }]
   const gates = spec.readinessGates.flatMap(({ type }, position) =>
     capabilities.gates.has(type) ? [] : { path: `spec.readinessGates[${position}]`, what: `the gate ${type}` },
   )
-  // The files of a bootstrap are applied to the API of the member, which every backend has.
+  // Only bootstraps that run a Job need the backend's support. A bootstrap's manifests are applied through the member's
+  // API server, which every backend has.
   const withJob = spec.bootstraps.some(({ name }) => bootstrapJobs?.has(name) ?? true)
   const bootstraps =
     withJob && !capabilities.runsBootstrapJobs ? [{ path: 'spec.bootstraps', what: 'bootstrap jobs' }] : []

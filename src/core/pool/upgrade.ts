@@ -1,6 +1,8 @@
 /**
- * Follows an upgrade from the change of the template until that has worked, Ready + Leased is back at the warm target, nothing outdated
- * is left but leased members, and the surge is gone. Leased members never hold it open: they are replaced when their leases end.
+ * Returns the status of the pool's upgrade, or undefined if none is in progress. An upgrade lasts from the template
+ * change until the new template has worked, the Ready and Leased members are back at the warm target, no unleased
+ * member is outdated, and the surge is gone. Outdated leased members do not prolong it; they are replaced when their
+ * leases end.
  */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -32,11 +34,11 @@ export function upgradeOf(facts: PoolFacts, planned: PartialPlan): UpgradeStatus
   })
 }
 
-/** Outdated members in use or usable, leased ones included. */
+/** Returns the number of outdated members that are Creating, Ready or Leased. */
 export const driftedCount = ({ by, withdrawn }: PoolFacts): number =>
   [...by.ready, ...withdrawn, ...by.creating, ...by.leased].filter((member) => member.drifted).length
 
-/** The outcome of the current revision, or undefined while the template cannot be read. */
+/** Returns the outcome of the current revision, or undefined while the template cannot be read. */
 export function outcomeOf(facts: PoolFacts, upgrade: UpgradeStatus | undefined): Revision['outcome'] | undefined {
   const { observed, trial, history, unsupported } = facts
   if (observed.specHash.state !== 'known') return undefined
@@ -51,7 +53,8 @@ const isFilled = (facts: PoolFacts): boolean =>
 
 function isOver(facts: PoolFacts, planned: PartialPlan): boolean {
   const { by } = facts
-  // The scale-down rule did not run, so there may still be a surplus.
+  // The scale-down rule removes no surplus while writes are missing from the cache or during backoff, so the upgrade's
+  // extra members may still exist.
   if (ownWritesUnseen(facts) || inBackoff(facts)) return false
   return (
     isFilled(facts) &&
@@ -60,7 +63,7 @@ function isOver(facts: PoolFacts, planned: PartialPlan): boolean {
   )
 }
 
-/** Returns the most frequent hash. Ties are broken alphabetically. */
+/** Returns the most frequent spec hash among the members. Ties are broken alphabetically. */
 function commonHash(members: readonly Member[]): string | undefined {
   const counts = new Map<string, number>()
   for (const { specHash } of members) if (specHash !== undefined) counts.set(specHash, (counts.get(specHash) ?? 0) + 1)

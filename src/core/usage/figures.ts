@@ -1,7 +1,10 @@
-/** How well a pool has served its leases, counted from its record. Times are epoch seconds. */
+/** Computes from a pool's usage record how well the pool has served its leases. Times are epoch seconds. */
 import type { LeaseEntry, UsageRecord } from './record.ts'
 
-/** Timestamps have whole seconds, so a lease of a warm member can seem to have waited for one. */
+/**
+ * The longest wait that counts as being served at once. Timestamps have only whole seconds, so even a lease that got a
+ * Ready member can seem to have waited one second.
+ */
 export const AT_ONCE_SECONDS = 1
 
 export interface Service {
@@ -20,7 +23,7 @@ export interface Interval {
   readonly timedOut: number
 }
 
-/** By nearest rank; 0 without values. */
+/** Returns a percentile by the nearest-rank method, or 0 if there are no values. `share` is between 0 and 1. */
 export const percentile = (values: readonly number[], share: number): number =>
   Float64Array.from(values).sort()[Math.ceil(values.length * share) - 1] ?? 0
 
@@ -34,7 +37,10 @@ export const serviceOf = (waits: readonly number[], timedOut: number, idleSecond
 export const waitOf = ({ createdAt, boundAt, endedAt }: LeaseEntry, now: number): number =>
   Math.max(0, (boundAt ?? endedAt ?? now) - createdAt)
 
-/** Older leases are in the record only because they were still active. */
+/**
+ * Returns the leases that were created during the recorded period. Older leases are in the record only because they
+ * were still active when it began.
+ */
 export const requestedLeases = ({ leases, since }: UsageRecord): LeaseEntry[] =>
   leases.filter(({ createdAt }) => createdAt >= since)
 
@@ -82,7 +88,10 @@ export function intervalsOf(record: UsageRecord, now: number): Interval[] {
   })
 }
 
-/** How many leases were between their start and their end, for each stretch of time. Leases within one second count as one. */
+/**
+ * Returns the number of concurrent leases for each stretch of time, counting each lease from `startOf` to its end.
+ * Leases that start and end within the same second count as one lease in that second.
+ */
 function levels(
   leases: readonly LeaseEntry[],
   startOf: (lease: LeaseEntry) => number | undefined,

@@ -1,4 +1,4 @@
-/** What is recorded about the leases and members of a pool. Times are epoch seconds, as precise as those of Kubernetes. */
+/** Maintains the usage record of a pool's leases and members. Times are epoch seconds, which is the precision of Kubernetes timestamps. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -11,34 +11,34 @@ import type { SizeSetting } from '../pool/limiting-setting.ts'
 import { bucketOf, isGolden } from '../pool/member.ts'
 
 export interface UsageEntry {
-  /** The end of the object's UID. */
+  /** The last 12 characters of the object's UID. */
   readonly id: string
   readonly createdAt: number
-  /** When the lease ended, or the member stopped being idle. */
+  /** The time at which the lease ended, or the member stopped being idle. */
   readonly endedAt?: number
 }
 
 export interface LeaseEntry extends UsageEntry {
   readonly boundAt?: number
   readonly timedOut?: true
-  /** Why it waited: a `SizeSetting`, or else the reason in its status. */
+  /** The reason why the lease waited: a `SizeSetting`, or else the reason from its status. */
   readonly cause?: string
 }
 
 export interface MemberEntry extends UsageEntry {
   readonly readyAt: number
-  /** For how long it kept its place in the pool while it was destroyed. */
+  /** How long the member took to be destroyed, during which it still counted towards the pool's limit. */
   readonly recycleSeconds?: number
 }
 
 export interface UsageRecord {
-  /** The record is complete from this time on. */
+  /** The time from which the record is complete. */
   readonly since: number
   readonly leases: readonly LeaseEntry[]
   readonly members: readonly MemberEntry[]
 }
 
-/** Of leases, and of members. The record of a busier pool covers less than a day. */
+/** The most finished leases, and the most finished members, that a record keeps. The record of a busier pool covers less than a day. */
 export const MAX_ENTRIES = 5_000
 
 export const toSeconds = (ms: number): number => Math.floor(ms / 1000)
@@ -55,7 +55,7 @@ interface Sighting<Entry> {
   readonly now: number
 }
 
-/** `settingAt` returns the setting that holds up a place in the queue. */
+/** Returns the usage entry for a lease. `settingAt` returns the pool setting that makes a lease wait at a given queue position. */
 export function leaseEntry(
   lease: ClusterLease,
   { known, isDeleted, now }: Sighting<LeaseEntry>,
@@ -63,7 +63,8 @@ export function leaseEntry(
 ): LeaseEntry {
   const { metadata, status } = lease
   const reason = findCondition(status?.conditions, ConditionType.Bound)?.reason
-  // Every lease reaches the front of the queue in the end, which must not hide what has kept it from there.
+  // A cause other than `warm` is never overwritten. Every lease eventually reaches the front of the queue, where the
+  // cause would read `warm` and hide what delayed it before.
   const isSettled = !isPending(lease) || (known?.cause ?? 'warm') !== 'warm'
   const causeNow = (): string | undefined => {
     if (reason === Reason.AllLeased) return 'ceiling'
@@ -79,7 +80,7 @@ export function leaseEntry(
   })
 }
 
-/** Undefined for a member that could never be leased. */
+/** Returns the usage entry for a member, or undefined if the member has never been Ready or was built for a snapshot. */
 export function memberEntry(
   instance: ClusterInstance,
   { known, isDeleted, now }: Sighting<MemberEntry>,
@@ -97,7 +98,7 @@ export function memberEntry(
   })
 }
 
-/** Joins the stored record with what one process has seen since it started. */
+/** Merges the stored record with what this process has seen since it started. */
 export function mergeUsage(stored: UsageRecord | undefined, seen: UsageRecord): UsageRecord {
   if (stored === undefined) return seen
   const latest = (entries: readonly UsageEntry[]): number =>
@@ -108,7 +109,7 @@ export function mergeUsage(stored: UsageRecord | undefined, seen: UsageRecord): 
     const kept = before.map((entry) => {
       const newer = added.get(entry.id)
       added.delete(entry.id)
-      // If this process has never seen the object, it went soon after the last write of the previous one.
+      // If this process has never seen the object, it is assumed to have ended at the last time that the previous process recorded.
       return newer === undefined
         ? { ...entry, endedAt: entry.endedAt ?? storedAt }
         : { ...entry, ...newer, ...(entry.endedAt && entry) }
@@ -122,7 +123,7 @@ export function mergeUsage(stored: UsageRecord | undefined, seen: UsageRecord): 
   }
 }
 
-/** Drops what ended more than a day ago, or does not fit. */
+/** Drops the entries that ended more than a day ago, and the oldest ones beyond `MAX_ENTRIES`. */
 export function trimUsage(record: UsageRecord, now: number): UsageRecord {
   const fitsFrom = (entries: readonly UsageEntry[]): number =>
     (entries.flatMap(({ endedAt }) => endedAt ?? []).sort((a, b) => b - a)[MAX_ENTRIES - 1] ?? -1) + 1

@@ -1,7 +1,7 @@
 /**
- * Predicts how a pool with other settings would have served the recorded leases. It follows `pool/target.ts` and the rules for scaling up
- * and down with counts alone, because one suggestion takes dozens of replays. `test/e2e/pools/sizing.test.ts` compares it with the real
- * controllers. Times are seconds.
+ * Predicts how a pool with other settings would have served the recorded leases. It imitates `pool/target.ts` and the
+ * scale-up and scale-down rules using only counts, because one suggestion takes dozens of replays.
+ * `test/e2e/pools/sizing.test.ts` compares it with the real controllers. Times are in seconds.
  */
 import type { PoolOptions } from '../pool/resolve-options.ts'
 
@@ -13,16 +13,16 @@ interface Job {
 export interface Demand {
   readonly from: number
   readonly to: number
-  /** Oldest first. */
+  /** The requests for a cluster during the period, oldest first. */
   readonly jobs: readonly Job[]
-  /** When the leases end that were already active at the start. */
+  /** The end times of the leases that were already active when the period began. */
   readonly heldUntil: readonly number[]
   readonly startSeconds: number
   readonly recycleSeconds: number
 }
 
 export interface Prediction {
-  /** Of the jobs that got a member. */
+  /** The waiting time of each job that got a member, in seconds. */
   readonly waits: readonly number[]
   readonly timedOut: number
   readonly idleSeconds: number
@@ -30,7 +30,7 @@ export interface Prediction {
 
 const NEVER = Number.POSITIVE_INFINITY
 
-/** Times in ascending order. */
+/** A list of times that is kept in ascending order. */
 class Times {
   readonly #times: number[] = []
 
@@ -47,7 +47,7 @@ class Times {
       this.#times.splice(this.#times.findLastIndex((other) => other <= time) + 1, 0, time)
   }
 
-  /** Removes at most `most` of the times up to `time`, and returns how many. */
+  /** Removes up to `most` entries that are no later than `time`, and returns how many it removed. */
   take(time: number, most = NEVER): number {
     let count = 0
     for (; count < most && this.first <= time; count += 1) this.#times.shift()
@@ -62,13 +62,14 @@ export function replay(
   const { warm, ceiling, maxConcurrentCreates, scaleUpThreshold } = options
   const timeout = (options.queueTimeoutMs ?? NEVER) / 1000
   const surplusSeconds = (options.scaleDownAfterMs ?? 0) / 1000
-  // `ready` has the times at which members became idle. The others have the times at which they leave that state.
+  // Each list has one time per member. In `ready` it is when the member became idle. In the other lists it is when the
+  // member will leave that state.
   const ready = new Times()
   const creating = new Times()
   const used = new Times()
   const recentlyLeased = new Times()
   const waits: number[] = []
-  // The queue is the jobs from `head` up to `tail`.
+  // The queue consists of the jobs from index `head` up to, but not including, `tail`.
   let head = 0
   let tail = 0
   let idleSeconds = 0
@@ -85,7 +86,7 @@ export function replay(
     }
   }
 
-  /** Returns when the next surplus member is due. */
+  /** Starts and removes members as the pool's rules would, and returns when the next surplus member is due for removal. */
   function scale(now: number): number {
     used.take(now)
     recentlyLeased.take(now)

@@ -1,6 +1,7 @@
 /**
- * Suggests settings for a pool. A problem must show both in the record and in a replay with the current settings. So nothing is suggested
- * for waits that no size would have prevented, or after the settings have been changed.
+ * Suggests size settings for a pool. A problem must show both in the usage record and in a replay with the current
+ * settings. So nothing is suggested for waits that no size would have prevented, or that a later change of the settings
+ * has already fixed.
  */
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { SizeSetting } from '../pool/limiting-setting.ts'
@@ -17,21 +18,31 @@ export interface Suggestion {
   readonly predicted: Service
 }
 
-/** A wait up to this long is not worth an idle member. */
+/** The longest wait that is acceptable. Avoiding such a short wait is not worth keeping another member idle. */
 const SHORT_WAIT_SECONDS = 10
 /** The share of leases that may wait longer than a member takes to start. */
 const TOLERATED_DELAYS = 0.05
-/** The gap between the two keeps a pool that has followed a suggestion from getting the next one a day later. */
+/**
+ * The share of leases that are served promptly. More warm members are suggested below `tolerated`, and the suggestion
+ * is sized to reach `aim`. The difference keeps a pool that has followed one suggestion from getting another a day
+ * later.
+ */
 const AT_ONCE_SHARE = { tolerated: 0.8, aim: 0.9 }
-/** Fewer leases say little about the number of warm members, and a shorter period may have missed the busy hours. */
+/**
+ * The least data that a suggestion about warm members needs: a number of leases and, for shrinking, a recorded period.
+ * Fewer leases say too little, and a shorter period may have missed the busy hours.
+ */
 const EVIDENCE = { leases: 20, secondsToShrink: 20 * 3600 }
-/** Nobody knows for how long the leases that timed out would have been held. */
+/**
+ * The factor by which a suggested member limit exceeds the computed need. The margin is there because it is unknown how
+ * long the leases that timed out would have been held.
+ */
 const CEILING_HEADROOM = 1.25
-/** For a pool that has bound no lease at all. */
+/** The lease duration that is assumed if the record has no lease that was ever bound. */
 const ASSUMED_HOLD_SECONDS = 600
 const UNLIMITED = { ceiling: Number.POSITIVE_INFINITY, maxConcurrentCreates: Number.POSITIVE_INFINITY }
 
-/** Undefined if no member has become Ready. */
+/** Converts a usage record into the input of a replay. It returns undefined if no member has become Ready. */
 export function demandOf(record: UsageRecord, now: number): Demand | undefined {
   const { members, leases, since } = record
   if (members.length === 0) return undefined
@@ -39,7 +50,7 @@ export function demandOf(record: UsageRecord, now: number): Demand | undefined {
   const usual = held.length === 0 ? ASSUMED_HOLD_SECONDS : percentile(held, 0.5)
   const jobs = leases.flatMap((lease) => {
     const { createdAt, boundAt, endedAt = now + usual, cause } = lease
-    // A lease that its AccessPolicy holds back asks nothing of the pool yet.
+    // A lease that waited because of its AccessPolicy was not waiting for the pool, so it counts as arriving when it was bound.
     const at = cause === Reason.QuotaReached || cause === Reason.NotAllowed ? boundAt : createdAt
     if (at === undefined || (boundAt === undefined && waitOf(lease, now) <= AT_ONCE_SECONDS)) return []
     return { at, seconds: boundAt === undefined ? usual : endedAt - boundAt }
@@ -68,7 +79,7 @@ function predict(demand: Demand, options: PoolOptions): Service {
   return serviceOf(waits, timedOut, idleSeconds)
 }
 
-/** The lowest value of the setting, from its value in `options` upwards, that is good enough. */
+/** Returns the lowest value of the setting for which a replay satisfies `isEnough`, searching upwards from its value in `options`. */
 function lowest(
   demand: Demand,
   options: PoolOptions,
@@ -88,7 +99,10 @@ function lowest(
   return high
 }
 
-/** Raises the limits until no lease waits much longer than a member takes to start, and `atOnce` leases do not wait at all. */
+/**
+ * Raises the pool's limits until no lease waits much longer than a member takes to start, and at least `atOnce` leases
+ * do not wait at all.
+ */
 function withRoom(demand: Demand, current: PoolOptions, atOnce = 0): PoolOptions {
   const longest = demand.startSeconds + SHORT_WAIT_SECONDS
   const isTooShort = (current.queueTimeoutMs ?? Number.POSITIVE_INFINITY) <= demand.startSeconds * 1000
@@ -105,7 +119,7 @@ function withRoom(demand: Demand, current: PoolOptions, atOnce = 0): PoolOptions
   return { ...roomy, maxConcurrentCreates: lowest(demand, roomy, 'maxConcurrentCreates', isEnough) }
 }
 
-/** The suggestions are alternatives, the cheapest first. */
+/** Returns the suggested settings for a pool. The suggestions are alternatives, with the cheapest first. */
 export function suggest(record: UsageRecord, demand: Demand, options: PoolOptions): Suggestion[] {
   const leases = requestedLeases(record)
   const recorded = leases.map((lease) => waitOf(lease, demand.to))
@@ -134,7 +148,10 @@ function warmer(demand: Demand, options: PoolOptions): PoolOptions {
   return withRoom(demand, { ...options, warm }, aim)
 }
 
-/** Undefined unless fewer than half of the warm members would have served as well. */
+/**
+ * Returns settings with fewer warm members, or undefined unless fewer than half of the current number would have served
+ * the leases as well.
+ */
 function leaner(demand: Demand, options: PoolOptions): PoolOptions | undefined {
   if (demand.to - demand.from < EVIDENCE.secondsToShrink) return undefined
   const now = predict(demand, options)

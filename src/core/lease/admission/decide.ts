@@ -1,12 +1,12 @@
 /**
- * Which of several requests of one principal are admitted, decided from one reading of the world. For each request, in
- * the order they came, the first that applies:
- *   1. its idempotency key has a lease already     -> that lease (or a refusal, when the request differs)
- *   2. the principal has as many leases as allowed -> quota_exhausted
- *   3. it would add to too many unread receipts    -> receipts_unacknowledged
- *   4. an active lease holds the alias             -> alias_in_use
- *   5. the pool cannot serve                       -> its reason
- *   6. admitted
+ * Decides which of a principal's lease requests are admitted, all from one snapshot of its leases. Requests are handled
+ * in the order of arrival, and the first case that matches applies:
+ * 1. A lease already exists for the idempotency key: that lease is returned, or the request is refused if it differs.
+ * 2. The principal has as many leases as it may: `quota_exhausted`.
+ * 3. The lease would add to too many unacknowledged receipts: `receipts_unacknowledged`.
+ * 4. An active lease has the alias: `alias_in_use`.
+ * 5. The pool cannot serve the request: it is refused with the pool's reason.
+ * 6. Otherwise the request is admitted.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -18,33 +18,33 @@ import { isRefusal, type LeaseRefusal } from './request.ts'
 
 export interface AdmissionEntry {
   readonly id: string
-  /** Name of the lease to be created. Empty for a slot that a replica has reserved in advance. */
+  /** The name of the lease to be created. It is empty for a quota slot that an operator replica has reserved in advance. */
   readonly lease: string
   readonly alias?: string
-  /** Epoch milliseconds. */
+  /** The time of the admission, in epoch milliseconds. */
   readonly at: number
 }
 
 export interface Candidate {
   readonly request: LeaseRequest
-  /** Fresh random hex for the name of the lease; unused with an idempotency key. */
+  /** Random hex digits for the lease's name. They are not used if the request has an idempotency key. */
   readonly nameHex: string
   readonly entryId: string
-  /** Check 5: the pool, or why it cannot serve. */
+  /** Returns the requested pool, or a refusal if the pool cannot serve the request. */
   checkPool(): ClusterPool | LeaseRefusal
 }
 
 export type Decision =
   | { readonly kind: 'existing'; readonly lease: ClusterLease }
-  /** The same key is admitted by an earlier request of this batch, or by another replica right now. */
+  /** A request with the same idempotency key has just been admitted, earlier in this batch or by another replica. */
   | { readonly kind: 'sameAs'; readonly entry: AdmissionEntry }
   | { readonly kind: 'refused'; readonly refusal: LeaseRefusal }
   | { readonly kind: 'admitted'; readonly entry: AdmissionEntry; readonly pool: ClusterPool }
 
 export interface World {
-  /** All leases of the principal, ended ones included. */
+  /** All leases of the principal, including those that have ended. */
   readonly leases: readonly ClusterLease[]
-  /** Admitted, not yet seen as leases. */
+  /** The requests that have been admitted, but whose leases are not visible yet. */
   readonly pending: readonly AdmissionEntry[]
   readonly now: number
 }
@@ -70,7 +70,10 @@ function decideOne(candidate: Candidate, world: World): Decision {
   return { kind: 'admitted', pool, entry: { id: candidate.entryId, lease: name, at: world.now, ...alias } }
 }
 
-/** The name is derived from the idempotency key, if any, so two replicas with the same request try to create the same object. */
+/**
+ * Returns the name of the new lease. It is derived from the idempotency key, if there is one, so that two replicas that
+ * get the same request try to create the same object.
+ */
 export function nameFor({ request, nameHex }: Pick<Candidate, 'request' | 'nameHex'>): string {
   return leaseNameOf(request.idempotency?.keyHash ?? nameHex)
 }
@@ -110,7 +113,10 @@ function overQuota({ principal }: LeaseRequest, { leases, pending }: World): Lea
   }
 }
 
-/** A receipt is never dropped unread, so the limit refuses the leases that would add more. */
+/**
+ * The most unacknowledged teardown receipts that a principal may have. A receipt is never deleted unread, so at this
+ * limit Kobe refuses new leases that would produce more.
+ */
 const MAX_UNACKNOWLEDGED = 100
 
 function tooManyReceipts({ cleanupMode }: LeaseRequest, { leases }: World): LeaseRefusal | undefined {

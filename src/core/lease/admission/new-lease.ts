@@ -22,8 +22,9 @@ export interface NewLease {
 }
 
 /**
- * A lease that ends with a receipt is created with its finalizer, so that it cannot disappear before the receipt is issued. `status` is
- * left to the operator; a lease without one is Pending.
+ * Builds the ClusterLease for an admitted request. A lease with a verified cleanup is created with its finalizer, so
+ * that it cannot disappear before its receipt is issued. The operator writes the status later, and a lease without a
+ * status counts as Pending.
  */
 export function newLease({ request, pool, name, namespace, admissionId }: NewLease): ClusterLeaseInput {
   const { principal, alias, metadata, idleTimeout, diagnostics, idempotency, source } = request

@@ -1,4 +1,4 @@
-/** Whether a pool can serve a new lease at all. Checked in this order; a pool with a Ready member always accepts. */
+/** Checks whether a pool can serve a new lease at all. A pool that has a Ready member is never refused for being failing or full. */
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { closest } from '../../../base/closest.ts'
@@ -16,14 +16,14 @@ const DEFAULT_RETRY_SECONDS = 30
 interface Preflight {
   readonly request: LeaseRequest
   readonly pool: ClusterPool | undefined
-  /** Names of the pools that the caller may use; only read if the pool does not exist. */
+  /** Returns the names of the pools that the caller may use. It is called only if the requested pool does not exist. */
   usablePools(): readonly string[]
   readonly now: number
   supportsVerifiedDestroy(pool: ClusterPool): boolean
   readonly supportsFork?: ((pool: ClusterPool) => boolean) | undefined
 }
 
-/** The pool, or why it cannot serve. */
+/** Returns the pool, or a refusal that says why the pool cannot serve the request. */
 export function checkPool(preflight: Preflight): ClusterPool | LeaseRefusal {
   const { request, pool, now, usablePools, supportsVerifiedDestroy } = preflight
   if (pool === undefined) return poolNotFound(request.pool, usablePools())
@@ -74,7 +74,10 @@ function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | u
   return { reason: 'ttl_too_short', detail: `The policy allows ${request.principal.rule.maxTtl}`, field: 'ttl' }
 }
 
-/** `usable` must hold only pools that the caller may use, because the refusal can name one. */
+/**
+ * Builds the refusal for an unknown pool, and suggests a similar name from `usable`. That list must contain only pools
+ * that the caller may use, so that other pools' names are not revealed.
+ */
 export function poolNotFound(name: string, usable: readonly string[], field = 'profile'): LeaseRefusal {
   const meant = closest(name, usable)
   return {
@@ -88,9 +91,9 @@ export function poolNotFound(name: string, usable: readonly string[], field = 'p
 function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   const { status } = pool
   if (status === undefined || status.ready > 0) return undefined
-  // The backoff is that of the new template, and the lease can get a member of the last one that worked.
+  // A pool that falls back is in backoff only for its new template. The lease can still get a member of the last template that worked.
   if (status.fallback !== undefined && status.phase !== 'Failing') return undefined
-  // If the pool is failing for another cause, the lease is queued and then reports that cause.
+  // Refuse only if members fail to start. If the pool is Failing for another cause, the lease is queued and reports that cause.
   if (status.phase === 'Failing' && status.consecutiveFailures > 0) return refusal('pool_exhausted', pool, now)
   if (status.phase === 'Backoff' && membersOf(pool) >= poolCeiling(pool.spec))
     return refusal('capacity_blocked', pool, now)

@@ -1,4 +1,7 @@
-/** How a principal's admissions are stored in a ConfigMap. The HTTP layer writes it, and the leader deletes it once it is idle. */
+/**
+ * Defines the ConfigMap that records a principal's admitted lease requests. The HTTP API writes it, and the leader
+ * deletes it once it is idle.
+ */
 
 import { parseJson } from '../../../base/parse-json.ts'
 import type { AdmissionEntry } from './decide.ts'
@@ -6,7 +9,7 @@ import type { AdmissionEntry } from './decide.ts'
 export const RECORD_PREFIX = 'kobe-cluster-admission-'
 export const RECORD_KEY = 'admitted'
 
-/** A corrupt record is treated as empty; the leases themselves still count. */
+/** Parses the entries of an admission record. A corrupt record is treated as empty; existing leases still count towards the quota. */
 export function parseEntries(text: string | undefined): AdmissionEntry[] {
   const parsed = parseJson(text ?? '[]')
   return Array.isArray(parsed) ? parsed.filter(isEntry) : []

@@ -1,4 +1,4 @@
-/** A validated request for a lease, and why it can be refused. */
+/** Defines a validated request for a lease, and the reasons for which it can be refused. */
 import type { CleanupMode, ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { Principal } from '../../access/principal.ts'
 
@@ -32,10 +32,10 @@ export interface LeaseRefusal {
     | 'pool_exhausted'
     | 'capacity_blocked'
     | 'ttl_too_short'
-  /** Replaces the standard headline of the reason. */
+  /** The headline of the error response. If absent, the standard headline for `reason` is used. */
   readonly error?: string
   readonly detail: string
-  /** The field of the request at fault. */
+  /** The request field that caused the refusal. */
   readonly field?: string
   readonly retryAfterSeconds?: number
 }

@@ -1,4 +1,4 @@
-/** What a pause, a resume or an undo would do to a pool's members, for a person who has yet to confirm it. */
+/** Describes what a pause, a resume or an undo would do to a pool's members, so that the user can confirm the command. */
 
 import { plural } from '../../../base/plural.ts'
 import type { PoolFacts } from '../facts.ts'
@@ -8,7 +8,7 @@ import type { PoolObserved } from '../observed.ts'
 import type { History } from './history.ts'
 import { currentRevision, describePause, describePin, findRevision, whyWithdrawn } from './history.ts'
 
-/** `after` is the history that the command would store. */
+/** Returns one sentence for each effect of a command. `after` is the revision history that the command would store. */
 export function commandEffects(observed: PoolObserved, after: History, now: number): string[] {
   const { name } = observed.pool.metadata
   const facts = gatherFacts(observed, now)

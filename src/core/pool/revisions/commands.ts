@@ -1,4 +1,7 @@
-/** `kobe pool pause`, `resume`, `restart` and `undo`. Each changes only the pool's status, which GitOps tools leave alone. */
+/**
+ * Plans `kobe pool pause`, `resume`, `restart` and `undo`. Each command changes only the pool's status, so GitOps tools
+ * do not revert it.
+ */
 
 import { isDeleting } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -25,9 +28,9 @@ import { advanceHistory } from './record.ts'
 
 export interface PoolCommand {
   readonly verb: UpgradeVerb
-  /** For `undo`: the revision to pin. */
+  /** The number of the revision that `undo` pins the pool to. */
   readonly to?: number
-  /** For `undo`: end the pin. */
+  /** True if `undo` is to end the pin, so that the pool follows its manifest again. */
   readonly clear?: boolean
 }
 
@@ -39,7 +42,10 @@ export interface Accepted {
 
 type Decision = Accepted | { readonly refusal: string }
 
-/** An edit that the operator has not seen yet gets its revision first, so that the command acts on what its caller has applied. */
+/**
+ * Returns the revision history after a command, or why the command is refused. An edit that the operator has not seen
+ * yet is first recorded as a revision, so that the command acts on what its caller has applied.
+ */
 export function planCommand(observed: PoolObserved, command: PoolCommand, now: number): Decision {
   const history = advanceHistory(observed, now)
   const current = currentRevision(history)
@@ -69,7 +75,10 @@ function decide(subject: Subject, { verb, to, clear }: PoolCommand): Decision {
   }
 }
 
-/** Returns the commands that would change the pool, and so are worth a button. A restart is always possible, and is left out. */
+/**
+ * Reports which commands would change the pool now, so that the web page offers only those. `restart` is left out
+ * because it always changes the pool.
+ */
 export function usefulCommands({ pool, specHash }: PoolObserved): Record<'undo' | 'pause' | 'resume', boolean> {
   const history: History = pool.status ?? {}
   const current = currentRevision(history)
@@ -122,7 +131,10 @@ function restart({ observed: { specHash }, history }: Subject): Decision {
   }
 }
 
-/** A retried pipeline, or a second person who answers the same alert, must not discard a good revision. */
+/**
+ * Handles an undo without `--to` on a pool that is already pinned by changing nothing. Otherwise a retried pipeline, or
+ * a second person responding to the same alert, would discard a good revision.
+ */
 function repeatedUndo({ observed, history, current }: Subject): Accepted {
   const further = `\`kobe pool undo ${observed.pool.metadata.name} --to REVISION\` pins another`
   return { history, message: `is already pinned to revision ${current.number}, so nothing was changed. ${further}` }
@@ -165,7 +177,10 @@ function describeUndo(before: History, { revision, revisions = [], pause }: Hist
   return sentences.filter(Boolean).join('. ')
 }
 
-/** A restart of a bad template is as bad as the revision that brought it, so both are undone. */
+/**
+ * Marks as undone the current revision and every revision after the target. Earlier revisions with the same bad
+ * template are marked too, such as the one before a `kobe pool restart`.
+ */
 function markUndone(history: History, current: Revision, target: Revision): History {
   const isUndone = (revision: Revision): boolean =>
     revision.number > target.number ||
@@ -189,7 +204,8 @@ function returnTo(history: History, target: Revision): History {
 function clearPin({ history, current }: Subject): Accepted {
   if (history.pin === undefined) return { history, message: 'was not pinned' }
   const applied = findRevision(history, history.pin.from) ?? current
-  // The manifest gets a new number if the pin has had revisions of its own, so that the numbers stay in the order of use.
+  // Return to the manifest's revision only if it is still the newest. Otherwise the manifest gets a new revision
+  // number, so that the numbers stay in the order of use.
   const isLast = applied.number + 1 === nextNumber(history)
   return {
     history: omitUndefined({ ...(isLast ? returnTo(history, applied) : history), pin: undefined }),

@@ -1,4 +1,4 @@
-/** What a pool's status says about its revisions. The pool, instance and lease planners and the HTTP API all ask here. */
+/** Provides queries on the revision history in a pool's status. The pool, instance and lease planners and the HTTP API all use them. */
 
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { type Condition, ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
@@ -9,13 +9,16 @@ import { someOf } from '../../../base/some-of.ts'
 
 export type History = Pick<PoolStatus, 'revision' | 'revisions' | 'pin' | 'pause' | 'restart'>
 
-/** What the user wrote: the template with its BootstrapConfigs, and the readiness gates. */
+/** The digests of what the user wrote for a revision: the template with its BootstrapConfigs, and the readiness gates. */
 export type Content = Pick<Revision, 'template' | 'gates'>
 
-/** What identifies the members of a revision, whichever release of Kobe builds them. */
+/**
+ * The content of a revision plus its restart marker. Unlike the spec hash, this identifies the revision's members
+ * regardless of which Kobe release built them.
+ */
 export type Build = Content & Pick<Revision, 'restart'>
 
-/** What a member records of the revision that it was made from. */
+/** The fields of a member's status that identify the revision that it was built from. */
 export interface MemberStamp {
   readonly specHash?: string | undefined
   readonly gates?: string | undefined
@@ -36,8 +39,9 @@ export const currentRevision = (history: History | undefined): Revision | undefi
 export const nextNumber = ({ revisions }: History): number => (revisions?.at(-1)?.number ?? 0) + 1
 
 /**
- * Returns the revision that a member belongs to. A template that was applied twice has two revisions with one hash, and its members belong
- * to the one that is or was last in use. A member that records no known gates is older than every edit of them.
+ * Returns the revision that a member belongs to. A template that was applied twice has two revisions with the same
+ * hash; its members belong to the one that is in use, or was in use last. A member whose readiness gates match no
+ * revision is assumed to have the oldest recorded gates.
  */
 export function revisionOfMember(
   status: (History & Pick<PoolStatus, 'fallback'>) | undefined,
@@ -47,26 +51,33 @@ export function revisionOfMember(
   if (current?.specHash === specHash && current?.gates === gates) return current
   const fallback =
     status?.fallback?.specHash === specHash ? findRevision(status, status?.fallback?.revision) : undefined
-  // A new Kobe may give a stored template another hash than its revision has.
+  // The fallback revision is also matched by number, because a newer Kobe release may compute a different hash for its
+  // template than the revision records.
   const withHash = (status?.revisions ?? []).filter((one) => one.specHash === specHash || one === fallback)
   const known = withHash.flatMap((one) => one.gates ?? [])
   const matching = withGates(withHash, known.find((one) => one === gates) ?? known[0])
   return matching.find((one) => one === current) ?? matching.find((one) => one === fallback) ?? matching.at(-1)
 }
 
-/** A revision from an earlier release records no gates, and may have had any. */
+/**
+ * Returns the revisions with the `wanted` readiness gates. A revision that an earlier Kobe release wrote has no
+ * recorded gates, and matches any.
+ */
 const withGates = (revisions: readonly Revision[], wanted: string | undefined): Revision[] =>
   revisions.filter(({ gates = wanted }) => gates === wanted)
 
-/** The revisions that have worked and were not undone, newest first. */
+/** Returns the revisions that have worked and were not undone, newest first. */
 export const workingRevisions = ({ revisions = [] }: History): Revision[] =>
   revisions.filter(({ worked, undone }) => worked && !undone).reverse()
 
-/** Where an undo goes by default. `inUse` is undefined if the template cannot be read. */
+/**
+ * Returns the default target of an undo: the newest working revision whose content differs from `inUse`. `inUse` is
+ * undefined if the current template cannot be read.
+ */
 export const undoTarget = (history: History, inUse: Content | undefined): Revision | undefined =>
   workingRevisions(history).find((revision) => !isSameContent(revision, inUse))
 
-/** On a pinned pool, an undo does nothing without `--to`. */
+/** Returns the undo command to suggest. It includes `--to` for a pinned pool, where a plain undo does nothing. */
 export const undoCommand = (pool: string, revision: number, { pin }: History = {}): string =>
   `kobe pool undo ${pool}${pin ? ` --to ${revision}` : ''}`
 
@@ -81,13 +92,19 @@ export function hasUntestedGates(history: History | undefined): boolean {
   return same.length < withHash.length && !same.some(({ worked }) => worked)
 }
 
-/** Whether the status was written for other readiness gates. A status from an earlier release records none. */
+/**
+ * Reports whether the readiness gates have changed since the status was written. It returns false for a status from an
+ * earlier Kobe release, which records no gates.
+ */
 export const hasNewGates = (
   status: Pick<PoolStatus, 'currentGates'> | undefined,
   { gates }: Pick<MemberStamp, 'gates'>,
 ): boolean => status?.currentGates !== undefined && status.currentGates !== gates
 
-/** Why an idle member is not handed out, if it is not. */
+/**
+ * Returns why an idle member is kept from leases, or undefined if it is not. `undone` means that its revision was
+ * undone, and `paused` that its revision is newer than the one that a paused pool serves.
+ */
 export function whyWithdrawn(
   history: History | undefined,
   member: MemberStamp | undefined,
@@ -110,11 +127,14 @@ export function hasUnobservedChange({ metadata, status }: ClusterPool): boolean 
   )
 }
 
-/** Whether the pool, as it last reported, is in an upgrade to a template or to gates that have not worked yet. */
+/** Reports whether, according to its status, the pool is upgrading to a template or readiness gates that have not worked yet. */
 export const isUpgradeUnproven = ({ status }: ClusterPool): boolean =>
   status?.upgrade !== undefined && (status.workingSpecHash !== status.currentSpecHash || hasUntestedGates(status))
 
-/** Returns the `Stalled` condition, unless it only reports a pin. A pinned pool works, and is Stalled for GitOps tools alone. */
+/**
+ * Returns the pool's `Stalled` condition, unless its reason is Pinned. A pinned pool works normally, and is Stalled
+ * only to tell GitOps tools that its manifest is not in use.
+ */
 export function stallOf({ status }: ClusterPool): Condition | undefined {
   const stalled = findCondition(status?.conditions, ConditionType.Stalled)
   return stalled?.status === 'True' && stalled.reason !== Reason.Pinned ? stalled : undefined
@@ -141,12 +161,15 @@ export function describePin(pool: string, { pin, revision }: History): string | 
 export const describeReapplied = (revision: number, changes: readonly string[]): string =>
   `revision ${revision} still has what was undone: ${someOf(changes)}`
 
-/** The counts of jobs and the outcome are left out, because each of their changes would be a write to the Secret. */
+/**
+ * A revision as it is stored in its template's Secret. The job counts and the outcome are left out, because each change
+ * to them would cause a write to the Secret.
+ */
 export type StoredRevision = Omit<Revision, 'jobs' | 'outcome'>
 
-/** The part of the history that the Secret of one template holds. */
+/** The part of a pool's revision history that is stored in the Secret of one template. */
 export interface StoredRecord extends Pick<History, 'pin' | 'pause'> {
   readonly revisions: readonly StoredRevision[]
-  /** The number of the pinned revision. It is set with `pin`. */
+  /** The number of the pinned revision. It is set whenever `pin` is set. */
   readonly revision?: number
 }

@@ -1,4 +1,4 @@
-/** What a pool says about a failed upgrade, a pause and a pin. */
+/** Builds the notices and Events with which a pool reports a failed upgrade, a pause, a pin or untested readiness gates. */
 
 import { isDeleting } from '../../../api/resource.ts'
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
@@ -9,7 +9,7 @@ import { placesTaken } from '../snapshots/room.ts'
 import { hasTrial, missingCurrent } from '../target.ts'
 import { currentRevision, describePause, describePin, describeReapplied, undoAdvice } from './history.ts'
 
-/** The undo comes before any other advice. */
+/** Appends the suggestion to run `kobe pool undo` to a message, if an undo would help. Callers add any other advice after it. */
 export function withUndo(message: string, { trial, observed, history }: PoolFacts): string {
   return trial?.undoTo === undefined
     ? message
@@ -35,15 +35,21 @@ export function pinnedPool({ observed, history }: PoolFacts): Note | undefined {
   return message === undefined ? undefined : { reason: Reason.Pinned, message, level: 'Info' }
 }
 
-/** GitOps tools must not call a manifest deployed while the pool runs something else. */
+/**
+ * Returns the cause that makes a pinned pool Stalled, so that GitOps tools do not report the manifest as deployed while
+ * the pool runs an earlier revision.
+ */
 export function stalledByPin(facts: PoolFacts): Note | undefined {
   const { specHash, pool } = facts.observed
-  // A pinned revision that cannot be built has a cause of its own.
+  // If the spec hash is unknown, the pinned revision cannot be built, and that is reported as a separate cause.
   const pin = specHash.state === 'known' && !isDeleting(pool) ? pinnedPool(facts) : undefined
   return pin && { ...pin, message: `the manifest was undone, and is not in use: ${pin.message}` }
 }
 
-/** Warns once when an edit brings back what was undone, and when a pin goes with its pool. */
+/**
+ * Warns once when an edit brings back a change that was undone, and warns when a pinned pool is being deleted, because
+ * the pin is lost with it.
+ */
 export function endOfPinNotes({ observed: { pool }, history }: PoolFacts): Note[] {
   if (history.pin !== undefined && isDeleting(pool)) {
     const message = `the pin of revision ${history.revision} is deleted with the pool; if the pool is created again from this manifest, jobs get the undone revision ${history.pin.from}`
@@ -57,7 +63,10 @@ export function endOfPinNotes({ observed: { pool }, history }: PoolFacts): Note[
   return [{ reason: Reason.UndoneChangeReapplied, message, level: 'Warning' }]
 }
 
-/** An edit of the gates replaces no member, so a pool without a free place has to wait for a job to use one. */
+/**
+ * Reports that edited readiness gates cannot be tried because the pool is at its member limit. Editing the gates
+ * replaces no member, so room appears only when a lease uses one up.
+ */
 export function untestedGates(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { proof, trial, options, observed } = facts
   if (!proof.triesGates || trial?.isUntried || hasTrial(facts, planned) || missingCurrent(facts, planned) === 0)

@@ -1,6 +1,8 @@
 /**
- * When a pin ends. It ends when the pool's own template or readiness gates are edited, or a BootstrapConfig that the undo took back. Other
- * BootstrapConfigs may belong to another team, who know nothing of the undo, so their edits wait.
+ * Decides when a pin ends. A pin, set by `kobe pool undo`, makes a pool use an earlier revision in place of its
+ * manifest. It ends when the pool's own template or readiness gates are edited, or when a BootstrapConfig whose change
+ * was undone is edited. Edits of other BootstrapConfigs wait until the pin ends, because they may come from another
+ * team that knows nothing of the undo.
  */
 
 import type { Pin } from '../../../api/v1alpha1/pool-revisions.ts'
@@ -9,7 +11,10 @@ import type { KnownHash, PoolObserved, SpecHashState, StoredTemplate } from '../
 import { changedPaths, remainingChanges } from '../spec-change.ts'
 import { type Build, currentRevision, findRevision } from './history.ts'
 
-/** A manifest that cannot be read keeps the pin, because its BootstrapConfig may come back unchanged. */
+/**
+ * Reports whether the pin is still in force, given the hash of the pool's manifest. The pin stays if that hash cannot
+ * be computed, because a missing BootstrapConfig may come back unchanged.
+ */
 export function pinHolds(pin: Pin, applied: SpecHashState): boolean {
   if (applied.state !== 'known') return true
   if (pin.gates !== undefined && pin.gates !== applied.gates) return false
@@ -24,8 +29,9 @@ const isEdited = (
 ): boolean => template.parts?.().bootstraps.find((config) => config.name === name)?.digest !== digest
 
 /**
- * Returns a pin that holds, with what it knows brought up to date. The digests of the manifest are recorded once: if they followed a
- * waiting edit, that edit would count as undone, and the next one would end the pin.
+ * Returns the pin with the `undone` and `waiting` flags of its BootstrapConfigs updated. The manifest's digests are
+ * recorded only once. If they followed an edit that is waiting, that edit would count as undone, and the next edit
+ * would end the pin.
  */
 export function updatePin(pin: Pin, applied: SpecHashState, pinned: StoredTemplate): Pin {
   if (applied.state !== 'known' || pinned.state !== 'usable') return pin
@@ -50,7 +56,7 @@ function digestsOf({ digest, gates, parts }: KnownHash): Omit<Pin, 'since' | 'fr
   })
 }
 
-/** Returns the undone changes that the manifest still has, if it has just ended the pin in the pool's status. */
+/** Returns the undone changes that are still in the manifest, if an edit of the manifest has just ended the pool's pin. */
 export function reappliedChanges({ pool: { status }, specHash, pinned, templates }: PoolObserved): string[] {
   const current = currentRevision(status)
   const pin = status?.pin
@@ -60,7 +66,8 @@ export function reappliedChanges({ pool: { status }, specHash, pinned, templates
     .map((build) => templates.read(build))
     .map((stored) => (stored.state === 'usable' ? stored.inputs : undefined))
   if (good !== undefined && undone !== undefined) return remainingChanges(good, undone, specHash.inputs)
-  // Without the undone template, an edit cannot be told from a correction. So every field that still differs is named.
+  // If the undone template is not stored, a field that was corrected cannot be told from one that is still wrong. So
+  // every undone field that still differs from the pinned template is named.
   const differing = good && changedPaths(good, specHash.inputs)
   return findRevision(status, pin.from)?.changes?.filter((change) => differing?.includes(change)) ?? []
 }

@@ -1,4 +1,4 @@
-/** What an edit would do to a running pool. */
+/** Previews what an edit of its manifest would do to a running pool. */
 
 import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -20,19 +20,19 @@ import { reappliedChanges } from './pin.ts'
 interface EditPreview {
   readonly rolls: boolean
   readonly changes: string[]
-  /** Members that would be replaced right away. */
+  /** The number of outdated members that are not leased, which the upgrade would replace. */
   readonly idle: number
-  /** Members that would be replaced when their leases end. */
+  /** The number of members that would be replaced when their leases end. */
   readonly leased: number
   readonly estimateSeconds?: number
   readonly notes: string[]
-  /** Why no member could be made from the edited template. */
+  /** The reason why no member could be built from the edited template, if there is one. */
   readonly problem?: string
 }
 
 const NO_ROLL: EditPreview = { rolls: false, changes: [], idle: 0, leased: 0, notes: [] }
 
-/** `before` is undefined for a pool that does not exist yet. */
+/** Returns the effects of changing a pool from `before` to `after`. `before` is undefined for a pool that does not exist yet. */
 export function previewEdit(before: PoolObserved | undefined, after: PoolObserved, now: number): EditPreview {
   const { specHash, pool } = after
   const facts = gatherFacts(after, now)
@@ -61,7 +61,10 @@ function gatesNotes({ proof, history, observed }: PoolFacts): string[] {
   return [`the readiness gates change, so one extra member tries them, and no member is replaced${risk}`]
 }
 
-/** What else the owner would lose or get back. */
+/**
+ * Describes the edit's effects other than replacing members: on a pin, on the pool's size and on its stored templates.
+ * It also warns if the template has failed or was undone before.
+ */
 function sideEffects(before: PoolObserved, facts: PoolFacts): string[] {
   const { pool, pinned } = facts.observed
   const { revisions = [] } = pool.status ?? {}
@@ -125,7 +128,10 @@ function whyItWaits(facts: PoolFacts): string | undefined {
 
 const ADDON_CHECK_SECONDS = 5
 
-/** Assumes that new members start as fast as the present ones did. Those in a batch start side by side. */
+/**
+ * Estimates how many seconds it takes to replace `idle` members. It assumes that new members start as fast as the
+ * existing ones did, and that the members of a batch start in parallel.
+ */
 function estimateSeconds({ members, options, observed }: PoolFacts, idle: number): number | undefined {
   const starts = members.flatMap(({ createdAt, readySince }) =>
     readySince === undefined ? [] : readySince - createdAt,

@@ -1,4 +1,7 @@
-/** Keeps a pool's history: adds a revision for each change of the spec hash or the gates, records its outcome and jobs, and drops the oldest. */
+/**
+ * Maintains a pool's revision history. It adds a revision for each change of the spec hash or the readiness gates,
+ * records each revision's outcome and job results, and drops the oldest revisions.
+ */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -22,7 +25,7 @@ import {
 import { reappliedChanges, updatePin } from './pin.ts'
 import type { Substitute } from './serving.ts'
 
-/** Returns the history in which the observed template is the current revision. */
+/** Returns the pool's history with the observed template as the current revision, adding a revision if the template has changed. */
 export function advanceHistory(observed: PoolObserved, now: number): History {
   const { pool, specHash, pinned, applied } = observed
   const { revision, pin, pause, restart } = pool.status ?? {}
@@ -58,20 +61,26 @@ export function advanceHistory(observed: PoolObserved, now: number): History {
 
 function reappliedIn(observed: PoolObserved, added: Build & Pick<Revision, 'changes'>): string[] | undefined {
   const { pin, revisions = [] } = observed.pool.status ?? {}
-  // The pipeline of an old commit may apply an undone manifest again after the pin has ended.
+  // Even without a pin, an undone manifest can come back, for example when the pipeline of an old commit runs again.
   if (pin === undefined)
     return revisions.findLast((one) => isSameContent(one, added))?.undone ? added.changes : undefined
   const changes = reappliedChanges(observed)
   return changes.length > 0 ? changes : undefined
 }
 
-/** A new hash algorithm gives the same template another hash. */
+/**
+ * Reports whether the pool still has this revision's template and readiness gates. The hashes are compared with
+ * `driftOf`, because a new version of the algorithm gives the same template another hash.
+ */
 function isUnchanged({ specHash: hash, gates }: Revision, { status }: ClusterPool, present: KnownHash): boolean {
   if (gates !== undefined && gates !== present.gates) return false
   return driftOf(omitUndefined({ hash, version: status?.specHashSources?.version }), present) !== 'drifted'
 }
 
-/** An earlier release did not record a revision's gates, but stored those with which its template first worked. */
+/**
+ * Fills in the readiness gates of revisions that an earlier Kobe release wrote without them. That release did store,
+ * with each template, the gates with which it first worked.
+ */
 function withStoredGates(revisions: Revision[], { pool, templates }: PoolObserved): Revision[] {
   if (pool.status?.currentGates !== undefined) return revisions
   return revisions.map((revision) => {
@@ -80,7 +89,10 @@ function withStoredGates(revisions: Revision[], { pool, templates }: PoolObserve
   })
 }
 
-/** The template that a release without revisions has stored for its fallback becomes revision 1. */
+/**
+ * Returns the initial history of a pool that a Kobe release without revisions managed. The template that this release
+ * stored as its fallback becomes revision 1.
+ */
 function revisionOfEarlierRelease({ templates }: PoolObserved, now: number): Revision[] {
   const template = templates.earlierRelease
   const stored = template === undefined ? undefined : templates.read({ template })
@@ -117,7 +129,8 @@ function changedFields(before: KnownHash['inputs'], after: KnownHash['inputs']):
 export function recordHistory(facts: PoolFacts, outcome: Revision['outcome'] | undefined): History {
   const { history, observed } = facts
   const { status } = observed.pool
-  // A lease records only the spec hash, so its job counts for the gates that serve.
+  // A job result names only the spec hash, not the readiness gates, so it is counted for the gates of the revision that
+  // the pool is serving.
   const gates = (findRevision(status, status?.fallback?.revision) ?? currentRevision(status))?.gates
   const jobs = Map.groupBy(
     observed.reports?.jobs ?? [],
@@ -139,7 +152,10 @@ function withJobs(revision: Revision, reported: LeaseReports['jobs'] | undefined
   return { ...revision, jobs }
 }
 
-/** A withdrawn member keeps its revision in the history. Without that entry, it would be handed out. */
+/**
+ * Returns the newest `MAX_REVISIONS` revisions, and any older one that is still needed. A member that is kept from
+ * leases needs its revision, because without that entry it would be handed out.
+ */
 function keptRevisions({ history, withdrawn }: PoolFacts): Revision[] {
   const { revisions = [], revision, pin, pause } = history
   const ofMembers = withdrawn.map((member) => revisionOfMember(history, member)?.number)
@@ -147,7 +163,10 @@ function keptRevisions({ history, withdrawn }: PoolFacts): Revision[] {
   return revisions.filter(({ number }, place) => place >= revisions.length - MAX_REVISIONS || needed.includes(number))
 }
 
-/** Adds what this pass has found out: whether the current revision has worked, and why a pause cannot serve its revision. */
+/**
+ * Returns the history with two results of this reconcile added: whether the current revision has worked, and why the
+ * revision of a pause cannot be built.
+ */
 export function withFindingsOfPass(
   history: History,
   { hasWorked }: TemplateProof,

@@ -1,6 +1,7 @@
 /**
- * Keeps a pool's history through a restore, which loses the pool's status. Each template Secret carries the revisions of its template, and
- * that of the pinned template also carries the pin. A pool without a status reads them back from the Secrets that have no owner.
+ * Preserves a pool's revision history across a backup and restore, which loses the pool's status. Each template's
+ * Secret also stores the revisions of that template, and the pinned template's Secret stores the pin. A pool without a
+ * status reads them back from its Secrets that have no owner.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -20,7 +21,8 @@ export function recordFor(history: History, digest: string): StoredRecord {
   const isPinned = pin !== undefined && currentRevision(history)?.template === digest
   return omitUndefined({
     revisions: revisions
-      // The undone template may not be stored, and a pin needs its revision.
+      // The pinned template's Secret also stores the revision that was undone. The pin refers to that revision, and its
+      // own template may have no Secret.
       .filter(({ template, number }) => template === digest || (isPinned && number === pin.from))
       .map(({ jobs: _jobs, outcome: _outcome, ...stored }) => stored),
     revision: isPinned ? revision : undefined,
@@ -29,13 +31,17 @@ export function recordFor(history: History, digest: string): StoredRecord {
   })
 }
 
-/** The API server gives a new pool the condition NotObserved, which is the CRD's default. */
+/**
+ * Reports whether the operator has never written the pool's status. The condition with reason NotObserved does not
+ * count, because the API server adds it as the CRD's default.
+ */
 export const isNewPool = ({ status }: ClusterPool): boolean =>
   status?.revisions === undefined && (status?.conditions ?? []).every(({ reason }) => reason === Reason.NotObserved)
 
 /**
- * Returns undefined unless the pool has no status and finds restored templates. The plan writes only the history, because the next pass
- * needs it to know which template is current, and whether the pin still holds.
+ * Plans restoring the revision history, or returns undefined unless the pool is new and has restored template Secrets.
+ * The plan writes only the history, because the next reconcile needs it to decide which template is current and whether
+ * the pin still applies.
  */
 export function planRestore(observed: PoolObserved, now: number): Plan<never, PoolStatus> | undefined {
   const { pool, crdProblem } = observed
@@ -78,7 +84,10 @@ function restoredHistory(observed: PoolObserved, now: number): History | undefin
   return omitUndefined({ revisions, revision: current?.number, restart: current?.restart, pin: pinned?.pin, pause })
 }
 
-/** A backup from an earlier release does not say which template worked. Each gets a number, so that an undo with `--to` reaches it. */
+/**
+ * Creates a revision for each restored template that has no stored history, as in a backup from an earlier Kobe
+ * release. Whether such a template worked is unknown, but with a number it can be reached by `kobe pool undo --to`.
+ */
 function unrecordedRevisions({ templates }: PoolObserved, lastNumber: number, now: number): StoredRevision[] {
   const usable = templates.ownerless
     .filter((digest) => templates.recordOf(digest) === undefined)

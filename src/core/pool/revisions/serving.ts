@@ -1,10 +1,9 @@
 /**
- * Which revision serves. The first answer that applies wins:
- *
- *   a pause      the revision that it names. The current template waits, and is not tried.
- *   a pin        the revision that it names. It takes the place of the spec, so it is the current template.
- *   a fallback   the last revision that worked, while one member tries the current template.
- *   otherwise    the template in the spec.
+ * Decides which revision a pool builds its members from. The first case that matches applies:
+ * - The pool is paused: it uses the revision that the pause names. A newer template waits and is not tried.
+ * - The pool is pinned: the pinned revision takes the place of the spec, and so is the current template.
+ * - The pool falls back: it uses the last revision that worked, while one member tries the current template.
+ * - Otherwise it uses the template in its spec.
  */
 
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -30,7 +29,10 @@ export function withTemplate(pool: ClusterPool, template: Template['spec']): Clu
   return { ...pool, spec: withTemplateFields(pool.spec, template) }
 }
 
-/** `applied` is the hash of the spec. */
+/**
+ * Returns the pool's current template: the pinned revision while a pin is in force, or else the spec. `applied` is the
+ * hash of the spec.
+ */
 export function currentTemplate(
   pool: ClusterPool,
   applied: SpecHashState,
@@ -46,7 +48,7 @@ export function currentTemplate(
   return { pool, specHash: { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }, pinned, applied }
 }
 
-/** An earlier revision that should serve in place of the current template. */
+/** An earlier revision from which the pool should build members in place of its current template, because of a pause or a fallback. */
 export interface Substitute {
   readonly why: 'pause' | 'fallback'
   readonly revision: Revision

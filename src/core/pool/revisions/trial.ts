@@ -1,4 +1,4 @@
-/** Judges a current template that has not worked yet: it has failed, is untried, or is still being tried. */
+/** Evaluates a current template that has not worked yet: whether it has failed, is untried, or is still being tried. */
 
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
@@ -12,7 +12,7 @@ import { currentRevision, hasNewGates, undoTarget, workingRevisions } from './hi
 
 type Facts = Omit<PoolFacts, 'trial'>
 
-/** Returns undefined once the template has worked. */
+/** Returns the progress of trying out the current template, or undefined once the template has worked. */
 export function revisionTrialOf(facts: Facts): Trial | undefined {
   const { observed, proof, history, members, failures, options } = facts
   if (proof.hasWorked) return undefined
@@ -39,7 +39,7 @@ function findingsOf(facts: Facts): TrialStatus {
   if (specHash.state !== 'known') return pool.status?.trial ?? {}
   const isSameRevision = specHash.hash === pool.status?.currentSpecHash && !hasNewGates(pool.status, specHash)
   const before = isSameRevision ? pool.status?.trial : undefined
-  // If only the gates are new, the addons have already started once.
+  // If only the readiness gates have changed, the addons are not checked, because they have already started with this template.
   const tried = specHash.hash === facts.proof.workingSpecHash ? [] : facts.members
   const unstarted = tried.filter((one) => one.specHash === specHash.hash && whyUnstarted(facts, one))
   const unstartedSince = before?.unstartedSince ?? (unstarted.length > 0 ? formatTimestamp(facts.now) : undefined)
@@ -59,7 +59,11 @@ function whyUnstarted({ observed: { pool }, proof }: Facts, { workloads }: Membe
   return workloads?.error && holdsForAddons(pool.spec) ? `the workloads cannot be read: ${workloads.error}` : undefined
 }
 
-/** The record of a used member is from before its lease, so it says nothing about the time since. */
+/**
+ * Returns a failure message if an addon has still not started `creatingTimeout` after it was first seen unstarted. A
+ * used member's workloads were last checked before its lease, so it counts only as of the time at which it became
+ * Ready.
+ */
 function overdueAddon(facts: Facts, unstarted: readonly Member[], since: string | undefined): string | undefined {
   const { now, options } = facts
   const deadline = (parseTimestamp(since) ?? now) + options.creatingTimeoutMs
@@ -75,7 +79,10 @@ function hasNothingToTry({ observed: { specHash }, members, by, options, queueDe
   return options.warm + queueDepth === 0 || by.leased.length >= options.ceiling
 }
 
-/** If the same template worked before a restart or an upgrade of Kobe, an older template is no remedy. */
+/**
+ * Returns the revision that an undo should return to, or undefined if an undo would not help. If the current template
+ * itself worked before a restart or a Kobe upgrade, an older template is unlikely to be the remedy.
+ */
 function helpfulUndo({ observed: { specHash, templates }, history }: Facts): number | undefined {
   const target = undoTarget(history, specHash.state === 'known' ? currentRevision(history) : undefined)
   return target && target === workingRevisions(history)[0] && templates.read(target).state === 'usable'

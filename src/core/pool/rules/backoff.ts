@@ -1,6 +1,7 @@
 /**
- * Rule 2. In backoff (`now < nextAttemptAt`) only the rules that set `inBackoff` run, and Ready members keep serving.
- * Demand does not shorten the wait: what just failed is most likely to fail again.
+ * Reports whether member creation is in backoff after a failure. Only the rules that set `inBackoff` run then, and
+ * Ready members can still be leased. Waiting leases do not shorten the backoff, because an immediate retry would most
+ * likely fail again.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'

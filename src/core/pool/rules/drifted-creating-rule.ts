@@ -1,12 +1,13 @@
 /**
- * Rule 3. A member that is still Creating from an outdated template is recycled at once, regardless of limit, floor or pause. This makes a
- * rollback fast, and keeps a bad template from blocking a later good one. Members of a fallback are exempt.
+ * The drifted-creating rule recycles a member that is still Creating from an outdated template. It does so at once,
+ * regardless of `maxRecycling`, `minReadyDuringUpgrade` or a pause. This makes a rollback fast, and keeps a bad
+ * template from blocking a later good one. Members of the revision that a fallback or a pause serves are exempt.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
 import { recycle } from '../recycle.ts'
 
-/** Documented log line. */
+/** The log message for this recycle. */
 const DRIFTED_CREATING = 'Drifted Creating: recycling without waiting for timeout'
 
 export const driftedCreatingRule: PoolRule = {

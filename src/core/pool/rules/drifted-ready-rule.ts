@@ -1,12 +1,17 @@
 /**
- * Rule 4. Drifted Ready members are replaced a few at a time, oldest first, and only while all of these hold:
- * - `maxRecycling` is not used up. Members of an earlier pass that are still Recycling for drift count, so passes driven by
- *   events cannot exceed it; one that hangs for longer than `creatingTimeout` no longer counts, so it never stalls an upgrade.
- * - total Ready, clean or drifted, stays at or above the floor.
- * - it is not the last Ready member while a surge member can still be placed or is on its way (floor 0 means "do not wait
- *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
- * - the new template is proven. Before that, one member goes only if the new template cannot be tried without its place.
- * Members whose workloads do not start go before all others, and those of the last template that worked go last.
+ * The drifted-ready rule replaces outdated Ready members a few at a time. It recycles a member only if all of these are
+ * true:
+ * - Fewer than `maxRecycling` outdated members are being recycled. Those from earlier reconciles count too, so frequent
+ *   reconciles cannot exceed the limit. A member that has been Recycling for longer than `creatingTimeout` stops
+ *   counting, so that it cannot stall the upgrade.
+ * - At least `minReadyDuringUpgrade` members, outdated or not, stay Ready.
+ * - The member is not the last Ready one while a replacement is being created or could be. So a pool with size 1,
+ *   `maxSurge: 1` and `minReadyDuringUpgrade: 0` gets its replacement first.
+ * - The new template has worked, if the pool waits for that. Until then, one member is recycled only if the new
+ *   template cannot be tried without freeing its slot.
+ *
+ * Members whose workloads do not start are recycled first, and members of the last template that worked are recycled
+ * last. Otherwise the oldest goes first.
  */
 
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
@@ -19,7 +24,7 @@ import { recycle } from '../recycle.ts'
 import { awaitsSnapshot, placesTaken } from '../snapshots/room.ts'
 import { hasTrial, missingCurrent } from '../target.ts'
 
-/** Documented log lines. */
+/** The log messages for recycling an outdated Ready member, and for delaying that to keep enough members Ready. */
 const DRIFTED_READY = 'Drifted Ready: rolling recycle'
 const HOLDING = 'Holding drift recycle: floor would be violated'
 
@@ -36,9 +41,9 @@ export const driftedReadyRule: PoolRule = {
       .sort((left, right) => distrust(right) - distrust(left) || oldestFirst(left, right))
     const [first] = candidates
     if (first === undefined) return {}
-    // Their replacement could never become Ready.
+    // Keep the outdated members if the backend does not support the new template, because their replacements could never become Ready.
     if (facts.unsupported.length > 0) return {}
-    // The golden member is the first member of the new template, and their replacements wait for it.
+    // Keep the outdated members until the new template's snapshot is saved, because their replacements wait for that snapshot.
     if (awaitsSnapshot(facts, planned)) return {}
     const { allowed, hold } = decideWithProof(facts, planned, candidates.length)
     const cause = { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY } as const
@@ -55,7 +60,7 @@ export const driftedReadyRule: PoolRule = {
   },
 }
 
-/** Members being recycled for drift that still count against `maxRecycling`. */
+/** Returns the outdated members that are being recycled and still count against `maxRecycling`. */
 const driftInFlight = ({ by, options, now }: PoolFacts): readonly Member[] =>
   by.recycling.filter((member) => isDriftRecycle(member) && now - member.since <= options.creatingTimeoutMs)
 
@@ -78,10 +83,13 @@ function decideWithProof(facts: PoolFacts, planned: PartialPlan, wanted: number)
 
 function needsPlaceForTrial(facts: PoolFacts, planned: PartialPlan): boolean {
   const { by, options, now, fallback } = facts
-  // A place is about to come free.
+  // No further member is recycled if one is already being recycled, because that will soon free a slot for the member
+  // that tries the new template.
   if (planned.recycled.size > 0 || by.recycling.some(({ since }) => now - since < options.creatingTimeoutMs))
     return false
-  // A fallback would take the freed room on the host again, and the pool would churn.
+  // A member already tries the new template. If the host cannot schedule it, recycling an old member makes room. That
+  // is not done during a fallback, because the refill would take the room again and the pool would recycle members
+  // endlessly.
   if (hasTrial(facts, planned))
     return !fallback && by.ready.every(({ drifted }) => drifted) && by.creating.every((one) => one.unschedulable)
   return missingCurrent(facts, planned) === 0 || placesTaken(facts, planned) >= options.ceiling
@@ -98,7 +106,8 @@ function decide(facts: PoolFacts, planned: PartialPlan, wanted: number): Decisio
       },
     }
   }
-  // A member that a lease names is about to leave Ready, or already has and the cache lags, so it is not available.
+  // A member that a lease's binding names does not count as available. It is about to leave Ready, or has already left
+  // and the cache lags behind.
   const available = remaining(by.ready, planned).filter((member) => !named.has(member.uid)).length
   const recycledNow = [...planned.recycled.values()].filter((reason) => reason === 'spec_drift').length
   const inFlight = driftInFlight(facts).length + recycledNow
@@ -111,12 +120,16 @@ function decide(facts: PoolFacts, planned: PartialPlan, wanted: number): Decisio
   return { allowed, hold: left <= options.floor ? floorHold(left, options.floor) : surgeHold(left) }
 }
 
-/** Whether a replacement can be created first, in which case the last Ready member has to wait for it. */
+/**
+ * Reports whether the last Ready member must be kept, which is the case if a replacement is being created or there is
+ * room to create one first.
+ */
 function mustKeepOne({ options, by, members, now }: PoolFacts, planned: PartialPlan): boolean {
   if (options.maxSurge === 0) return false
   const clean = remaining(by.creating, planned).filter((member) => !member.drifted || member.fallback)
   if (clean.some((member) => member.unschedulable)) return false
-  // Recycling members will soon free their place under the ceiling, unless their deletion hangs.
+  // Recycling members will soon stop counting towards the pool's limit, unless their deletion has been stuck for longer
+  // than `creatingTimeout`.
   const going = by.recycling.filter((member) => now - member.since <= options.creatingTimeoutMs)
   const leaving = going.length + planned.recycled.size
   return clean.length > 0 || members.length - leaving < options.ceiling

@@ -1,6 +1,8 @@
 /**
- * Rule 0. Until the operator's own writes are in the cache, it may lack members that already exist. The rules that count members (4, 6, 7)
- * plan nothing then. The rules that only repair (1, 3, 5) still run, because they are fenced by UID and resourceVersion.
+ * Reports whether the operator's own earlier writes have yet to reach its cache, which may then lack members that
+ * already exist. Rules that count members, such as scale-up, scale-down and drifted-ready, are skipped then. Rules that
+ * recycle individual members, such as the unhealthy rule, still run, because their writes are conditional on the
+ * member's UID and resourceVersion.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Note } from '../../plan.ts'

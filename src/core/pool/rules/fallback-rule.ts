@@ -1,4 +1,7 @@
-/** Creates members from the revision of a fallback or a pause. It runs after rule 6, so the member that tries the new template gets its place first. */
+/**
+ * The fallback rule creates members from the earlier revision that a fallback or a pause serves. It runs after the
+ * scale-up rule, so that the member that tries the new template gets its slot first.
+ */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { plural } from '../../../base/plural.ts'
 import { type PartialPlan, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
@@ -26,13 +29,18 @@ export const fallbackRule: PoolRule = {
   },
 }
 
-/** The trial counts against the ceiling only. It may hang for minutes, or ask for more than the host has. */
+/**
+ * Returns how many members of the earlier revision may be created now. The member that tries the new template counts
+ * only against the pool's limit. It does not use up `maxConcurrentCreates` or block creation by being unschedulable,
+ * because it may hang for minutes or request more than the host has.
+ */
 function roomFor(facts: PoolFacts, planned: PartialPlan): number {
   const { by, options, queueDepth } = facts
   const creating = remaining(by.creating, planned).filter(({ fallback }) => fallback)
   if (creating.some(({ unschedulable }) => unschedulable)) return 0
   const created = planned.actions.filter((action) => action.kind === 'CreateInstance' && !action.origin?.golden).length
-  // During its backoff the trial keeps its place, unless a lease needs it. Otherwise each attempt would cost an old member.
+  // While the new template is in backoff, one slot is reserved for its next attempt, unless a lease is waiting.
+  // Otherwise each attempt would have to recycle an old member to make room.
   const reserved = created === 0 && missingCurrent(facts, planned) > 0 && queueDepth === 0 ? 1 : 0
   const free = options.ceiling - placesTaken(facts, planned) - created - reserved
   return Math.min(free, options.maxConcurrentCreates - creating.length)

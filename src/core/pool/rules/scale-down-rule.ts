@@ -1,11 +1,12 @@
 /**
- * Rule 7. Removes surplus Ready members, longest idle first.
- * - Surplus of an upgrade that is over, and of a fixed pool, goes at once.
- * - Other surplus of a scaling pool goes after `scaleDownAfter` without use.
- * - A member that the host has no room for goes as soon as it is not needed.
+ * The scale-down rule removes surplus Ready members, longest idle first.
+ * - The surplus of a fixed-size pool, and the extra members of a finished upgrade, are removed at once.
+ * - Any other surplus member of a scaling pool is removed after being idle for `scaleDownAfter`.
+ * - A member that the host cannot schedule is removed as soon as it is not needed.
  *
- * While an upgrade is replacing members, nothing goes, because that upgrade removes the surplus itself. An upgrade that is paused, held or
- * has failed may last for days, so the pool shrinks meanwhile. The exception is `maxRecycling: 0`, which keeps every outdated member.
+ * Nothing is removed while an upgrade is replacing members, because the upgrade removes the surplus itself. An upgrade
+ * that is paused, is waiting for its template to work, or has failed may last for days, so the pool does shrink then.
+ * The exception is `maxRecycling: 0`, which keeps every outdated member.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PartialPlan, type PoolFacts, type PoolRule, type RuleOutcome, remaining } from '../facts.ts'
@@ -21,7 +22,7 @@ export const scaleDownRule: PoolRule = {
   unseenWrites: false,
   apply(facts, planned) {
     const { observed, by, withdrawn, proof, fallback } = facts
-    // Drift cannot be ruled out while the template is unknown.
+    // While the current template's hash is unknown, any member may be outdated.
     const mayHaveOutdated = observed.specHash.state !== 'known' || by.ready.some((member) => member.drifted)
     const isMixed = mayHaveOutdated || withdrawn.length > 0 || proof.triesGates || fallback !== undefined
     if (isMixed && isHalted(facts))
@@ -44,7 +45,7 @@ function shrink(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const { upgrade } = observed.pool.status ?? {}
   const needed = targetOf(facts, planned).total
   const free = freeMembers(facts, planned).sort(longestIdleFirst)
-  // An edit of the gates replaces no member, so the extra member that has tried them is the one that goes.
+  // Editing the readiness gates replaces no member. The extra member that was created to try the new gates is therefore removed first.
   const gates = currentRevision(history)?.gates
   if (upgrade !== undefined) free.sort((left, right) => Number(right.gates === gates) - Number(left.gates === gates))
   const surplus = free.length - needed
@@ -56,8 +57,9 @@ function shrink(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
 }
 
 /**
- * Withdrawn members go first, and those of the last template that worked go last. One member of the new revision is kept apart and is not
- * counted: otherwise a small pool would give up its last working member for one that does not work.
+ * Removes surplus members while an upgrade is paused, waiting or failed. Members that are kept from leases are removed
+ * first, and members of the last template that worked are removed last. One member of the new revision is kept and not
+ * counted; otherwise a small pool would give up its last working member for one that does not work.
  */
 function shrinkHalted(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const { options, withdrawn, proof, observed, trial } = facts
@@ -71,7 +73,8 @@ function shrinkHalted(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const rank = (member: Member): number =>
     withdrawn.includes(member) ? 0 : member.fallback || member.specHash === proof.workingSpecHash ? 2 : 1
   const others = idle.filter((one) => one !== tries).sort((a, b) => rank(a) - rank(b) || longestIdleFirst(a, b))
-  // The first place of the surge belongs to the member that tries the new revision. An unknown template may need all of them.
+  // One slot of the surge is subtracted, because it belongs to the member that tries the new revision, which is not
+  // counted here. If the template is unknown, the whole `maxSurge` is kept.
   const needed = warm + queue + demand + (isKnown ? Math.max(0, surge - 1) : options.maxSurge)
   const kept = Math.max(needed, options.floor - Number(tries !== undefined && free.includes(tries)))
   const { gone, wakeAt } = dueMembers(facts, others.slice(0, Math.max(0, others.length - kept)), 0)
@@ -83,7 +86,10 @@ function remove(members: readonly Member[], cause: Reason, ready: number, needed
   return recycle(members, () => ({ reason: 'scale_down', cause, message }))
 }
 
-/** In a scaling pool, only the first `atOnce` members go without waiting for `scaleDownAfter`. */
+/**
+ * Returns the surplus members to remove now, and when the others are due. A fixed-size pool removes all of them. A
+ * scaling pool removes the first `atOnce`, and the others once they have been idle for `scaleDownAfter`.
+ */
 function dueMembers(
   { options, now }: PoolFacts,
   surplus: readonly Member[],

@@ -1,8 +1,14 @@
 /**
- * Rule 6. Creates members until Ready + clean Creating reaches the target, in the same pass that ships a delete.
- * Bounds, first match named in the note: a template that is not known or not supported; a full host; the ceiling over members
- * in *every* state (dying and quarantined ones hold their place unless they are stranded); a first snapshot that is being made;
- * `maxConcurrentCreates` (twenty clusters booting at once on one host are all late).
+ * The scale-up rule creates members until the Ready members and the up-to-date Creating members reach the target. A
+ * member that an earlier rule recycles is replaced in the same reconcile. The following limit how many are created, and
+ * the tightest limit is named in the note:
+ * - The template is unknown or unsupported.
+ * - The host cannot schedule a member.
+ * - The pool's member limit is reached. Recycling and quarantined members count too, unless they are stranded on a lost
+ *   host node.
+ * - The template's first snapshot is still being saved.
+ * - `maxConcurrentCreates` is reached. It exists because many clusters that boot at once on one host slow each other
+ *   down.
  */
 
 import { instanceName } from '../../../api/v1alpha1/labels.ts'
@@ -38,7 +44,7 @@ interface Limit {
   readonly level: Note['level']
 }
 
-/** Returns the limits on the creates of this pass. If two are equal, the first one is reported. */
+/** Returns the limits on how many members this reconcile may create. If two limits are equal, the first one is reported. */
 function limits(facts: PoolFacts, planned: PartialPlan, missing: number): [Limit, ...Limit[]] {
   const { observed, options, by, unsupported } = facts
   const taken = placesTaken(facts, planned)
@@ -83,13 +89,19 @@ function limits(facts: PoolFacts, planned: PartialPlan, missing: number): [Limit
 const creates = (facts: PoolFacts, planned: PartialPlan, count: number): PoolAction[] =>
   createMembers(facts, planned, count, restoredOrigin(facts))
 
-/** Untested gates are tried without the snapshot, because the failure of a restored member would count against the snapshot. */
+/**
+ * Returns the snapshot from which new members are restored, or undefined if they are built from scratch. Untested
+ * readiness gates are tried without the snapshot, because a restored member's failure would be blamed on the snapshot.
+ */
 export function restoredOrigin({ snapshots: { usable }, proof }: PoolFacts): Origin | undefined {
   if (usable === undefined || proof.triesGates) return undefined
   return { restore: { from: { name: usable.name, uid: usable.uid }, settings: usable.settings } }
 }
 
-/** Members have the current template, unless `from` is a stored one. */
+/**
+ * Returns the actions that create `count` members. They are built from `from` if that is a stored template, and
+ * otherwise from the current template.
+ */
 export function createMembers(
   facts: PoolFacts,
   planned: PartialPlan,

@@ -1,4 +1,7 @@
-/** Stores the template in the spec, keeps the history in the stored templates up to date, and deletes those that are no longer kept. */
+/**
+ * The store-templates rule saves the template from the pool's spec in a Secret, updates the revision history in the
+ * stored templates, and deletes the templates that are no longer needed.
+ */
 
 import { templateSecretName } from '../../../api/v1alpha1/labels.ts'
 import { MAX_REVISIONS } from '../../../api/v1alpha1/pool-revisions.ts'
@@ -14,7 +17,7 @@ import { currentRevision, findRevision, workingRevisions } from '../revisions/hi
 import { recordHistory } from '../revisions/record.ts'
 import { recordFor } from '../revisions/restore.ts'
 
-/** A write that fails does not stop the pool, and is repeated after this time. */
+/** The delay before a failed write of a template is retried. Such a failure does not stop the pool. */
 export const STORE_RETRY_MS = 30_000
 
 export const storeTemplatesRule: PoolRule = {
@@ -64,16 +67,20 @@ function keptDigests({ observed: { pool, templates }, history, proof }: PoolFact
     limit > 0 || hasFallback(pool.spec) ? workingRevisions(history)[0] : undefined,
     findRevision(history, history.pause?.revision),
   ]
-  // An earlier release's template that cannot be built has no revision, but may be the only copy of one that worked.
+  // A template that an earlier Kobe release stored is kept until the current template has worked. It has no revision if
+  // it cannot be built, but it may be the only copy of a working template.
   return new Set([
     ...kept.map((revision) => revision?.template),
-    // The edit that ends a pin is compared with the undone template.
+    // The undone template is kept, because the edit that ends the pin is compared with it.
     limit > 0 ? history.pin?.template : undefined,
     proof.hasWorked ? undefined : templates.earlierRelease,
   ])
 }
 
-/** An addon's `holdUpgrade` is not part of the digest. A template keeps the value with which it first worked. */
+/**
+ * Reports whether the template in the spec must be stored again. An addon's `holdUpgrade` is not part of the digest, so
+ * the stored copy follows edits of that field until the template has worked.
+ */
 function needsWrite({ observed: { pool, templates, pinned, specHash } }: PoolFacts, digest: string): boolean {
   if (!templates.isIntact(digest)) return true
   if (pinned !== undefined || (specHash.state === 'known' && specHash.hash === pool.status?.workingSpecHash))

@@ -1,6 +1,6 @@
 /**
- * Rule 5. A member that is Creating for longer than `creatingTimeout` is recycled, also during backoff. One that the host has no room for
- * is held instead, because its replacement would find no room either.
+ * The stuck-creating rule recycles a member that has been Creating for longer than `creatingTimeout`, even during
+ * backoff. A member that the host cannot schedule is kept, because its replacement could not be scheduled either.
  */
 
 import { type PoolRule, remaining } from '../facts.ts'
@@ -24,7 +24,7 @@ export const stuckCreatingRule: PoolRule = {
     }))
     return {
       ...recycled,
-      // One millisecond later it is stuck, not merely due.
+      // One millisecond is added, because a member counts as stuck only strictly after the timeout.
       wakeAt: creating.map((member) => member.since + options.creatingTimeoutMs + 1),
     }
   },

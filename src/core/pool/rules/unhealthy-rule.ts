@@ -1,4 +1,4 @@
-/** Rule 1. All Unhealthy and Failed members are recycled, regardless of backoff, floor or pause. */
+/** The unhealthy rule recycles all Unhealthy and Failed members, regardless of backoff, `minReadyDuringUpgrade` or a pause. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
 import { recycle } from '../recycle.ts'

@@ -1,6 +1,7 @@
 /**
- * Recycles idle members that no lease may get, regardless of the floor and of `maxRecycling`. Those of an undone revision go at once.
- * Those that a pause holds back are useful again after a resume, so they go only where their places are needed.
+ * The withdrawn rule recycles unleased members that no lease may get, regardless of `minReadyDuringUpgrade` and
+ * `maxRecycling`. Members of an undone revision are recycled at once. Members of a revision that waits during a pause
+ * are useful again after a resume, so they are recycled only if the pool needs their slots.
  */
 
 import { Reason } from '../../../api/v1alpha1/reasons.ts'

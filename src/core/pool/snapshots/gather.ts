@@ -1,7 +1,8 @@
 /**
- * What a pool knows about its golden members. A snapshot is usable if it is saved, of the current template, younger than `ttl`,
- * and no member has failed to be restored from it. Failures are recorded by UID in the pool's status before anything is recycled,
- * so each counts once, and a failed snapshot stays unusable, even if the operator restarts.
+ * Gathers the state of a pool's golden members, each of which is built only to be saved as a snapshot. A snapshot is
+ * usable if it is saved, has the current template, is younger than `ttl`, and no restore from it has failed. Failures
+ * are recorded by UID in the pool's status before anything is recycled. So each failure counts once and a failed
+ * snapshot stays unusable, even if the operator restarts.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
@@ -19,18 +20,24 @@ import type { PoolOptions } from '../resolve-options.ts'
 import { currentRevision } from '../revisions/history.ts'
 
 const TTL_MS = { least: 60_000, most: 365 * 86_400_000 }
-/** The rest of `ttl` is the time for the successor to be saved. */
+/** The fraction of its `ttl` after which a snapshot is renewed. The rest of the `ttl` leaves time to save the new snapshot. */
 const RENEW_AFTER = 0.8
-/** Every attempt costs a whole member, and the pool works without a snapshot. */
+/**
+ * The backoff after a snapshot has failed. It grows quickly, because every attempt builds a whole member and the pool
+ * also works without a snapshot.
+ */
 const RETRY = { baseMs: 10_000, multiplier: 4, maxMs: 3_600_000 }
 
 export interface Golden extends Member {
   readonly settings: SnapshotSettings
-  /** Epoch milliseconds, like `renewAt` and `expiresAt`. All are absent until it is saved. */
+  /**
+   * The time at which the snapshot was saved. Like `renewAt` and `expiresAt`, it is in epoch milliseconds and absent
+   * until the snapshot is saved.
+   */
   readonly savedAt?: number
   readonly renewAt?: number
   readonly expiresAt?: number
-  /** It has a cluster, or will have one, so it takes a place under the pool's limit. */
+  /** True if the golden member has or will have a running cluster, and so counts towards the pool's member limit. */
   readonly takesPlace: boolean
 }
 
@@ -38,15 +45,15 @@ export interface SnapshotFailures {
   readonly total: number
   readonly consecutive: number
   readonly uids: ReadonlySet<string>
-  /** The failures that are first seen in this pass. */
+  /** The failures that this reconcile is the first to see. */
   readonly fresh: readonly { readonly member: Member; readonly message: string }[]
   readonly nextAttemptAt: number | undefined
 }
 
 export interface SnapshotFacts {
-  /** Undefined if snapshots are off, or the backend has none. */
+  /** The pool's snapshot settings. They are undefined if snapshots are disabled or the backend does not support them. */
   readonly settings: SnapshotSettings | undefined
-  /** All golden members, newest first. */
+  /** All members that are built for a snapshot or represent a saved one, newest first. */
   readonly goldens: readonly Golden[]
   readonly usable: Golden | undefined
   /** The golden member of the current template that is being set up or saved. */
@@ -61,7 +68,7 @@ interface Context {
   readonly now: number
 }
 
-/** Whether it is neither being removed nor left to somebody else. */
+/** Reports whether the golden member is managed by this operator and is not already being removed. */
 export const isStaying = ({ bucket, unmanaged }: Golden): boolean =>
   unmanaged === undefined && (bucket === 'creating' || bucket === 'unhealthy')
 
@@ -78,7 +85,10 @@ export function gatherSnapshots(observed: PoolObserved, context: Context): Snaps
   return { settings, goldens, usable, coming, failures, request: requestOf(observed, usable) }
 }
 
-/** While the hash cannot be computed, no member is created, and the last known hash keeps its snapshot. */
+/**
+ * Reports whether the member has the pool's current template. While the hash cannot be computed, the last known hash is
+ * used, so that its snapshot is kept.
+ */
 export const isCurrent = (member: Member, { specHash, pool }: PoolObserved): boolean =>
   member.specHash !== undefined &&
   member.specHash === (specHash.state === 'known' ? specHash.hash : pool.status?.currentSpecHash)
@@ -119,20 +129,27 @@ function countFailures(observed: PoolObserved, goldens: readonly Golden[], conte
   return { total: failures + fresh.length, consecutive, uids, fresh, nextAttemptAt: consecutive > 0 ? next : undefined }
 }
 
-/** A saved snapshot proves nothing yet: one that is saved again and again may never restore. */
+/**
+ * Reports whether the count of consecutive snapshot failures can be reset. That needs a new template, or a member that
+ * was restored and became Ready. Saving alone is not enough, because a snapshot can be saved and still fail every
+ * restore.
+ */
 function hasRecovered(
   { pool, specHash }: PoolObserved,
   goldens: readonly Golden[],
   { restored, uids }: { readonly restored: readonly Member[]; readonly uids: ReadonlySet<string> },
 ): boolean {
   if (specHash.state === 'known' && specHash.hash !== pool.status?.currentSpecHash) return true
-  // Only a snapshot from after the pause counts. An older one still restores while its successors fail.
+  // Only a snapshot that was saved after the backoff counts. An older one may still restore while every new one fails.
   const pausedUntil = parseTimestamp(pool.status?.snapshot?.nextAttemptAt) ?? 0
   const later = goldens.filter(({ uid, savedAt = 0 }) => savedAt >= pausedUntil && !uids.has(uid))
   return later.some(({ uid }) => restored.some(({ restore, readySince }) => restore?.from.uid === uid && readySince))
 }
 
-/** The operator never changes the annotation, so that GitOps tools have nothing to undo. */
+/**
+ * Tracks a request for a new snapshot, made by the refresh annotation or by a restart. The handled value is recorded in
+ * the status. The operator never changes the annotation, so that GitOps tools have nothing to revert.
+ */
 function requestOf({ pool }: PoolObserved, usable: Golden | undefined): SnapshotFacts['request'] {
   const request = pool.metadata.annotations?.[Annotation.refreshSnapshot]
   const { snapshot, highestIndex = 0 } = pool.status ?? {}

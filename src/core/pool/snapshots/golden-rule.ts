@@ -1,6 +1,7 @@
 /**
- * The rule for golden members, for every backend. It recycles those that failed, are no longer needed or are in the way, and
- * creates one when the current template needs a snapshot and there is spare room.
+ * The golden rule manages golden members, which are built only to be saved as the pool's snapshot. It recycles those
+ * that have failed, are no longer needed, or occupy a slot that an ordinary member needs. It creates one when the
+ * current template needs a snapshot and the pool has a spare slot.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Origin } from '../../instance/instance-status.ts'
@@ -56,7 +57,10 @@ function whyRemoved(golden: Golden, facts: PoolFacts, planned: PartialPlan): Rem
   return { cause: Reason.SnapshotObsolete, message: `${whyObsolete(golden, facts)}: removing the snapshot` }
 }
 
-/** A lease does not wait for a recycling member to make room. */
+/**
+ * Reports whether the pool needs the slot of the golden member that is being set up. For a waiting lease, only slots
+ * that are free now count, so that the lease does not have to wait for a recycling member to disappear.
+ */
 const isInTheWay = (facts: PoolFacts, planned: PartialPlan): boolean =>
   !hasSpareRoom(facts, planned) ||
   unservedLeases(facts, planned) > Math.max(0, facts.options.ceiling - placesTaken(facts, planned))
@@ -79,11 +83,11 @@ export function needsGolden(facts: PoolFacts): boolean {
   return settings.refreshOn !== 'Manual' && now >= (usable?.renewAt ?? 0)
 }
 
-/** Returns undefined unless a golden member is needed and may be created now. */
+/** Returns the status fields for a new golden member, or undefined unless one is needed and may be created now. */
 export function goldenOrigin(facts: PoolFacts, planned: PartialPlan): Origin | undefined {
   const { snapshots, failures, unsupported, options, now } = facts
   const { settings } = snapshots
-  // A template whose members fail would make a golden member fail too.
+  // No golden member is created while ordinary members of the template fail, because it would fail too.
   const mayTry =
     failures.consecutive === 0 && unsupported.length === 0 && now >= (snapshots.failures.nextAttemptAt ?? 0)
   if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, planned)) return undefined

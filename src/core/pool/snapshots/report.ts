@@ -1,4 +1,7 @@
-/** What a pool says about its snapshots: where its members come from, why, and whether that is faster. */
+/**
+ * Builds a pool's snapshot status and notices: whether its members are restored from a snapshot, why not, and whether
+ * restoring is faster.
+ */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { SnapshotStatus } from '../../../api/v1alpha1/cluster-pool.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -43,7 +46,10 @@ export function snapshotStatus(facts: PoolFacts, planned: PartialPlan): Snapshot
 const lastFailure = ({ snapshots, observed }: PoolFacts): string | undefined =>
   snapshots.failures.fresh.at(-1)?.message ?? observed.pool.status?.snapshot?.lastFailure
 
-/** Each figure outlives the member that it was taken from, but not the template. A golden member is a fresh one. */
+/**
+ * Returns how long the newest member built from scratch and the newest restored member took to become Ready. A golden
+ * member counts as built from scratch. Each figure is kept after its member is gone, until the template changes.
+ */
 function figures({ members, snapshots, observed }: PoolFacts): Pick<SnapshotStatus, 'freshMillis' | 'restoredMillis'> {
   const { pool, specHash } = observed
   const isNew = specHash.state === 'known' && specHash.hash !== pool.status?.currentSpecHash
@@ -87,7 +93,7 @@ function progress(facts: PoolFacts): Note | undefined {
   return { reason: Reason.SnapshotSaving, message, level: coming.unschedulable ? 'Warning' : 'Info' }
 }
 
-/** Empty if a snapshot is on its way or will be made without being asked for. */
+/** Returns advice on how to request a new snapshot, or an empty string if one is being made or will be made automatically. */
 function howToRequest(facts: PoolFacts): string {
   if (needsGolden(facts) || facts.snapshots.coming !== undefined) return ''
   return `; for a new snapshot, give the pool's annotation ${Annotation.refreshSnapshot} a new value`
@@ -99,7 +105,10 @@ function notRequested(facts: PoolFacts): Note | undefined {
   return { reason: Reason.SnapshotNotRequested, message, level: 'Info' }
 }
 
-/** Each figure is one sample, and a busy machine adds seconds to either. */
+/**
+ * Reports whether restoring is slower than building from scratch by a wide margin. The margin is needed because each
+ * time is a single sample, and a busy machine can add seconds to either.
+ */
 const isClearlySlower = (restoredMillis: number, freshMillis: number): boolean =>
   restoredMillis > freshMillis + Math.max(freshMillis / 2, 5_000)
 

@@ -1,4 +1,7 @@
-/** How golden members and the others share the places under a pool's limit. The others always come first. */
+/**
+ * Shares the slots under a pool's member limit between ordinary members and golden members, which are built only for a
+ * snapshot. Ordinary members always come first.
+ */
 import { type PartialPlan, type PoolFacts, remaining } from '../facts.ts'
 import { placesOf } from '../member.ts'
 import { targetOf } from '../target.ts'
@@ -6,7 +9,7 @@ import { targetOf } from '../target.ts'
 export const createsGolden = ({ actions }: PartialPlan): boolean =>
   actions.some((action) => 'origin' in action && action.origin?.golden !== undefined)
 
-/** Members that hold a place, and the golden members that have a cluster. */
+/** Returns how many slots under the pool's limit are in use, by ordinary members and by golden members that have or will have a cluster. */
 export const placesTaken = ({ members, snapshots, options }: PoolFacts, planned: PartialPlan): number =>
   placesOf(members, options.ceiling) +
   snapshots.goldens.filter(({ takesPlace }) => takesPlace).length +
@@ -17,7 +20,7 @@ export function missingMembers(facts: PoolFacts, planned: PartialPlan): number {
   return Math.max(0, total - have)
 }
 
-/** Waiting leases for which no current member is free or on its way. */
+/** Returns the number of waiting leases for which no suitable member is free or being created. */
 export function unservedLeases({ by, claimed, queueDepth }: PoolFacts, planned: PartialPlan): number {
   const offered = remaining([...by.ready, ...by.creating], planned).filter(
     (one) => (!one.drifted || one.fallback) && !claimed.has(one.uid),
@@ -25,7 +28,7 @@ export function unservedLeases({ by, claimed, queueDepth }: PoolFacts, planned: 
   return Math.max(0, queueDepth - offered.length)
 }
 
-/** Whether a place stays free once the pool has reached its target and its recycling members are gone. */
+/** Reports whether a slot under the pool's limit will be free once the pool has reached its target and its recycling members are gone. */
 export function hasSpareRoom(facts: PoolFacts, planned: PartialPlan): boolean {
   const { by, members, options } = facts
   if (by.creating.some(({ unschedulable }) => unschedulable)) return false
@@ -34,8 +37,9 @@ export function hasSpareRoom(facts: PoolFacts, planned: PartialPlan): boolean {
 }
 
 /**
- * Whether members that no lease waits for are held back, so that a slow setup runs once and not in each of them. The pool waits
- * only for the first attempt, and not for a golden member that the host has no room for.
+ * Reports whether the pool delays creating members that no lease is waiting for until its snapshot is saved. A slow
+ * setup then runs once and not in every member. The pool waits only for the first attempt, and not for a golden member
+ * that the host cannot schedule.
  */
 export function awaitsSnapshot({ snapshots }: PoolFacts, planned: PartialPlan): boolean {
   const { usable, coming, failures } = snapshots
