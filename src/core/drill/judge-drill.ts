@@ -1,6 +1,7 @@
 /**
- * The result of `kobe node drill`. A drill passes if it has restarted every worker, has called every URL throughout, and no URL has failed
- * more often than allowed. It is inconclusive if the failures or the gaps in the calls cannot be put down to the drains.
+ * Decides the result of `kobe node drill`. A drill passes if it has restarted every worker, has called every URL
+ * throughout, and no URL has failed more often than allowed. It is inconclusive if a URL already failed before the
+ * first eviction, or was not called for a while.
  */
 
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -11,11 +12,11 @@ import type { DrillTarget } from './targets.ts'
 
 export interface DrillResult extends Pick<ObservedDrill, 'workers' | 'endpointDelayMs'>, Pick<DrillRecord, 'events'> {
   readonly urls: readonly (Calls & { readonly failed: number; readonly causes: readonly LikelyCause[] })[]
-  /** Why the drill has not passed. */
+  /** The reasons why the drill has not passed. The list is empty if it has passed. */
   readonly problems: readonly string[]
-  /** Whether the problems say nothing about the application. */
+  /** Whether the measurement itself was unreliable, so that `problems` say nothing about the application. */
   readonly inconclusive: boolean
-  /** Weaknesses that cost no request this time. */
+  /** Weaknesses of the Services that caused no failed request in this drill, but may do so in another drain. */
   readonly warnings: readonly Omit<LikelyCause, 'reason'>[]
 }
 
@@ -61,7 +62,11 @@ function doubtsAbout({ record, maxFailed }: ObservedDrill): string[] {
   })
 }
 
-/** Such a Service passes if its pods start quickly or happen to run on different nodes, neither of which lasts. */
+/**
+ * Returns a warning for each called Service with several pods and no PodDisruptionBudget, unless that is already listed
+ * as a cause of failures. Such a Service passes the drill only while its pods start quickly or happen to run on
+ * different nodes.
+ */
 function missingBudgets(observed: ObservedDrill, urls: DrillResult['urls']): DrillResult['warnings'] {
   const unnamed = observed.targets.filter((_, at) => !urls[at]?.causes.some(({ reason }) => reason === 'NoBudget'))
   return [...new Set(unnamed.map(({ service }) => service))]
@@ -72,7 +77,11 @@ function missingBudgets(observed: ObservedDrill, urls: DrillResult['urls']): Dri
     }))
 }
 
-/** A URL whose pods no restart touches would always pass. A Host header says that they only forward to others, as an Ingress controller does. */
+/**
+ * Returns a message if none of the Service's pods runs on a worker, because its URL would then pass whatever the
+ * restarts do. The check is skipped if the requests have a Host header (`hasHost`): the Service is then an Ingress
+ * controller, which only forwards to the pods under test.
+ */
 export function whyUntested(
   { service }: DrillTarget,
   pods: readonly Pod[],

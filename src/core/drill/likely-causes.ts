@@ -15,7 +15,7 @@ export interface LikelyCause {
   readonly fix: string
 }
 
-/** kube-proxy writes its rules at most once a second, and that takes time too. */
+/** The time that kube-proxy needs to apply a change of endpoints. It writes its rules at most once a second, and writing takes time too. */
 const RULE_UPDATE_SECONDS = 2
 const MARGIN_SECONDS = 2
 /** A new pod without a readiness probe gets its first requests within this time. */
@@ -25,7 +25,10 @@ export const ADD_BUDGET = 'add a PodDisruptionBudget with `maxUnavailable: 1`'
 
 export const subjectOf = ({ metadata }: Service): string => `the Service ${metadata.namespace}/${metadata.name}`
 
-/** If nothing is wrong with the URL's own Service, the cause may be one behind it, as with an Ingress controller or a database. */
+/**
+ * Returns the weaknesses that explain the outages of a URL. If nothing is wrong with the URL's own Service, the other
+ * Services are examined, because the cause may lie behind it, as with an Ingress controller or a database.
+ */
 export function likelyCauses(service: Service, outages: readonly Outage[], observed: ObservedDrill): LikelyCause[] {
   const own = causesIn(service, outages, observed)
   if (own.length > 0) return own
@@ -36,23 +39,29 @@ export function likelyCauses(service: Service, outages: readonly Outage[], obser
     .map((cause) => ({ ...cause, message: `${cause.message}, and requests failed after its pods were taken down` }))
 }
 
-/** A drain evicts all pods of a node at once, so a failure says nothing about the others while it could come from the URL's own pod. */
+/**
+ * Returns true if the outage could come from taking down a pod of the URL's own Service. No other Service is blamed for
+ * such an outage, because a drain evicts all pods of a node at once and the timing cannot tell them apart.
+ */
 function mayBeOwnFault(service: Service, outage: Outage, observed: ObservedDrill): boolean {
-  // With these statuses, an Ingress controller says that it works, and that the Service behind it does not.
+  // An Ingress controller that answers 502, 503 or 504 works itself, and reports that the Service behind it does not.
   if (observed.hasHost && outage.errors.every((error) => /^HTTP 50[234]$/.test(error))) return false
   return takenDownAt(service, observed).some(
     (atMs) => !failedBefore(outage, atMs) && outage.toMs <= atMs + secondsToLeave(observed) * 1000,
   )
 }
 
-/** How long an evicted pod still gets new requests. */
+/** Returns for how many seconds an evicted pod still gets new requests. */
 const secondsToLeave = ({ endpointDelayMs }: ObservedDrill): number =>
   Math.ceil(endpointDelayMs / 1000) + RULE_UPDATE_SECONDS
 
 const isDaemon = ({ metadata }: Pod): boolean =>
   metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet') === true
 
-/** Returns when the Service's pods were evicted. Those of a DaemonSet go down only with their node. */
+/**
+ * Returns the times at which the Service's pods were taken down: at their eviction or, for pods of a DaemonSet,
+ * together with their node.
+ */
 function takenDownAt(service: Service, observed: ObservedDrill): number[] {
   const { pods = [], events } = observed.record
   const nodes = podsOf(service, observed).flatMap((pod) => (isDaemon(pod) ? (pod.spec.nodeName ?? []) : []))
@@ -76,7 +85,8 @@ function causesIn(service: Service, outages: readonly Outage[], observed: Observ
     const message = `${subject} has pods of a DaemonSet, which no drain evicts`
     return [{ reason: 'NotDrained', message, fix: 'run them as a Deployment' }]
   }
-  // kube-proxy keeps using the last pods until they stop, so only requests that were sent later show that none was left.
+  // kube-proxy keeps sending to a Service's last pods while they terminate. So only requests that failed after the
+  // preStop delay show that the Service had no pod left.
   const hadNoPod = emptiedAt(service, observed).some((atMs) =>
     outages.some(({ fromMs, toMs }) => fromMs <= atMs + reachMs && toMs > atMs + (delaySeconds + 1) * 1000),
   )
@@ -131,7 +141,7 @@ function budgetCause(service: Service, observed: ObservedDrill): LikelyCause {
       }
 }
 
-/** The containers that declare a port of the Service, or else the first. */
+/** Returns the containers that declare a target port of the Service, or the first container if none does. */
 function serversOf({ spec: { containers } }: Pod, service: Service): Pod['spec']['containers'] {
   const wanted = (service.spec?.ports ?? []).map(({ targetPort, port }) => targetPort ?? port)
   const servers = containers.filter(({ ports = [] }) =>
@@ -140,7 +150,10 @@ function serversOf({ spec: { containers } }: Pod, service: Service): Pod['spec']
   return servers.length > 0 ? servers : containers.slice(0, 1)
 }
 
-/** A hook whose length is unknown counts as long enough. */
+/**
+ * Returns how many seconds a preStop hook keeps the pod's servers running after an eviction. A hook of unknown length
+ * is assumed to last for the whole grace period.
+ */
 function stopDelaySeconds(pod: Pod, service: Service): number {
   const hooks = serversOf(pod, service).map(({ lifecycle }) => {
     if (lifecycle?.preStop === undefined) return 0

@@ -1,4 +1,4 @@
-/** What a drill has seen, and which of its pods belong to a Service. */
+/** Defines what `kobe node drill` has observed, and finds the observed pods that belong to a Service. */
 
 import type { Service } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -11,7 +11,7 @@ import type { DrillTarget } from './targets.ts'
 export interface ObservedDrill {
   readonly targets: readonly DrillTarget[]
   readonly record: DrillRecord
-  /** The Services, pods and budgets are those from before the first drain. */
+  /** The Services before the first drain. `pods` and `budgets` are from the same moment. */
   readonly services: readonly Service[]
   readonly pods: readonly Pod[]
   readonly budgets: readonly DisruptionBudget[]
@@ -28,9 +28,12 @@ export const selects = ({ metadata, spec }: Service, pod: Partial<Pick<PodTimes,
 export const podsOf = (service: Service, { pods }: Pick<ObservedDrill, 'pods'>): Pod[] =>
   pods.filter((pod) => selects(service, pod.metadata) && !isDeleting(pod) && pod.status?.phase === 'Running')
 
-/** A kubelet may stop a pod a moment before the control node learns of the eviction. */
+/** The tolerance for the recorded time of an eviction. A kubelet may stop a pod a moment before the drill's watch reports the eviction. */
 const WATCH_LAG_MS = 1_000
 
-/** Whether a request had failed before that moment. One that was only sent before it may have been cut off by an eviction. */
+/**
+ * Returns true if the outage was noticed before `atMs`. The time of the failure is preferred to the time of sending,
+ * because an eviction can cut off a request that was sent earlier.
+ */
 export const failedBefore = ({ seenAtMs, fromMs }: Outage, atMs: number): boolean =>
   (seenAtMs ?? fromMs) < atMs - WATCH_LAG_MS

@@ -1,4 +1,7 @@
-/** Which Service a URL of `kobe node drill` calls. Any other host is refused, because it would pass whatever happens to the workers. */
+/**
+ * Finds the Service that a URL of `kobe node drill` calls. A URL whose host is not a Service of the cluster is refused,
+ * because it would pass whatever happens to the workers.
+ */
 
 import type { Service } from '../../api/builtin/core.ts'
 import { someOf } from '../../base/some-of.ts'
@@ -21,7 +24,7 @@ function hostsOf(
   ]
 }
 
-/** Returns the reason if the URL cannot be used. */
+/** Returns the Service and the cluster IP that the URL calls, or a message that says why the URL cannot be used. */
 export function drillTarget(url: URL, services: readonly Service[], namespace: string): DrillTarget | string {
   const service = services.find((one) => hostsOf(one, namespace).includes(url.hostname))
   if (service === undefined) {

@@ -1,4 +1,7 @@
-/** The checks of a run, as health checks of its ManagedCluster. Their names and messages reach the record, so they quote no command. */
+/**
+ * Turns the `--healthy-if` and `--next-if` commands of a run into health checks of its ManagedCluster. The names and
+ * messages of the checks are stored in the cluster, so they never quote a command.
+ */
 
 import { formatDuration } from '../../api/duration.ts'
 import type { NodeHealthCheck } from '../../api/v1alpha1/health-check.ts'
@@ -8,7 +11,7 @@ import type { CommandOutcome, RunOptions } from './record.ts'
 import { hasPlaceholder } from './targets.ts'
 
 export interface RunCheck {
-  /** Its option, with a number if the option was given more than once. */
+  /** The command-line option that gave the check, with a number if that option was given more than once. */
   readonly name: string
   readonly role: NonNullable<NodeHealthCheck['role']>
   readonly command: readonly string[]
@@ -17,7 +20,10 @@ export interface RunCheck {
 export const judgesOneNode = ({ role, command }: RunCheck): boolean =>
   role === 'Recovery' && command.some(hasPlaceholder)
 
-/** A command that overruns its time gets SIGTERM, and SIGKILL ten seconds later. The monitor has to wait for both. */
+/**
+ * The time that is added to a check's timeout so that its command can be ended. A command that overruns gets SIGTERM,
+ * and SIGKILL ten seconds later, and the health monitor has to wait for both.
+ */
 const ENDING_MS = 15_000
 
 export function renderCheck(check: RunCheck, timeoutMs: number, { recoveryTimeout }: RunOptions): NodeHealthCheck {
@@ -31,7 +37,7 @@ export function renderCheck(check: RunCheck, timeoutMs: number, { recoveryTimeou
   })
 }
 
-/** Says how a command ended that Kobe has asked something. */
+/** Returns a phrase that says how a query command, such as a health check, has ended. */
 export function describeEnding(outcome: CommandOutcome): string {
   if (typeof outcome === 'number') return `it exited with ${outcome}`
   return outcome === 'TimedOut' ? 'it was ended at --ask-timeout, which you can raise' : 'it could not be started'

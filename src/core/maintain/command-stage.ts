@@ -1,5 +1,5 @@
 /**
- * Where each node stands, from the record and its Node:
+ * Derives the stage of each node in `kobe node maintain` from the run's record and the Node object:
  *
  *   Due -> Running -> Failed
  *                  -> Waiting: for a reboot if one is expected or possible, then for its Lease -> Back -> Done
@@ -19,14 +19,21 @@ import { type CommandRecord, isFinished, isWrittenOff, type RunOptions, type Run
 /** ssh exits with this code when its connection breaks, as it does in a reboot. */
 const CONNECTION_LOST = 255
 
-/** A node whose heartbeat goes on this long after such a break is not rebooting. */
+/** How long a reboot may take to begin after ssh has lost its connection. A node that is still up after this time is not rebooting. */
 const REBOOT_START_MS = 300_000
 
-/** No reboot can confirm the command of a retirement, and the tools of clouds use the exit code of ssh for their own errors. */
+/**
+ * Returns true if the command counts as successful. A lost ssh connection counts, because a reboot can confirm it
+ * later. It does not count in `kobe node retire`, where no reboot follows and cloud CLIs use the same exit code for
+ * their own errors.
+ */
 export const hasSucceeded = ({ outcome, retry, unknown, retirement }: CommandRecord): boolean =>
   !retry && !unknown && (outcome === 0 || outcome === 'Assumed' || (outcome === CONNECTION_LOST && !retirement))
 
-/** Ending ssh or Ansible does not end what they have started on the node. */
+/**
+ * Returns true if the command may still be running on the node. That includes a command that timed out or was
+ * interrupted, because ending ssh or Ansible does not end what they have started there.
+ */
 export const mayStillRun = ({ outcome, retry, unknown }: CommandRecord): boolean =>
   !retry && (unknown === true || outcome === undefined || outcome === 'TimedOut' || outcome === 'Interrupted')
 
@@ -43,7 +50,11 @@ export function describeOutcome({ outcome, startedAt, unknown }: CommandRecord):
   }[outcome]
 }
 
-/** The first node shows whether the command reboots. If any node did reboot, every later one gets the time to do so. */
+/**
+ * Returns true if a node must wait for `--settle-time` after its command, in case it reboots unannounced. The first
+ * node always waits, and shows whether the command reboots. Later nodes wait if any finished node has rebooted, or if
+ * `settleEveryNode` is set.
+ */
 const mayRebootLate = memoize(({ commands, options }: RunRecord): boolean => {
   const finished = [...commands.values()].filter((one) => isFinished(one) && one.outcome !== 'Assumed')
   return (
@@ -63,22 +74,26 @@ function awaitedReboot(record: RunRecord, command: CommandRecord, node: Node, no
   return `it stays cordoned for ${record.options.settleTime}, in case it reboots late (--settle-time)`
 }
 
-/** Whether a reboot would have begun by now. Whoever expects one and has given a timeout gets all of that time. */
+/**
+ * Returns true if ssh lost its connection and the node is still up so long afterwards that no reboot is coming. If the
+ * user has announced reboots and set a node timeout, this is never true, so that the reboot gets the whole timeout.
+ */
 export function isRebootOverdue(
   { reboots, hasNodeTimeout, nodeTimeout }: RunOptions,
   command: CommandRecord,
   node: Node,
   now: number,
 ): boolean {
-  // Records of release 0.5 lack `hasNodeTimeout`, so their timeout is compared with its default.
+  // Records that were written by release 0.5 lack `hasNodeTimeout`, so a timeout other than the default also counts as set by the user.
   if (reboots && (hasNodeTimeout || nodeTimeout !== '30m')) return false
   const isStillUp = currentBootId(node) === command.bootId && hasReadyCondition(node)
   return command.outcome === CONNECTION_LOST && isStillUp && now >= momentOf(command.endedAt, now) + REBOOT_START_MS
 }
 
 /**
- * What a change of the node's Lease would show now, as a field of its command; undefined if nothing. A node that has just gone down stays
- * Ready for most of a minute.
+ * Returns the field of the command's record to set if the kubelet renews its Lease now: `alive` if the node is back,
+ * `unknown` if an expected reboot has not come, or undefined if a renewal would show nothing. The Lease is needed
+ * because a node that has just gone down stays Ready for most of a minute.
  */
 export function meaningOfHeartbeat(record: RunRecord, node: Node, now: number): 'alive' | 'unknown' | undefined {
   const command = record.commands.get(node.metadata.name)
@@ -87,7 +102,10 @@ export function meaningOfHeartbeat(record: RunRecord, node: Node, now: number): 
   return awaitedReboot(record, command, node, now) === undefined ? 'alive' : undefined
 }
 
-/** A running kubelet renews its Lease after a quarter of the Lease's duration, plus up to 4% of jitter and the time of the request. */
+/**
+ * Returns true if the time between two versions of a node's Lease fits a kubelet that kept running. A kubelet renews
+ * its Lease after a quarter of the Lease's duration, plus up to 4% of jitter and the time of the request.
+ */
 function isScheduledRenewal(before: CoordinationLease, { spec }: CoordinationLease): boolean {
   const intervalMs = ((spec?.leaseDurationSeconds ?? 0) * 1000) / 4
   const elapsedMs = Date.parse(spec?.renewTime ?? '') - Date.parse(before.spec?.renewTime ?? '')
@@ -95,9 +113,11 @@ function isScheduledRenewal(before: CoordinationLease, { spec }: CoordinationLea
 }
 
 /**
- * Whether the kubelet is running and its Node is current. `leases` are the versions of its Lease that this process has seen, oldest first.
- * IMPORTANT: a kubelet that starts can renew its Lease before it posts its status. After a quick reboot, the Node is then still Ready
- * under the old boot ID. So a renewal that is off schedule counts only with a new boot ID, or once another has followed.
+ * Returns true if the kubelet is running and the status of its Node is current. `leases` are the versions of the node's
+ * Lease that this process has seen, oldest first.
+ * IMPORTANT: a kubelet that starts can renew its Lease before it posts its status. After a quick reboot, the Node is
+ * then still Ready under the old boot ID. So a renewal that is off schedule counts only with a new boot ID, or once
+ * another renewal has followed.
  */
 export function hasHeartbeat(command: CommandRecord, node: Node, leases: readonly CoordinationLease[]): boolean {
   const [first, second, third] = leases
@@ -108,9 +128,9 @@ export function hasHeartbeat(command: CommandRecord, node: Node, leases: readonl
 export type Stage = Pick<ListedMachine, 'state' | 'activity' | 'unmanaged'> & { readonly command: CommandFacts }
 
 export interface Circumstances {
-  /** Why no command may run for the node. */
+  /** The reason why the node is left out of the run, if no command may run for it. */
   readonly leftOut?: string | undefined
-  /** When the last command may start, in epoch milliseconds. */
+  /** The time of `--until`, after which no further command starts, in epoch milliseconds. */
   readonly until?: number | undefined
   /** The Node was deleted after its command had started. */
   readonly isDeleted?: boolean
@@ -144,7 +164,10 @@ export function stageOf(
   }
 }
 
-/** This wait has a limit of its own, so its span stays open. */
+/**
+ * Returns the stage of a node whose Node object was deleted after its command started, or undefined if it was not. The
+ * span gets no end, because the wait for the Node to register again has a time limit of its own.
+ */
 function stageWithoutNode({ startedAt, outcome, vanished }: CommandRecord, isDeleted = false): Stage | undefined {
   const span = { from: momentOf(startedAt, 0) }
   if (vanished === 'Stops') {
@@ -186,7 +209,10 @@ function stageAfterStart(record: RunRecord, command: CommandRecord, node: Node, 
   return held('Failed', describeOutcome(command))
 }
 
-/** Copies from the Nodes which of them are finished, because an operator's restart would overwrite the annotation. */
+/**
+ * Records as finished each node that carries this run's restart ID in its annotation. The fact is copied into the
+ * record, because a later restart by an operator would overwrite the annotation.
+ */
 export function withFinishedNodes(record: RunRecord, nodes: readonly Node[]): RunRecord {
   let next = record
   for (const node of nodes) {

@@ -1,4 +1,7 @@
-/** Whether the right nodes have changed: what each ran before and after, and which rebooted, joined or vanished. */
+/**
+ * Tracks how nodes change during a run: the versions that each ran before and after its command, and which nodes
+ * rebooted, joined or vanished.
+ */
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
@@ -26,7 +29,7 @@ function systemOf({ status }: Node): System {
   return { kernel: kernelVersion, osImage, runtime: containerRuntimeVersion, kubelet: kubeletVersion }
 }
 
-/** Returns the record that has to be stored before the node's command starts. */
+/** Returns the record with an entry for the node's command. The caller has to store it before the command starts. */
 export function withStartedCommand(
   record: RunRecord,
   node: Node,
@@ -58,7 +61,11 @@ export function hasRebootedSinceFinished({ commands }: RunRecord, node: Node): b
   return isFinished(command) && command?.finalBootId !== currentBootId(node)
 }
 
-/** A new boot ID shows only once the node is back, which may be long after the command that caused it. So any since the first command counts. */
+/**
+ * Returns true if the node has rebooted outside its own turn, which suggests that a command reached the wrong machine.
+ * Any reboot since the run's first command counts, because a new boot ID shows only once the node is back, which may be
+ * long after the command that caused it.
+ */
 export function hasStrayReboot(record: RunRecord, node: Node): boolean {
   const { commands, nodes = [], boots } = record
   const { name } = node.metadata
@@ -69,10 +76,14 @@ export function hasStrayReboot(record: RunRecord, node: Node): boolean {
   return Boolean(before) && before !== fnv1a32(currentBootId(node))
 }
 
-/** A command may delete its Node so that the kubelet registers it anew. */
+/** How long a run waits for a deleted Node to reappear. A command may delete its Node on purpose, so that the kubelet registers it anew. */
 const REGISTRATION_MS = 120_000
 
-/** A spot machine may be reclaimed at any time. If it hits the first node, or happens twice, the command itself may be removing nodes. */
+/**
+ * Records the unfinished nodes whose Node was deleted and has not come back in time. One such node is tolerated,
+ * because a spot machine may be reclaimed at any time. The run stops if no node has finished yet or if a second one
+ * vanishes, because the command itself may be removing nodes.
+ */
 export function withVanishedNodes(record: RunRecord, exists: (name: string) => boolean, now: number): RunRecord {
   const { reboots, nodeTimeout } = record.options
   const patienceMs = reboots ? (parseDuration(nodeTimeout) ?? 0) : REGISTRATION_MS
@@ -95,15 +106,15 @@ export function hasRebooted({ commands }: RunRecord, node: Node): boolean {
 export interface NodeChange {
   readonly node: string
   readonly rebooted: boolean
-  /** Absent if release 0.5 started the command. */
+  /** The node's versions before its command. It is undefined if release 0.5, which did not record them, started the command. */
   readonly before: System | undefined
   readonly after: System
 }
 
 export interface NodeChanges {
-  /** One for each node that has had a command. */
+  /** The versions before and after, for each node that has had a command and still exists. */
   readonly systems: readonly NodeChange[]
-  /** The run has not maintained these. */
+  /** The nodes that joined the cluster after the run had started, and that it has therefore not maintained. */
   readonly joined: readonly string[]
   readonly vanished: readonly string[]
 }
@@ -131,7 +142,7 @@ export function nodeChanges(record: RunRecord, nodes: readonly Node[]): NodeChan
 /** Whether a run has cordoned the node because its command has probably broken it. */
 export const isSuspectOfRun = (node: Node): boolean => suspicionOf(node, MAINTENANCE_OWNER) === 'Cordoned'
 
-/** Returns the finished nodes that the command has probably broken. Their command may run again. */
+/** Returns the finished nodes that their command has probably broken. The user may run the command for these nodes again. */
 export function doubtedNodes({ cluster, commands }: RunRecord, nodes: readonly Node[]): string[] {
   const suspects = nodes.filter((node) => suspicionOf(node, MAINTENANCE_OWNER)).map(({ metadata }) => metadata.name)
   const damaged = (cluster?.damage ?? []).flatMap(({ failingOn = [] }) => failingOn)

@@ -1,4 +1,7 @@
-/** Plans what the end of a run takes off a node. It uses the writes with which an operator releases its nodes. */
+/**
+ * Plans which cordons, taints and annotations are removed from a node when a run ends. It reuses the writes with which
+ * the operator releases its nodes.
+ */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
@@ -14,9 +17,9 @@ import { isSubjectOf } from './retirement-stage.ts'
 
 export interface RunEnd {
   readonly record: RunRecord | undefined
-  /** The run will not be resumed. */
+  /** Whether the run is over for good, and will not be resumed. */
   readonly isFinal: boolean
-  /** Set for `kobe node retire --abort`. It names the nodes that return to service. */
+  /** The names of the nodes that `kobe node retire --abort` returns to service. It is undefined for any other end of a run. */
   readonly givesBack?: ReadonlySet<string> | undefined
   readonly now: number
 }
@@ -24,13 +27,19 @@ export interface RunEnd {
 interface ObservedNode {
   readonly node: Node
   readonly facts: NodeFacts
-  /** Whether the node's owner mark belongs to a run. */
+  /** Whether the node is annotated as owned by a command-line run, as opposed to an operator. */
   readonly isOwner: boolean
-  /** Whether no operator is at work. Operators set the same taints and guards, and remove them all when they finish. */
+  /**
+   * Whether no Kobe operator is working on the cluster's nodes. An operator sets the same taints and autoscaler guards
+   * as a run and removes them all when it finishes, so a run leaves them in place meanwhile.
+   */
   readonly isAlone: boolean
 }
 
-/** Without a record, nothing is known of the node's command. */
+/**
+ * Returns true if the node must stay cordoned because its command has started and is not finished. Without a record,
+ * nothing is known of the command, so every node that a run has cordoned stays cordoned.
+ */
 export function staysCordoned(node: Node, record: RunRecord | undefined): boolean {
   if (!node.spec?.unschedulable) return false
   if (record === undefined) return node.metadata.annotations?.[Annotation.maintenanceCordon] !== undefined
@@ -38,7 +47,7 @@ export function staysCordoned(node: Node, record: RunRecord | undefined): boolea
   return command !== undefined && !isFinished(command) && isSubjectOf(command, node)
 }
 
-/** Whether the run has retired this node, and does not give it back. */
+/** Returns true if the run has retired the node, and is not being aborted with `--abort`. */
 function staysRetired(node: Node, { record, givesBack }: RunEnd): boolean {
   const command = record?.commands.get(node.metadata.name)
   return (
@@ -46,7 +55,10 @@ function staysRetired(node: Node, { record, givesBack }: RunEnd): boolean {
   )
 }
 
-/** Returns what the end of a retirement writes to the node, beside the writes of `planRelease`. */
+/**
+ * Returns the patch that annotates a node as retired, or returns it to service, at the end of `kobe node retire`. It is
+ * sent together with the writes of `planRelease`.
+ */
 export function planRetiredMark(node: Node, end: RunEnd): RetirementChange | undefined {
   const { record, isFinal, givesBack } = end
   const { name } = node.metadata
@@ -55,7 +67,11 @@ export function planRetiredMark(node: Node, end: RunEnd): RetirementChange | und
   return isFinal && staysRetired(node, end) ? markAsRetired(node, !isEmptied) : undefined
 }
 
-/** Until the run is over, autoscalers must leave a retired node alone, because an abort may still need it. */
+/**
+ * Returns which guards (protection from autoscalers, exclusion from load balancers) to remove from the node, or
+ * undefined for all. A retired node stays protected from autoscalers until the run is over for good, because an abort
+ * may still need the node.
+ */
 function guardsToRemove({ node, facts }: ObservedNode, end: RunEnd): readonly Guard[] | undefined {
   const { record, isFinal } = end
   if (staysRetired(node, end)) return isFinal ? AUTOSCALER_GUARDS : []
@@ -82,7 +98,8 @@ function unmark({ node, facts, isOwner }: ObservedNode, end: RunEnd): NodeWrite 
   const { [Annotation.maintenanceBootId]: mark, [Annotation.maintenanceCordon]: cordon } = facts.annotations ?? {}
   const stays = staysRetired(node, end) || (!givesBack?.has(facts.name) && staysCordoned(node, record))
   const release = { ...releaseNode(facts), remove: [], uncordon: cordon !== undefined && !stays, keepOwner: !isOwner }
-  // Operators must leave an unfinished node out, even one that somebody else had cordoned and that has no mark yet.
+  // An unfinished node keeps or gets the boot ID annotation, so that operators leave it out. That applies even to a
+  // node that somebody else had cordoned, which does not have the annotation yet.
   if (stays && !isFinal) return { ...release, keepMark: mark ?? facts.bootId }
   return isOwner || (mark ?? cordon) !== undefined ? release : undefined
 }

@@ -1,9 +1,15 @@
-/** Ansible skips a play that matches no host, and exits with 0. A run would then drain every node, and patch none. */
+/**
+ * Checks that an `ansible-playbook` command reaches its node. Ansible skips a play that matches no host and exits with
+ * 0, so a run would otherwise drain every node and patch none.
+ */
 
 import type { CommandValues } from './targets.ts'
 import { hasPlaceholder } from './targets.ts'
 
-/** Returns the `--limit` of an `ansible-playbook` command, if the node is in it. Ansible uses the last one. */
+/**
+ * Returns the `--limit` of an `ansible-playbook` command if it contains `{node}` or `{address}`. Of several limits,
+ * Ansible uses the last.
+ */
 export function playbookLimit([program = '', ...args]: readonly string[]): string | undefined {
   if (!/(^|[/\\])ansible-playbook(-[\d.]+)?$/.test(program)) return undefined
   const limit = args
@@ -15,7 +21,10 @@ export function playbookLimit([program = '', ...args]: readonly string[]): strin
   return limit !== undefined && hasPlaceholder(limit) ? limit : undefined
 }
 
-/** `lines` are the output of `--list-hosts`, which puts a line such as `hosts (2):` above the hosts of each play. */
+/**
+ * Returns true if a play of the playbook would run on the node. `lines` are the output of `--list-hosts`, which puts a
+ * line such as `hosts (2):` above the hosts of each play.
+ */
 export function reachesNode(limit: string, { node, address }: CommandValues, lines: readonly string[]): boolean {
   const hosts = lines.flatMap((line, index) => {
     const count = Number(/^\s+hosts \((\d+)\):$/.exec(line)?.[1] ?? 0)

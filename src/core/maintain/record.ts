@@ -1,4 +1,7 @@
-/** What a run of `kobe node maintain` or `kobe node retire` stores in its cluster. It never holds the text or output of a command. */
+/**
+ * Defines the record that a run of `kobe node maintain` or `kobe node retire` stores in its cluster, so that the run
+ * can be resumed. The record never contains the text or output of a command.
+ */
 
 import type { ManagedClusterStatus, OperationLock } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../api/v1alpha1/node-operation.ts'
@@ -8,16 +11,16 @@ import type { RolloutRequest } from '../nodes/state/cluster-insight.ts'
 import type { DrillPace } from '../nodes/state/command.ts'
 import type { Retirement } from '../nodes/state/retirement.ts'
 
-/** The ConfigMap with the record, and the Lease that guards it. */
+/** The namespace and name of both the ConfigMap that stores the record and the Lease that keeps a second run from starting. */
 export const RUN_OBJECT = { namespace: 'kube-system', name: 'kobe-maintain' } as const
 
-/** The record has to fit into a ConfigMap. */
+/** The maximum number of nodes in one run. It is limited because the record has to fit into a ConfigMap. */
 export const MAX_NODES = 2_000
 
 export interface RunOptions {
-  /** Absent in a run of `kobe node maintain`. */
+  /** The settings of `kobe node retire`. They are absent in a run of `kobe node maintain`. */
   readonly retirement?: Retirement
-  /** Set only in a run of `kobe node drill`. */
+  /** The pace of `kobe node drill`. It is absent in any other run. */
   readonly drill?: DrillPace
   readonly commandTimeout: string
   readonly nodeTimeout: string
@@ -26,9 +29,9 @@ export interface RunOptions {
   readonly settleEveryNode?: boolean
   readonly soak?: string
   readonly recoveryTimeout?: string
-  /** How many checks the run has, by their option. A resume has to give as many again. */
+  /** The number of checks that each option gave. The commands are not stored, so a resumed run has to be given as many again. */
   readonly checks?: Readonly<Record<'--healthy-if' | '--next-if', number>>
-  /** Whether the user has given `nodeTimeout`. */
+  /** Whether the user set `nodeTimeout` explicitly, instead of leaving the default. */
   readonly hasNodeTimeout?: boolean
   readonly drainTimeout?: string
   readonly loadBalancerDelay?: string
@@ -39,37 +42,43 @@ export interface RunOptions {
   readonly overrides?: Overrides
 }
 
-/** An exit code, or why there is none. `Assumed` is the user's word that the node is done. */
+/** The exit code of a command, or the reason why it has none. `Assumed` means that the user has declared the node done. */
 export type CommandOutcome = number | 'NotStarted' | 'TimedOut' | 'Interrupted' | 'Assumed'
 
 export interface CommandRecord {
-  /** Stored before the command starts. */
+  /** The time at which the command started. It is stored just before the command runs. */
   readonly startedAt: string
-  /** The node's boot ID at that time. */
+  /** The node's boot ID when the command started. */
   readonly bootId: string
-  /** What the node ran at that time, as an index into `systems` of the run. */
+  /** The node's kernel, OS, runtime and kubelet versions when the command started, as an index into `RunRecord.systems`. */
   readonly system?: number
   readonly endedAt?: string
   readonly outcome?: CommandOutcome
   /** The command is to run again. */
   readonly retry?: true
-  /** The node's Lease has changed since the command, and since the wait for a reboot. */
+  /** Set once the kubelet has renewed its Lease after the command and after any wait for a reboot, which shows that the node is up. */
   readonly alive?: true
-  /** The connection was lost, and the node has not rebooted. The command may have failed to log in, or may still be running. */
+  /** Set if ssh lost its connection and the node has not rebooted. The command may have failed to log in, or may still be running. */
   readonly unknown?: true
-  /** The Node was deleted, and has not registered again. `Stops` ends the run, and a resume makes it `Accepted`. */
+  /**
+   * Set if the Node was deleted and has not registered again. With `Tolerated`, the run continues without the node.
+   * `Stops` ends the run, and resuming the run changes it to `Accepted`.
+   */
   readonly vanished?: 'Tolerated' | 'Stops' | 'Accepted'
   /** The boot ID with which the node was returned to service, or was retired. */
   readonly finalBootId?: string
   readonly retirement?: RetiredNode
 }
 
-/** Nodes are identified by a digest of their UID, because a replacement may have the name of its predecessor. */
+/**
+ * What the record stores about a node of `kobe node retire`. `id` and `replacedBy` are digests of a Node's UID, because
+ * a replacement may have the name of its predecessor.
+ */
 export interface RetiredNode {
   readonly id: number
-  /** The run had no command. */
+  /** Set if the node was only drained, because the run had no command. */
   readonly isEmptied?: true
-  /** With `--replace`: the length of `seen` when the command started. Later entries are new nodes. */
+  /** With `--replace`, the length of `RunRecord.seen` when the command started. Entries from this index on are possible replacements. */
   readonly seen?: number
   /** With `--replace`: the taints that the node had, and that its replacement may have too. */
   readonly taints?: readonly string[]
@@ -82,24 +91,33 @@ export interface RunRecord {
   readonly id: string
   readonly startedAt: string
   readonly options: RunOptions
-  /** The chosen nodes. Absent only while the first plan is made. */
+  /** The names of the nodes that the run has chosen. The list is absent only while the first plan is made. */
   readonly nodes?: readonly string[]
-  /** A digest of each chosen node's boot ID when the first command since the start or resume began. It is 0 for a node that was down. */
+  /**
+   * A digest of each chosen node's boot ID, in the order of `nodes`, or 0 for a node that was down. The digests are
+   * taken at the first command after the run starts or resumes, and reveal nodes that reboot outside their turn.
+   */
   readonly boots?: readonly number[] | undefined
-  /** With `--replace`: each Node since the first command, in the order of their appearance. */
+  /** With `--replace`, a digest of the UID of each Node that has existed since the first command, in the order of appearance. */
   readonly seen?: readonly number[]
-  /** Nodes mostly run the same versions, so each combination is stored once. */
+  /** The distinct combinations of versions that nodes ran before their command. Each is stored once, because most nodes share one. */
   readonly systems?: readonly System[]
-  /** The compressed timeline and the earlier gaps let the report of a resumed run begin at its start. No decision depends on them. */
+  /**
+   * The compressed timeline of the run. With `earlierGaps` (outages of workloads before the last resume), it lets the
+   * report of a resumed run cover the whole run. No decision depends on either field.
+   */
   readonly packedTimeline?: string
   readonly earlierGaps?: readonly RecordedGap[]
-  /** How they were chosen. */
+  /** The criteria by which the run chose its nodes. */
   readonly selection: Pick<RolloutRequest, 'selector' | 'groups' | 'restart'>
-  /** By the name of the node. */
+  /** The state of each command that has started, by the name of its node. */
   readonly commands: ReadonlyMap<string, CommandRecord>
   readonly cluster?: ManagedClusterStatus
   readonly operation?: NodeOperationStatus
-  /** What the nodes of the last batch need to be verified after their operation has ended. */
+  /**
+   * The node group and the DaemonSet pods of the last batch. A resumed run needs them to verify that batch's nodes,
+   * because the operation that recorded them has ended.
+   */
   readonly lastBatch?: { readonly group: string } & Pick<OperationLock, 'daemons'>
 }
 
@@ -109,13 +127,13 @@ export const isFinished = (command: CommandRecord | undefined): boolean => comma
 export const isWrittenOff = ({ vanished }: CommandRecord): boolean =>
   vanished === 'Tolerated' || vanished === 'Accepted'
 
-/** The nodes whose command has started, and that are not back in service. */
+/** Returns the entries of the nodes whose command has started, and that are neither finished nor given up as vanished. */
 export const unfinishedCommands = ({ commands }: RunRecord): [string, CommandRecord][] =>
   [...commands].filter(([, command]) => !isFinished(command) && !isWrittenOff(command))
 
 export const finishedCount = ({ commands }: RunRecord): number => [...commands.values()].filter(isFinished).length
 
-/** Without a command, it removes the node's entry. */
+/** Returns the record with the node's entry set to `command`, or with the entry removed if `command` is undefined. */
 export function withCommand(record: RunRecord, node: string, command: CommandRecord | undefined): RunRecord {
   const commands = new Map(record.commands)
   if (command === undefined) commands.delete(node)

@@ -1,4 +1,4 @@
-/** How a run continues from its record, on any machine. */
+/** Prepares the stored record of a run so that the run can continue, on the same machine or on another. */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -21,7 +21,7 @@ import { withRetirementEnd } from './retirement-stage.ts'
 import { NODE_GROUPS } from './run-objects.ts'
 
 export interface Resumption {
-  /** They replace the stored ones. */
+  /** The options that the user gave when resuming. They override the stored options. */
   readonly options: Partial<RunOptions>
   readonly retry: readonly string[]
   readonly assumeDone: readonly string[]
@@ -49,9 +49,12 @@ function resumedCommand(
   return node && isRebootOverdue(asked.options, command, node, now) ? { ...command, unknown: true } : command
 }
 
-/** A failed command runs again. One that may still be running stays as it is, unless the user has decided. */
+/**
+ * Returns the record with which a resumed run continues. A failed command is set to run again. A command that may still
+ * be running is left as it is, unless the user has asked to retry it or to assume that it is done.
+ */
 export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: Resumption, now: number): RunRecord {
-  // Accepting one failure's damage says nothing about the next.
+  // The stored `acceptDamage` is dropped, because accepting the workloads that one failure left unhealthy must not cover the next failure.
   const { acceptDamage: _spent, ...overrides } = record.options.overrides ?? {}
   const options = { ...record.options, ...asked.options, overrides: { ...overrides, ...asked.options.overrides } }
   const present = nodesByName(nodes)
@@ -62,7 +65,8 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
       return { ...withoutVerdicts(stored), vanished: 'Accepted' }
     return resumedCommand(stored, node, { ...decision, options }, now)
   }
-  // The entry of a deleted Node stays, because its command may register it again. A finished node that is retried is simply due again.
+  // A node that is due again loses its entry, as a finished node does when it is retried. The entry of a deleted Node
+  // is kept, because its command may still register it again.
   const isDueAgain = (name: string, stored: CommandRecord): boolean =>
     stored.retirement?.isEmptied
       ? needsAnotherTurn(stored, present.get(name), options) || asked.retry.includes(name)
@@ -73,19 +77,25 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
   return { ...record, options, commands: new Map(commands), boots: undefined, earlierGaps: earlierGaps(record) }
 }
 
-/** A node that was emptied without a command goes again if the run has got one meanwhile, or if the node may have pods again. */
+/**
+ * Returns true if a node that was drained without a command must be processed again: it is unfinished, the resumed run
+ * now has a command, or the node was uncordoned and may have pods again.
+ */
 const needsAnotherTurn = (stored: CommandRecord, node: Node | undefined, { retirement }: RunOptions): boolean =>
   !isFinished(stored) || (node !== undefined && (retirement?.hasCommand === true || !node.spec?.unschedulable))
 
 const hasFailed = (command: CommandRecord): boolean => !mayStillRun(command) && !hasSucceeded(command)
 
-/** An operation that was killed goes on with its own record of gaps. */
+/**
+ * Returns the gaps (outages of workloads) of the run's operations that have ended. The gaps of an operation that was
+ * killed are left out, because that operation continues with its own list.
+ */
 function earlierGaps({ earlierGaps: earlier = [], operation }: RunRecord): readonly RecordedGap[] {
   const ended = operation?.finishedAt === undefined ? [] : (operation.gaps?.items ?? [])
   return [...earlier, ...ended.map(({ ongoing: _over, ...gap }) => gap)].slice(-MAX_LISTED)
 }
 
-/** The nodes that were in progress go on first, with a new deadline. */
+/** Returns the batch with which a resumed run starts: the nodes that were in progress, with a new deadline. */
 function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: string): Batch | undefined {
   const { batch } = record.cluster?.operation ?? {}
   const names = new Set([
@@ -112,8 +122,9 @@ function resumedBatch(record: RunRecord, nodes: readonly Node[], startedAt: stri
 }
 
 /**
- * Returns the cluster's status, claimed for this operation. A run that was killed keeps its claim's records of workloads. One that has
- * ended left them as `damage`.
+ * Returns the status of the ManagedCluster with which a resumed run starts, locked for the given operation. If the run
+ * was killed, the lock keeps its records of the affected workloads. If the run ended, those records are already in
+ * `status.damage`.
  */
 export function resumedStatus(
   record: RunRecord,
@@ -141,7 +152,7 @@ export function resumedStatus(
     holdSince: undefined,
     recoveryWaitSince: undefined,
     skipped: undefined,
-    // The command may be another one now, so it needs a new proof.
+    // The run may resume with a different command, so the change has to be proven harmless again.
     ...NO_PROOF,
     changed: undefined,
     failingSince: undefined,

@@ -1,4 +1,4 @@
-/** Which nodes a retirement chooses, and the annotation with which it leaves them behind. */
+/** Chooses the nodes for `kobe node retire`, and reads and writes the annotation that identifies a retired node. */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode, zoneOf } from '../../api/node-facts.ts'
@@ -12,10 +12,13 @@ const tracesOf = ({ metadata }: Node): readonly string[] => metadata.annotations
 
 export const hasRetiredMark = ({ metadata }: Node): boolean => metadata.annotations?.[Annotation.retired] !== undefined
 
-/** Whether an earlier run has retired the node. An uncordon by hand takes that back. */
+/** Returns true if an earlier run has retired the node. A node that somebody has uncordoned since does not count as retired. */
 export const isRetired = (node: Node): boolean => node.spec?.unschedulable === true && hasRetiredMark(node)
 
-/** An earlier run may have deleted this node's machine already, so no command runs for it again. */
+/**
+ * Returns true if an earlier run has retired the node with a command. No command runs for such a node again, because
+ * the first may have deleted its machine already.
+ */
 export const hasHadCommand = (node: Node): boolean => isRetired(node) && tracesOf(node).includes('command')
 
 export function matchesSelector({ names, zones, matchLabels }: NodeSelector, node: Node): boolean {
@@ -27,14 +30,18 @@ export function matchesSelector({ names, zones, matchLabels }: NodeSelector, nod
 export const nodesToRetire = (selector: NodeSelector, nodes: readonly Node[]): string[] =>
   nodes.flatMap((node) => (matchesSelector(selector, node) && !hasHadCommand(node) ? node.metadata.name : []))
 
-/** A merge patch. */
+/** A merge patch for a Node, which retires it or returns it to service. */
 export interface RetirementChange {
   readonly labels: Readonly<Record<string, string | null>>
   readonly annotations: Readonly<Record<string, string | null>>
   readonly spec?: { readonly unschedulable: true | null }
 }
 
-/** Without the records that make them Kobe's own, the cordon and the exclusion count as somebody else's, so no operation lifts them. */
+/**
+ * Returns the patch that leaves a node retired: cordoned and excluded from load balancers. The `retired` annotation
+ * lists what Kobe itself did, so that it can be undone. The usual annotations of ownership do not stay, so operations
+ * treat the cordon and the exclusion as somebody else's and never lift them.
+ */
 export function markAsRetired(node: Node, hasCommand: boolean): RetirementChange {
   const { labels = {}, annotations = {} } = node.metadata
   const isOurs: Record<Trace, boolean> = {
@@ -51,7 +58,10 @@ export function markAsRetired(node: Node, hasCommand: boolean): RetirementChange
   }
 }
 
-/** Returns undefined unless the node has the annotation. What somebody else had set before the retirement stays. */
+/**
+ * Returns the patch that puts a retired node back in service, or undefined if the node lacks the `retired` annotation.
+ * A cordon or an exclusion from load balancers that somebody else had set before the retirement is kept.
+ */
 export function giveBackRetired(node: Node): RetirementChange | undefined {
   if (!hasRetiredMark(node)) return undefined
   const traces = tracesOf(node)

@@ -1,5 +1,6 @@
 /**
- * Where each node of `kobe node retire` stands, from the record and its Node. A chosen node is done as soon as its command succeeds:
+ * Derives the stage of each node in `kobe node retire` from the run's record and the Node object. A chosen node is done
+ * as soon as its command succeeds:
  *
  *   Due -> Running -> Failed
  *                  -> Done, and with `--replace` also replaced, once a new worker is in service
@@ -24,10 +25,10 @@ const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
 export const isSubjectOf = ({ retirement }: CommandRecord, node: Node): boolean =>
   retirement === undefined || retirement.id === idOf(node)
 
-/** A kubelet registers its Node as not Ready. That condition is set a moment after the Node's creation at the latest. */
+/** The longest time between the creation of a Node and its first Ready condition, which a registering kubelet sets to False. */
 const REGISTRATION_MS = 60_000
 
-/** Whether the node has never been Ready. One whose kubelet has fallen silent counts as down. */
+/** Returns true if the node has registered and has never been Ready. A node whose kubelet has stopped reporting counts as down instead. */
 function isJoining({ metadata, status }: Node): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   if (ready === undefined) return true
@@ -37,7 +38,7 @@ function isJoining({ metadata, status }: Node): boolean {
 
 const arrivals = memoize((seen: readonly number[]) => new Map(seen.map((id, index) => [id, index])))
 
-/** Whether the node has appeared since `seen` had this length. */
+/** Returns true if the node is a worker that first appeared after `record.seen` had `length` entries. */
 const isNewSince = ({ seen }: RunRecord, length: number, node: Node): boolean =>
   seen !== undefined && !isControlNode(node) && (arrivals(seen).get(idOf(node)) ?? length) >= length
 
@@ -67,7 +68,7 @@ function stayingStage(record: RunRecord, node: Node, startedAt: number): Stage {
   return isNew ? { ...stage, command: { ...stage.command, trialSince: 0 } } : stage
 }
 
-/** The stage of a finished node does not depend on its Node, which may be gone. */
+/** Returns the stage of a node whose retirement is finished. It is derived from the record, because the Node object may be gone. */
 export function retiredStageOf(record: RunRecord, { retirement }: CommandRecord, nodes: readonly Node[]): Stage {
   const awaitsReplacement =
     retirement && isUnreplaced(retirement) ? whyUnreplaced(record, retirement, nodes) : undefined
@@ -80,7 +81,7 @@ export function retiredStageOf(record: RunRecord, { retirement }: CommandRecord,
 
 const isUnreplaced = ({ seen, replacedBy }: RetiredNode): boolean => seen !== undefined && replacedBy === undefined
 
-/** Returns the new workers that replace no other node. */
+/** Returns the workers that have joined since the retired node's command started, and that do not replace another node yet. */
 function candidatesFor(record: RunRecord, { seen = 0 }: RetiredNode, nodes: readonly Node[]): Node[] {
   const taken = new Set([...record.commands.values()].map(({ retirement }) => retirement?.replacedBy))
   return nodes.filter((node) => isNewSince(record, seen, node) && !taken.has(idOf(node)))
@@ -109,7 +110,7 @@ function withSeenNodes(record: RunRecord, nodes: readonly Node[]): RunRecord {
   return unseen.length === 0 ? record : { ...record, seen: [...seen, ...unseen] }
 }
 
-/** Adds to the record of a command that is about to start. */
+/** Adds the data of a retirement, such as the Node's identity and taints, to the entry of a command that is about to start. */
 export function withStartedRetirement(before: RunRecord, node: Node, nodes: readonly Node[]): RunRecord {
   const { retirement: kind } = before.options
   const command = before.commands.get(node.metadata.name)
@@ -123,7 +124,7 @@ export function withStartedRetirement(before: RunRecord, node: Node, nodes: read
   return withCommand(record, node.metadata.name, { ...command, retirement })
 }
 
-/** Finishes the node of a retirement if its command has succeeded. */
+/** Returns the entry marked as finished if it belongs to a retirement and its command has succeeded, and otherwise unchanged. */
 export const withRetirementEnd = (command: CommandRecord): CommandRecord =>
   command.retirement && hasSucceeded(command) ? { ...command, finalBootId: command.bootId } : command
 

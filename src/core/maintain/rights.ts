@@ -1,4 +1,7 @@
-/** The rights without which a run would stop half way. The plan names the others that would tell it more. */
+/**
+ * Lists the RBAC permissions without which a run would stop half way. Optional permissions, which only give the plan
+ * more information, are named in the plan instead.
+ */
 import { NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
 import { type Grant, type Right, rightsIn } from '../doctor/rights.ts'
 import { RUN_OBJECT } from './record.ts'

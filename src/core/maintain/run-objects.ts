@@ -1,4 +1,7 @@
-/** The ManagedCluster and the NodeOperation through which a run uses the rollout's planner. They exist only in its process. */
+/**
+ * Builds the ManagedCluster and the NodeOperation through which a command-line run uses the operator's rollout planner.
+ * Both objects exist only in the memory of the run's process.
+ */
 
 import type { Draft } from '../../api/resource.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../api/v1alpha1/defaults.ts'
@@ -48,7 +51,11 @@ type Request = Partial<
   Pick<NodeOperationSpec, 'restart' | 'nodes' | 'maxUnavailable' | 'allowLastWorker' | 'overrides'>
 >
 
-/** It needs no selector, because the provider reports which nodes were chosen. `nodes` makes a named NotReady node count as dead. */
+/**
+ * Returns the fields of the NodeOperation's spec that come from the run's options. No selector is needed, because the
+ * provider reports which nodes were chosen. `nodes` is still passed, so that a NotReady node that the user has named
+ * counts as dead.
+ */
 export function requestOf({
   id,
   selection,

@@ -1,4 +1,4 @@
-/** Which nodes a command may be run for, and with which values. */
+/** Decides which nodes a command may run for, and fills in the command's placeholders and environment variables. */
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
 import { currentBootId } from './node-changes.ts'
@@ -7,19 +7,23 @@ export interface Surroundings {
   /** The names and addresses of the machine that runs Kobe. */
   readonly own: readonly string[]
   readonly ownBootId: string | undefined
-  /** The host in the kubeconfig, and the addresses that it resolves to. */
+  /** The API server's host in the kubeconfig, and the addresses that it resolves to. */
   readonly server: { readonly host: string; readonly addresses: readonly string[] }
 }
 
 const namesOf = ({ metadata, status }: Node): string[] =>
   [metadata.name, ...(status?.addresses ?? []).map(({ address }) => address)].map((name) => name.toLowerCase())
 
-/** By node name, why the run would cut itself off there. */
+/**
+ * Returns the nodes that a run must leave out because it would cut itself off: the node that Kobe runs on, and the only
+ * API server that the kubeconfig reaches. The map gives the reason for each node name.
+ */
 export function untouchableNodes(
   nodes: readonly Node[],
   { own, ownBootId, server }: Surroundings,
 ): Map<string, string> {
-  // The boot ID finds the node from inside a pod. Nodes that are containers all share that of their host.
+  // The boot ID identifies Kobe's own node even from inside a pod. It is trusted only if one node matches, because
+  // nodes that are containers all share the boot ID of their host.
   const sameKernel = nodes.filter((node) => currentBootId(node) === ownBootId)
   const servers = nodes.filter((node) => isServer(node, server))
   const whyNot = (node: Node): string | undefined => {
@@ -38,9 +42,9 @@ const isServer = (node: Node, { host, addresses }: Surroundings['server']): bool
 
 export interface CommandValues {
   readonly node: string
-  /** Empty if the node reports none. */
+  /** The node's preferred address, or an empty string if it reports none. */
   readonly address: string
-  /** Only the command of a retirement gets it. It is empty if the node has none. */
+  /** The node's provider ID, or an empty string if it has none. It is set only for the command of `kobe node retire`. */
   readonly providerId?: string
 }
 
@@ -51,7 +55,7 @@ export function valuesOf({ metadata, spec, status }: Node, retires = false): Com
   return { node: metadata.name, address: first?.address ?? '', ...(retires && { providerId: spec?.providerID ?? '' }) }
 }
 
-/** A host name, an IPv4 address or an IPv6 address. */
+/** Matches a host name, an IPv4 address or an IPv6 address. */
 const PLAIN = /^(?:[a-z0-9][a-z0-9.-]{0,252}|[0-9a-f]{0,4}:[0-9a-f]{0,4}:[0-9a-f:.]{1,39})$/i
 
 const PLAIN_MACHINE = /^[a-z0-9][\w.-]{0,252}$/i
@@ -67,14 +71,17 @@ function machineProblem({ node, providerId }: CommandValues, command: readonly s
     : `${node} reports the provider ID ${JSON.stringify(providerId)}, whose last part is not a plain name`
 }
 
-/** Returns the environment of a command for the node. A provider ID with other than plain characters is withheld. */
+/** Returns the environment variables for the node's command. A provider ID with unsafe characters is replaced by an empty string. */
 export const variablesOf = ({ node, address, providerId }: CommandValues): Record<string, string> => ({
   KOBE_NODE: node,
   KOBE_NODE_ADDRESS: address,
   ...(providerId !== undefined && { KOBE_NODE_PROVIDER_ID: PLAIN_PROVIDER_ID.test(providerId) ? providerId : '' }),
 })
 
-/** A kubelet writes its own addresses and provider ID, so one could otherwise pass an option to ssh, or code to a remote shell. */
+/**
+ * Returns a message if a value of the node is missing or unsafe to put into the command. A kubelet writes its own
+ * addresses and provider ID, so a compromised node could otherwise pass an option to ssh, or code to a remote shell.
+ */
 export const valuesProblem = (values: CommandValues, command: readonly string[]): string | undefined =>
   nameProblem(values, command) ?? machineProblem(values, command)
 

@@ -1,4 +1,7 @@
-/** What the state of a Job on a node means. Its pod knows first, and knows why; the Job remembers when the pod is gone. */
+/**
+ * Derives the progress of a Job that runs on a node. It reads both objects: the pod shows the result first and gives
+ * the reason, and the Job keeps the result after the pod is gone.
+ */
 import type { Job } from '../../api/builtin/batch.ts'
 import { type ContainerState, isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
 import { causesOf, preventsStart } from '../../api/pod-causes.ts'
@@ -6,27 +9,30 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import { podOfJob, whyNotRunning } from './node-pod.ts'
 
 export interface JobProgress {
-  /** `Stuck`: it has not started for a reason that is unlikely to go away. Like a Pending one, it may still start. */
+  /** The state of the Job. `Stuck` means that it has not started for a reason that is unlikely to go away, although it may still start. */
   readonly state: 'Pending' | 'Stuck' | 'Running' | 'Succeeded' | 'Failed'
-  /** Completes a sentence that begins with what the Job is for. */
+  /** A phrase such as "is running (Job ns/name)". The caller puts the purpose of the Job before it to form a sentence. */
   readonly message: string
-  /** Epoch milliseconds. */
+  /** The time at which the Job ended, in epoch milliseconds. */
   readonly endedAt?: number
-  /** Absent unless its container has ended. */
+  /** The exit code of the Job's container, if the container has ended with a failure. */
   readonly exitCode?: number
   /** The end of the log of a container that failed. */
   readonly log?: string
-  /** It ended by a signal or with its node, not by its own decision or its timeout. */
+  /** Whether the Job was ended by a signal or by the shutdown of its node, as opposed to exiting by itself or timing out. */
   readonly wasKilled?: boolean
 }
 
 export const isOver = ({ state }: Pick<JobProgress, 'state'>): boolean => state === 'Succeeded' || state === 'Failed'
 
-/** A registry may fail briefly; in this time the kubelet tries three times. */
+/**
+ * How long a pod may fail to start before its Job counts as stuck. A registry may fail briefly, and the kubelet tries
+ * to pull three times in this period.
+ */
 const STUCK_AFTER_MS = 60_000
-/** The Job controller may be down, and then enforces no deadline. */
+/** How long after a Job's deadline Kobe itself declares the timeout. The Job controller may be down, and then enforces no deadline. */
 const DEADLINE_LAG_MS = 60_000
-/** A node's message has room for 500 characters, and names the Job as well. */
+/** The maximum number of log characters in a message. A node's status message is limited to 500 characters, and also names the Job. */
 const LOG_LENGTH = 300
 
 type Terminated = ContainerState['terminated']
@@ -63,7 +69,7 @@ function ended(
     return { state: 'Succeeded', message: `succeeded ${title}`, endedAt: end?.at ?? finishedAt(terminated, now) }
   if (end?.reason === 'DeadlineExceeded') return timedOut(timeoutSeconds, `${title}${logOf(terminated)}`)
   if (terminated !== undefined) return exited(terminated, pod, title, now)
-  // The cache of pods may lag behind the Job, and would then lack the log.
+  // A failure is reported only once the pod has ended too, because the pod cache may lag behind the Job and would then lack the log.
   if (end === undefined || (pod !== undefined && !isFinished(pod))) return undefined
   return {
     state: 'Failed',
@@ -87,9 +93,9 @@ const timedOut = (seconds: number, details: string): JobProgress => ({
 
 const finishedAt = (terminated: Terminated, now: number): number => parseTimestamp(terminated?.finishedAt) ?? now
 
-/** SIGABRT and SIGSEGV: the program crashed. */
+/** The exit codes for SIGABRT and SIGSEGV, which mean that the program crashed and was not killed from outside. */
 const CRASHES = [134, 139]
-/** What the kubelet says of a pod that it stopped for the shutdown of its node, whatever the container then exited with. */
+/** The values of `status.reason` that the kubelet sets on a pod that it stopped for a node shutdown, whatever the container's exit code. */
 const SHUTDOWN_REASONS = ['Terminated', 'NodeShutdown']
 
 function exited(terminated: NonNullable<Terminated>, pod: Seen['pod'], title: string, now: number): JobProgress {
@@ -107,7 +113,10 @@ function exited(terminated: NonNullable<Terminated>, pod: Seen['pod'], title: st
   }
 }
 
-/** `Failed` waits for the pod to end, which it never does on a node that is down. `FailureTarget` comes at once. */
+/**
+ * Returns the condition that shows the end of the Job. `FailureTarget` counts because it is set at once, whereas
+ * `Failed` waits for the pod to end, which never happens on a node that is down.
+ */
 function endOf({ status }: Job, now: number) {
   const end = status?.conditions?.find(
     ({ type, status: is }) => is === 'True' && ['Complete', 'Failed', 'FailureTarget'].includes(type),

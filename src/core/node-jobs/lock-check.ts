@@ -1,14 +1,19 @@
-/** The shell code that finds what a restart of a node would interrupt. It runs with the node's processes, and needs only busybox. */
+/**
+ * Contains the shell script that finds what a restart of a node would interrupt: package managers that hold a lock, and
+ * systemd shutdown inhibitors. The script runs in the node's PID namespace, and needs only busybox.
+ */
 import { verbatim } from './node-pod.ts'
 
-/** Exit code of the check while something is held. Its output names the holder. */
+/** The exit code of the check while a process holds a package lock or blocks shutdown. The check's output names that process. */
 export const HELD = 75
 
 /**
- * `holders` prints one line, which is empty if nothing is held. It fails if it found nothing and could not look everywhere.
+ * Defines the shell function `holders`. It prints one line with the processes that hold a package lock or block
+ * shutdown, and nothing if there are none. It fails if it found nothing and could not look everywhere.
  *
- * /proc/locks names a file by device and inode. On btrfs, `stat` reports another device, so the holder's open files count as well.
- * busctl prints each inhibitor as `"what" "who" "why" "mode" uid pid`, with backslashes before quotes in the texts.
+ * /proc/locks names a file by device and inode. On btrfs, `stat` reports another device, so the holder's open files
+ * count as well. busctl prints each inhibitor as `"what" "who" "why" "mode" uid pid`, with backslashes before quotes in
+ * the texts.
  */
 export const HOLDERS_FUNCTION = `
 package_locks() {
@@ -41,7 +46,10 @@ holders() {
 }
 `
 
-/** Ends once the holders are not those of the argument, so that each Job reports one change. */
+/**
+ * The script of the check. It polls until no lock is held or the holders differ from those in its argument, so each Job
+ * reports one change.
+ */
 const CHECK = `${HOLDERS_FUNCTION}
 while :; do
   now=$(holders) || exit 1

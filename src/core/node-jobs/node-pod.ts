@@ -1,4 +1,4 @@
-/** What the pods that Kobe runs on nodes have in common. */
+/** Defines the names, labels and pod settings that are shared by all pods that Kobe runs on nodes. */
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { causesOf } from '../../api/pod-causes.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -7,11 +7,14 @@ import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { sha256Hex } from '../../base/sha256.ts'
 
 export const COMPONENT_LABEL = 'app.kubernetes.io/component'
-/** The node that a Job is for. */
+/** The annotation that names the node that a Job is for. */
 export const NODE_ANNOTATION = `${GROUP}/node`
 export const KEPT_SECONDS = 86_400
 
-/** The same for the same `identity`, so two operators cannot make two Jobs. It becomes a label of the pod, and so has at most 63 characters. */
+/**
+ * Returns the name of a Job. The same `identity` always gives the same name, so two operators cannot create the same
+ * Job twice. The name has at most 63 characters, because it becomes a label value on the pod.
+ */
 export const jobName = (purpose: string, subject: string, identity: string): string =>
   `kobe-${purpose}-${subject.slice(0, 30).replaceAll('.', '-')}-${sha256Hex(identity).slice(0, 10)}`
 
@@ -20,7 +23,7 @@ export const componentLabels = (component: string) => ({
   [COMPONENT_LABEL]: component,
 })
 
-/** They run on any node, however full or tainted, and need neither the pod network nor the API. */
+/** Returns the pod settings that let Kobe's pods run on any node, whatever its taints, without the pod network or access to the API. */
 export const nodePodSpec = ({ imagePullSecret }: { readonly imagePullSecret?: string | undefined }) => ({
   hostNetwork: true,
   tolerations: [{ operator: 'Exists' }],
@@ -30,7 +33,7 @@ export const nodePodSpec = ({ imagePullSecret }: { readonly imagePullSecret?: st
   imagePullSecrets: imagePullSecret === undefined ? [] : [{ name: imagePullSecret }],
 })
 
-/** Kubernetes expands `$(NAME)` and reduces `$$` in commands and arguments. */
+/** Escapes `$` in a container's command or argument, where Kubernetes would expand `$(NAME)` and reduce `$$` to `$`. */
 export const verbatim = (text: string): string => text.replaceAll('$', () => '$$')
 
 export const podsOf = (
@@ -47,7 +50,7 @@ export const podsOf = (
 export const podOfJob = (job: KubeObject, pods: readonly TrimmedPod[]): TrimmedPod | undefined =>
   pods.find(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid))
 
-/** Why the container of a pod does not run, in the kubelet's words. */
+/** Returns the reason, as the kubelet reports it, why the pod's container is not running. */
 export function whyNotRunning(pod: TrimmedPod | undefined): string {
   if (pod === undefined) return 'it has no pod'
   const { reason = 'its pod is starting', message } = causesOf(pod)[0] ?? {}

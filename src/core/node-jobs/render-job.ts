@@ -1,4 +1,7 @@
-/** A Job that runs an administrator's container on one node. It gets what system-upgrade-controller gives its containers. */
+/**
+ * Builds a Job that runs an administrator's container on one node. The container gets the same mounts and environment
+ * variables as under system-upgrade-controller.
+ */
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Container, Volume } from '../../api/builtin/pod.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -16,12 +19,15 @@ export interface JobRequest {
   readonly name: string
   readonly settings: JobSettings
   readonly nodeName: string
-  /** False for a Job that is about another node than the one it runs on: it must not change that one by mistake. */
+  /**
+   * Whether the container is privileged and gets the host's file system and namespaces. It is false for a Job that
+   * concerns another node than the one it runs on, so that it cannot change the wrong node by mistake.
+   */
   readonly hasHost: boolean
   readonly cluster: string
-  /** The version that the operation leads to. */
+  /** The Kubernetes version that the operation upgrades to, if any. */
   readonly version: string | undefined
-  /** How long it stays after its end. Default: a day. */
+  /** How many seconds the Job is kept after it has finished. The default is one day. */
   readonly keptSeconds?: number | undefined
   readonly env: Readonly<Record<string, string | undefined>>
   readonly labels: Readonly<Record<string, string>>
@@ -102,7 +108,7 @@ export function renderNodeJob(request: JobRequest): Draft<Job> {
     env: envOf(request),
     volumeMounts: mounts.map(({ volume, ...mount }) => ({ name: volume.name, ...mount })),
     securityContext: { privileged: hasHost },
-    // The kubelet copies the end of the log into the status, so Kobe needs no right to read logs.
+    // The kubelet copies the end of the log into the pod's status, so Kobe needs no permission to read logs.
     terminationMessagePolicy: 'FallbackToLogsOnError',
   })
   return {

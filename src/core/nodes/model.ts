@@ -1,6 +1,7 @@
 /**
- * The input of the node planners: one read-only snapshot. Missing data never counts as healthy. Across a crash, only
- * `status.operation` of the ManagedCluster and the annotations on the Nodes survive.
+ * Defines the input of the node planners: a read-only snapshot of a cluster, in which missing data never counts as
+ * healthy. The planners keep no state in memory. After a crash, they continue from the ManagedCluster's status and the
+ * annotations on the Nodes.
  */
 
 import type { CoreCondition } from '../../api/builtin/common.ts'
@@ -24,36 +25,39 @@ import type {
 } from './provider-facts.ts'
 import type { UpgradeFacts } from './upgrade-facts.ts'
 
-/** A cordon is `ours` if the node has the annotation that Kobe writes together with it. */
+/** Who has cordoned a node or set a guard on it. The value is `ours` if the node has the annotation that Kobe adds in the same write. */
 export type Cordon = 'none' | 'ours' | 'foreign'
 
 export type RotationLabel = 'uninitialized' | 'updated' | 'old' | 'draining' | 'drained'
 
 /** The properties of a node's pods that decide when it is rolled. */
 export interface WorkloadFacts {
-  /** `namespace/name` of running pods that may finish first. */
+  /** The `namespace/name` of each running pod that the drain may let finish instead of evicting it. */
   readonly longJobs: readonly string[]
-  /** Position in `order` of the last service tier that it runs, from 1; 0 for none. */
+  /** The position in `spec.order`, counted from 1, of the last service tier that has a pod on the node. It is 0 if there is none. */
   readonly tier: number
-  /** It runs pods with persistent volumes. */
+  /** Whether the node runs pods with persistent volumes. */
   readonly stateful: boolean
-  /** UIDs of the controllers that would recreate its pods. */
+  /** The UIDs of the controllers that would recreate the node's pods after an eviction. */
   readonly controllers?: readonly string[]
-  /** Running pods of Jobs, and those without a controller. */
+  /** The node's running pods that belong to a Job or have no controller. */
   readonly jobs?: readonly TrimmedPod[]
-  /** `namespace/name` of pods that ask not to be disrupted. */
+  /** The `namespace/name` of each pod that asks not to be disrupted. */
   readonly protectedPods?: readonly string[]
 }
 
-/** Who has set the exclusion from load balancers and the autoscaler's annotation. */
+/**
+ * Says who has set each of a node's guards: the label that excludes it from load balancers, and the annotations that
+ * keep autoscalers from removing it.
+ */
 export interface NodeGuards {
   readonly loadBalancers: Cordon
   readonly scaleDown: Cordon
-  /** Absent if Karpenter does not manage the node. */
+  /** Who has set Karpenter's `do-not-disrupt` annotation. The field is absent if Karpenter does not manage the node. */
   readonly karpenter?: Cordon | undefined
-  /** Epoch milliseconds: when Kobe took it out of the load balancers. */
+  /** The time at which Kobe excluded the node from load balancers, in epoch milliseconds. */
   readonly excludedAt?: number | undefined
-  /** What it waits for outside of the load balancers, after its uncordon: the UIDs of DaemonSets, or `NODE_CHECKS`. */
+  /** What must be Ready or pass before an uncordoned node returns to the load balancers: the UIDs of DaemonSets, or `NODE_CHECKS`. */
   readonly excludedFor?: readonly string[] | undefined
 }
 
@@ -71,23 +75,35 @@ export interface NodeFacts {
   readonly kubeletVersion?: string
   readonly osImage?: string
   readonly cordon: Cordon
-  /** A user's command may have left it half changed, or somebody else's run holds it, so nothing releases it. */
+  /**
+   * Whether the node must not be uncordoned, because a user's command may have left it half changed or somebody else's
+   * run is working on it.
+   */
   readonly keepsCordon?: boolean
-  /** A run of `kobe node maintain` has not finished with it. Never set within such a run. */
+  /** Whether a run of `kobe node maintain` has not finished with the node. That run itself never sees this set. */
   readonly inMaintenance?: boolean
-  /** Kobe has cordoned it as suspect. That cordon counts as `foreign`, so nothing but another change of the node removes it. */
+  /**
+   * Set if Kobe has cordoned the node because a change has probably broken it. That cordon counts as `foreign`, so Kobe
+   * removes it only by changing the node again.
+   */
   readonly suspect?: 'Cordoned' | 'UncordonedByHand'
-  /** Absent if the guards were not observed. */
+  /** Who has excluded the node from load balancers and protected it from autoscalers. The field is absent if that was not observed. */
   readonly guards?: NodeGuards
-  /** The boot ID in a run's mark. Absent if the node has no mark. */
+  /**
+   * The node's mark: the boot ID that a run wrote into an annotation before it cordoned the node. It is absent if the
+   * node has no such annotation.
+   */
   readonly mark?: string
-  /** The mark's owner annotation is from an earlier operation: it no longer keeps other operators away. */
+  /**
+   * Whether the mark's owner annotation names an earlier operation. Such an annotation does not keep other operators
+   * away from the node.
+   */
   readonly markFromEarlierRun?: boolean
-  /** ID of the rolling restart that set the mark. */
+  /** The ID of the rolling restart that set the mark. */
   readonly markRestartId?: string | undefined
-  /** The node asks not to be disrupted, so it is skipped and reported. */
+  /** Whether the node asks not to be disrupted. Such a node is skipped and reported. */
   readonly doNotDisrupt?: boolean
-  /** The operator runs on this node, so it is rolled last. */
+  /** Whether Kobe's operator runs on this node. Such a node is rolled last. */
   readonly holdsOperator?: boolean
 }
 
@@ -97,47 +113,50 @@ export interface DrainFacts {
   readonly message: string
   readonly progress?: DrainPlan['progress']
   readonly requeueAfterMs?: number
-  /** What its next pass would send. */
+  /** The requests, such as evictions, that the drain would send in its next reconcile. */
   readonly actions?: readonly unknown[]
   readonly forced?: DrainPlan['forced']
   readonly blockers?: readonly { readonly cause: BlockCause; readonly pods?: readonly string[] }[]
-  /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
+  /** The `namespace/name` of each pod that was recreated on the cordoned node and stays there. */
   readonly returned?: readonly string[]
 }
 
-/** A machine with its Node, in its group. */
+/** One node of a cluster: a provider's machine together with its Node object and its node group. */
 export interface ClusterNode {
-  /** Name of the Node; of the machine, for one without a Node. Never changes. */
+  /** The name of the Node, or of the machine if it has no Node. The name never changes. */
   readonly name: string
   readonly group: string
   readonly type: NodeType
   readonly zone?: string
-  /** Absent if the provider does not list the machine. */
+  /** The machine as its provider reports it. It is absent if the provider does not list the machine. */
   readonly machine?: MachineFacts
-  /** Absent if the machine has no Node (external etcd), or its Node has not registered. */
+  /** The Node object. It is absent if the machine has none, as in an external etcd, or if the Node has not registered. */
   readonly node?: NodeFacts
-  /** Set only for nodes that are to be drained now. Absent while the state is unknown. */
+  /** The state of the node's drain. It is set only for nodes that are to be drained now, and only once that state is known. */
   readonly drain?: DrainFacts
-  /** Absent where it cannot affect the operation. */
+  /** A summary of the node's pods. It is absent where the pods cannot affect the operation. */
   readonly workload?: WorkloadFacts
-  /** A revision of k3s or RKE2 is no part of its version. */
+  /**
+   * Whether a k3s or RKE2 revision, such as `+k3s2`, is ignored when the node's version is compared, as CloudStack's
+   * upgrades ignore it.
+   */
   readonly ignoresRevision?: boolean
 }
 
 export interface EtcdMemberFacts {
   readonly name: string
-  /** Absent for a member that belongs to none of the cluster's machines. */
+  /** The ID of the member's machine. It is absent for a member that belongs to none of the cluster's machines. */
   readonly machineId?: string
   readonly healthy: boolean
-  /** Learners do not count for quorum. */
+  /** Whether the member votes. It is false for a learner, which does not count for the quorum. */
   readonly voter: boolean
-  /** The provider's explanation. */
+  /** The provider's explanation of the member's health. */
   readonly message?: string
 }
 
 export interface EtcdFacts {
   readonly members: readonly EtcdMemberFacts[]
-  /** What `/readyz/etcd` says. */
+  /** Whether the API server's `/readyz/etcd` check passes. */
   readonly ready: boolean
 }
 
@@ -145,12 +164,15 @@ export interface HealthFacts {
   readonly name: string
   /** The number of consecutive passes. It is 0 if the check last failed or has no data. */
   readonly passes: number
-  /** It has not produced its first result yet. */
+  /** Whether the check has yet to produce its first result. */
   readonly pending?: boolean
   readonly message: string
   /** The node that the result is about, if the check judges each node on its own. */
   readonly node?: string
-  /** For a check with a role: when the first and the latest attempt with the current verdict began, in epoch milliseconds. */
+  /**
+   * The times at which the first and the latest attempt with the current verdict began, in epoch milliseconds. Only
+   * checks with a `role` have them.
+   */
   readonly streak?: { readonly from: number; readonly to: number } | undefined
 }
 
@@ -159,12 +181,15 @@ export interface LeaseReading {
   /** The Lease's `renewTime`. It is undefined if no read has succeeded yet. */
   readonly renewTime: string | undefined
   readonly durationMs: number
-  /** The time of that renewal, corrected for what is known about the node's clock. */
+  /** The time of the renewal in `renewTime`, corrected for what is known about the node's clock. */
   readonly renewedAt: number
-  /** When Kobe first read this `renewTime`. */
+  /** The time at which Kobe first read this `renewTime`. */
   readonly firstReadAt: number
   readonly readAt: number
-  /** The operation did not rely on the node. Its Lease was read after it turned NotReady, only to date the gaps of its pods. */
+  /**
+   * Whether the Lease was read only after the node turned NotReady, to find out when its pods stopped serving. The
+   * operation did not rely on such a node.
+   */
   readonly isAfterLoss?: boolean
 }
 
@@ -173,7 +198,7 @@ export interface RefusedWrite {
   readonly node: string
   readonly kind: string
   readonly message: string
-  /** The first and the latest refusal, in epoch milliseconds. */
+  /** The time of the first refusal, in epoch milliseconds. `lastAt` is the time of the latest. */
   readonly since: number
   readonly lastAt: number
 }
@@ -183,7 +208,7 @@ export interface Freeze {
   readonly reason: string
 }
 
-/** A cluster of an earlier wave of the same fleet. */
+/** A cluster of the same fleet that belongs to an earlier wave, and is therefore changed before this one. */
 export interface FleetPeer {
   readonly cluster: ManagedCluster
   readonly freezes: readonly Freeze[]
@@ -192,31 +217,37 @@ export interface FleetPeer {
 /** The observed state of a cluster, without its spec or operation. */
 export interface ClusterFacts {
   readonly members: readonly ClusterNode[]
-  /** Read together with the machines; empty for a provider without them. */
+  /** The provider's scaling groups, which are read together with the machines. The list is empty for a provider without them. */
   readonly scalingGroups?: readonly ScalingGroupFacts[] | undefined
-  /** This operation's failed requests, by `requestKey`. */
+  /** This operation's failed requests to the provider, by `requestKey`. */
   readonly requestFailures?: ReadonlyMap<string, MachineFailure> | undefined
-  /** IDs of the machines whose termination the provider has accepted. Absent where no requests are sent. */
+  /**
+   * The IDs of the machines whose termination the provider has accepted. The set is absent if the observer sends no
+   * requests to the provider.
+   */
   readonly acceptedTerminations?: ReadonlySet<string> | undefined
-  /** Names of nodes and machines that fit no group. */
+  /** The names of the nodes and machines that match no node group. */
   readonly ungrouped: readonly string[]
-  /** The names in `ungrouped` that are machines. Default: none. */
+  /** The names in `ungrouped` that have a machine. An absent list means that there are none. */
   readonly ungroupedMachines?: readonly string[]
-  /** The nodes that `kobe node retire` has finished. They are no members any more, so whatever becomes of them holds nothing. */
+  /** The nodes that `kobe node retire` has finished. They are not in `members`, so their state cannot hold up the run. */
   readonly retired?: readonly (CommandFacts & { readonly name: string })[]
-  /** False if the cluster's API did not answer: a missing `node` then means nothing. */
+  /** Whether the Nodes could be read. If the cluster's API did not answer, a member without `node` may still have a Node. */
   readonly nodesKnown: boolean
-  /** False if the provider did not answer: a missing `machine` then means nothing. */
+  /** Whether the machines could be read. If the provider did not answer, a member without `machine` may still have one. */
   readonly machinesKnown: boolean
-  /** Why the nodes could not be read. */
+  /** The reason why the Nodes could not be read. */
   readonly nodesError?: string
-  /** Set if the cluster does not fit in the operator's memory, with what it needs. Its nodes are known, but not its pods. */
+  /**
+   * A message that says how much memory the cluster needs, if it does not fit in the operator's. Its nodes are then
+   * known, but not its pods.
+   */
   readonly tooLarge?: string
-  /** Why the machines could not be read, in the provider's words. */
+  /** The provider's error message, if the machines could not be read. */
   readonly machinesError?: string
-  /** For how long every read of the machines has failed. */
+  /** The time for which every read of the machines has failed, in milliseconds. */
   readonly providerDownMs?: number
-  /** The explanation, set if this operator has no provider of the cluster's type. */
+  /** An error message, if this operator has no provider of the cluster's type. */
   readonly providerMissing?: string
   /** Other ManagedClusters that refer to the same Kubernetes cluster. */
   readonly duplicates?: readonly ManagedCluster[]
@@ -227,32 +258,38 @@ export interface ClusterFacts {
     readonly operation: string
     readonly until: string
   }
-  /** Undefined if the health of etcd is unknown, which counts as unhealthy. */
+  /** The health of etcd. It is undefined if unknown, which counts as unhealthy. */
   readonly etcd: EtcdFacts | undefined
-  /** Why `etcd` is undefined. */
+  /** The reason why the health of etcd is unknown. */
   readonly etcdError?: string | undefined
-  /** Names of the control members whose API server answers. */
+  /** The names of the control nodes whose API server answers. */
   readonly serving: ReadonlySet<string>
   readonly health: readonly HealthFacts[]
-  /** Pods and volumes. Absent only while the cluster's API does not answer, when nothing is taken down anyway. */
+  /**
+   * The cluster's pods, workloads and volumes. They are absent only while the cluster's API does not answer, when no
+   * node is taken down anyway.
+   */
   readonly scheduling?: SchedulingFacts | undefined
-  /** By the UID of a Deployment: why the cluster refused its restart in a dry run. */
+  /** The reasons why the API server refused a dry-run restart of Deployments, by the UID of the Deployment. */
   readonly refusedRestarts?: ReadonlyMap<string, string> | undefined
 }
 
-/** Both are absent while a batch runs, and for a provider that reports no obstacles. */
+/**
+ * The obstacles that a provider reports: what its cloud would refuse or undo if machines were replaced. Both fields are
+ * absent while a batch runs, and for a provider that reports no obstacles.
+ */
 export interface ObstacleFacts {
   readonly obstacles?: readonly ProviderObstacle[]
-  /** Why `obstacles` could not be read. */
+  /** The reason why `obstacles` could not be read. */
   readonly obstaclesError?: string
 }
 
 export interface HookJob extends JobProgress {
-  /** The node that it is for. */
+  /** The name of the node that the Job is for. */
   readonly node: string
-  /** Epoch milliseconds. */
+  /** The time at which the Job times out, in epoch milliseconds. */
   readonly timesOutAt?: number
-  /** Absent if the cluster refused to create it. */
+  /** The Job's metadata. It is absent if the API server refused to create the Job. */
   readonly metadata?: {
     readonly name: string
     readonly namespace?: string
@@ -261,11 +298,11 @@ export interface HookJob extends JobProgress {
   }
 }
 
-/** Both are absent while the Jobs cannot be read for a reason that may pass. */
+/** The observed Jobs of an operation's hooks. Both fields are absent while the Jobs cannot be read for a temporary reason. */
 export interface HookFacts {
-  /** The operation's Jobs for hooks and pulls, of this batch and the one before, by name. */
+  /** The operation's Jobs for hooks and image pulls in this batch and the previous one, by the name of the Job. */
   readonly hookJobs?: ReadonlyMap<string, HookJob>
-  /** Why they cannot be read, for good. */
+  /** The reason why the Jobs cannot be read, if that failure is permanent. */
   readonly hookJobsError?: string
 }
 
@@ -273,24 +310,30 @@ export interface NodesObserved extends ClusterFacts, ObstacleFacts, HookFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
-  /** What has happened to the workloads so far. The planner only reports it. */
+  /** The outages of workloads during the operation so far. The planner only reports them, and decides nothing from them. */
   readonly gaps?: GapRecord | undefined
-  /** Pods that the scheduler has preempted lately, as they were before. They may be gone within a second. */
+  /**
+   * The pods that the scheduler has recently preempted, in their state before that. They are remembered because they
+   * may be gone within a second.
+   */
   readonly preempted?: readonly TrimmedPod[] | undefined
-  /** By node name. A node without an entry is judged by its Ready condition. */
+  /** The latest reading of each node's Lease, by node name. A node without an entry is judged by its Ready condition alone. */
   readonly leases?: ReadonlyMap<string, LeaseReading> | undefined
   readonly refusedWrites?: readonly RefusedWrite[] | undefined
   readonly earlierWaves?: readonly FleetPeer[]
-  /** The other clusters of its fleet. */
+  /** The other clusters of this cluster's fleet. */
   readonly fleet?: readonly ManagedCluster[]
   readonly capabilities: Capabilities
-  /** The provider's objections to the stored settings; `unknown` if it did not answer. Absent once the rollout has pinned them. */
+  /**
+   * The provider's objections to the node groups' settings, or `unknown` if it did not answer. The field is absent once
+   * the rollout has copied the settings into its lock.
+   */
   readonly problems?: ProviderProblems | 'unknown'
-  /** Only for an Upgrade that has not acquired its cluster yet. */
+  /** The facts that decide whether an Upgrade may start. They are set only until the Upgrade has locked its cluster. */
   readonly upgrade?: UpgradeFacts
-  /** Why `upgrade` could not be read. */
+  /** The reason why `upgrade` could not be read. */
   readonly upgradeError?: string
-  /** Why `problems` is unknown. */
+  /** The reason why the provider could not validate the settings, if `problems` is `unknown`. */
   readonly problemsError?: string
 }
 
@@ -298,6 +341,6 @@ export interface ManagedClusterObserved extends ClusterFacts {
   readonly cluster: ManagedCluster
   /** All operations of the cluster, ended ones included. */
   readonly operations: readonly NodeOperation[]
-  /** What `status.healthChecks` should be. */
+  /** The desired value of `status.healthChecks`. */
   readonly healthReports?: readonly HealthCheckStatus[] | undefined
 }

@@ -1,11 +1,14 @@
-/** What a provider reports: its machines, its groups and its capabilities. `providers/provider.ts` builds on these types. */
+/**
+ * Defines what a provider reports: its machines, its scaling groups and its capabilities. `providers/provider.ts`
+ * builds on these types.
+ */
 import type { NodeType } from '../../api/v1alpha1/node-group.ts'
 
 /** The actual or desired settings of a machine. An absent field is unknown or not requested. */
 export interface Settings {
   readonly offering?: string
   readonly rootDiskSizeGB?: number
-  /** Without dedication groups, in any order. */
+  /** The machine's affinity groups, in any order. Groups that dedicate hosts to an account (`dedicationGroups`) are not included. */
   readonly affinityGroups?: readonly string[]
   readonly image?: string
 }
@@ -17,32 +20,41 @@ export const MACHINE_STATES = {
   Stopped: 'Stopped',
   Starting: 'Starting',
   Terminating: 'Terminating',
-  /** The provider gave up on it; only `terminate` helps. */
+  /** The provider has given up on the machine, which can only be terminated. */
   Error: 'Error',
 } as const
 export type MachineState = keyof typeof MACHINE_STATES
 
-/** Where a machine stands in a run of `kobe node maintain`. */
+/** The progress of one node in a run of `kobe node maintain` or `kobe node retire`. */
 export interface CommandFacts {
-  /** `Waiting`: the command has succeeded. `Back`: the node has also shown that it is up. `Done`: it was returned to service. */
+  /**
+   * The node's stage. `Waiting` means that its command has succeeded, `Back` that the node has also shown that it is
+   * up, and `Done` that it was returned to service or retired.
+   */
   readonly stage: 'NotChosen' | 'Due' | 'Running' | 'Failed' | 'Waiting' | 'Back' | 'Done'
-  /** A command has started on the node, and the node has not come back since. */
+  /** Whether the node must stay cordoned, because a command has started on it and it has not come back since. */
   readonly keepsCordon?: boolean
   /** The user has asked to run the command for this node again. */
   readonly isRetried?: boolean
-  /** Why the command must not run for this node. */
+  /** The reason why the command must not run for this node, if there is one. */
   readonly leftOut?: string
-  /** It is left out only because the run's time is up. */
+  /** Whether the node is left out only because the time of `--until` has passed. */
   readonly isPostponed?: boolean
-  /** It has got a new boot ID although it was not its turn. */
+  /** Whether the node has rebooted outside its own turn, which suggests that a command reached the wrong machine. */
   readonly hasStrayReboot?: boolean
-  /** The time that does not count against `nodeTimeout`, in epoch milliseconds. It is open while the command runs. */
+  /**
+   * The period that the command took, which does not count against `nodeTimeout`, in epoch milliseconds. `to` is absent
+   * while the command runs.
+   */
   readonly span?: { readonly from: number; readonly to?: number }
-  /** The boot ID with which a finished node has to stay Ready. */
+  /** The boot ID with which the node finished. The node is expected to stay Ready with it for the rest of the run. */
   readonly finalBootId?: string
-  /** A retirement has this staying node on trial. Its pods that were created since this time, in epoch milliseconds, count as moved. */
+  /**
+   * Set on a node that takes over pods during a retirement, and whose ability to run them is being tested. Its pods
+   * that were created since this time, in epoch milliseconds, count as moved.
+   */
   readonly trialSince?: number
-  /** Why the retired node does not count as replaced yet. */
+  /** The reason why a retired node does not count as replaced yet. */
   readonly awaitsReplacement?: string
 }
 
@@ -51,63 +63,78 @@ export interface ListedMachine {
   readonly id: string
   readonly name: string
   readonly type: NodeType
-  /** Name of the node group; absent when the provider does not know groups. */
+  /** The name of the machine's node group. It is absent if the provider does not know groups. */
   readonly group?: string
   /** The machine is in the cluster, but the provider was not told to manage it. It belongs to no node group. */
   readonly unmanaged?: boolean
-  /** Name of its Node; absent for machines without one, such as those of an external etcd. */
+  /** The name of the machine's Node. It is absent for machines without a Node, such as those of an external etcd. */
   readonly nodeName?: string
-  /** As in `Node.spec.providerID`. */
+  /** The machine's ID in the form that its Node has in `spec.providerID`. */
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
-  /** Epoch milliseconds; a restart does not change it. If absent, the age of the Node is used. */
+  /**
+   * The time at which the machine was created, in epoch milliseconds. A restart does not change it. If it is absent,
+   * the Node's age is used.
+   */
   readonly createdAt?: number
-  /** When it entered its scaling group, if that may be later than `createdAt`, as for a machine from a warm pool. */
+  /** The time at which the machine entered its scaling group, if that may be later than `createdAt`, as for a machine from a warm pool. */
   readonly launchedAt?: number
-  /** What a machine that is starting, stopping or being upgraded waits for. */
+  /** A phrase that says what the machine waits for while it starts, stops or is upgraded. */
   readonly activity?: string
-  /** Only in `kobe node maintain`. */
+  /** The progress of the user's command for this machine. It is set only in command-line runs, such as `kobe node maintain`. */
   readonly command?: CommandFacts
   /** The machine's actual settings, not the requested ones. */
   readonly settings: Settings
-  /** Groups that dedicate hosts to an account: kept on every change, never compared. */
+  /** The affinity groups that dedicate hosts to an account. They are kept on every change, and never compared with the desired settings. */
   readonly dedicationGroups?: readonly string[]
-  /** What else its successor needs, such as its networks. Kobe stores it with the replacement, and does not interpret it. */
+  /**
+   * Further data that a replacement of the machine needs, such as its networks. Kobe stores it with the replacement
+   * without interpreting it.
+   */
   readonly providerData?: Readonly<Record<string, string>>
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly kubernetesVersion?: string
-  /** Why the machine requests a restart, such as "/var/run/reboot-required exists". Absent if it requests none. */
+  /**
+   * The reason why the machine requests a restart, such as "/var/run/reboot-required exists". It is absent if the
+   * machine requests none.
+   */
   readonly restartRequired?: string
-  /** Why the provider cannot tell yet whether the machine requests a restart. This does not mean "no". */
+  /**
+   * The reason why the provider cannot tell yet whether the machine requests a restart. While it is set, the machine
+   * may still need one.
+   */
   readonly restartUnknown?: string
 }
 
 export interface NewMachine {
-  /** Chosen by the caller. Two requests with the same name create one machine. */
+  /** The name of the new machine, which the caller chooses. Two requests with the same name create only one machine. */
   readonly name: string
   readonly type: NodeType
   readonly group: string
   readonly settings: Settings
   readonly zone?: string
-  /** If absent, the provider chooses, normally the version of the control plane. */
+  /** The Kubernetes version of the new machine. If it is absent, the provider chooses one, normally the version of the control plane. */
   readonly kubernetesVersion?: string
-  /** That of its predecessor, which may be gone by now. */
+  /** The `providerData` of the machine that is being replaced, which may be gone by now. */
   readonly providerData?: Readonly<Record<string, string>>
 }
 
-/** A machine, with what the operator knows of its own requests for it. */
+/** A machine as its provider lists it, together with the state of the operator's own requests for it. */
 export interface MachineFacts extends ListedMachine {
   /** The provider reported that the cluster-wide upgrade step on this machine has finished. */
   readonly clusterStepDone?: boolean
-  /** Only for requests that this process made in this operation: an older failure is worth another try. */
+  /**
+   * The failure of the last request for the machine. Only requests that this process made in this operation count, so
+   * that an older failure gets another try.
+   */
   readonly failure?: MachineFailure
-  /** A request has not been answered yet. */
+  /** Whether the provider has yet to answer a request for this machine. */
   readonly awaitingAnswer?: boolean
   /** A recent stop or reboot may still take effect, although the machine is reported as Running. */
   readonly mayGoDown?: boolean
-  /** We have requested nothing for so long that a Ready Node cannot be left over from before a stop. */
+  /** Whether Kobe's last request for the machine is so long ago that a Ready Node cannot be a stale status from before a stop. */
   readonly undisturbed?: boolean
 }
 
@@ -123,94 +150,101 @@ export type MachineRequestKind =
   | 'StartMachine'
   | 'TerminateMachine'
 
-/** Why the last request for a machine failed. */
+/** The reason why the last request for a machine failed. */
 export interface MachineFailure {
   readonly code: string
   readonly message: string
   readonly request?: MachineRequestKind
-  /** What a failed `ApplySettings` asked for. */
+  /** The settings that a failed `ApplySettings` request asked for. */
   readonly settings?: Settings
-  /** How often the same request was made in a row. */
+  /** The number of times in a row that the same request was made. */
   readonly attempts?: number
   /** The provider accepted the request and reported the failure later. */
   readonly afterAccepting?: boolean
 }
 
-/** A group that keeps its own size, such as an Auto Scaling group: it launches, names and places its machines. */
+/**
+ * A group of machines that the provider keeps at a size, such as an Auto Scaling group. It launches, names and places
+ * its machines itself.
+ */
 export interface ScalingGroupFacts {
-  /** Name of the node group, as in `ListedMachine.group`. */
+  /** The name of the node group, as in `ListedMachine.group`. */
   readonly name: string
   /** The desired number of machines, not counting those that are Terminating. */
   readonly size: number
   readonly minSize?: number
   readonly maxSize?: number
-  /** What the next machine is launched with. */
+  /** The settings with which the group launches its next machine. */
   readonly settings: Settings
   /**
-   * Set while the group rolls out new settings by itself: the number of machines that it keeps above its size. They are the surge of a
-   * rotation, which therefore leaves the size alone.
+   * The number of extra machines that the group keeps above its size while it rolls out new settings by itself. A
+   * rotation uses these machines as its surge, and therefore leaves the size alone.
    */
   readonly ownSurge?: number
-  /** Why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
+  /** The reason why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
   readonly failure?: MachineFailure
 }
 
 export interface Capabilities {
-  /** Machines can be stopped, changed and started: strategy Restart. */
+  /** Whether machines can be stopped, changed and started, as the strategy Restart requires. */
   readonly restart: boolean
-  /** Machines can be restarted in place with `reboot`, also where `restart` is false. */
+  /** Whether machines can be restarted in place with `reboot`. This may be true even if `restart` is false. */
   readonly reboot?: boolean
-  /** Machines can be made and terminated: strategy Replace, scaling. */
+  /** Whether machines can be created and terminated, as the strategy Replace and scaling require. */
   readonly replace: boolean
   /**
-   * With `replace`. True: machines come from scaling groups (`listGroups`, `updateGroup`) and `createMachines` is refused.
-   * Otherwise only `createMachines` adds a machine, and nothing replaces a terminated one.
+   * Whether machines come from scaling groups (`listGroups`, `updateGroup`), in which case `createMachines` is refused.
+   * Otherwise only `createMachines` adds a machine, and nothing replaces a terminated one. The field matters only if
+   * `replace` is true.
    */
   readonly scalingGroups?: boolean
   /**
-   * `removeEtcdMember` works, and a new machine that hosts etcd joins by itself: as a learner, then as a voter. Without it,
-   * machines that host etcd must not be replaced or scaled.
+   * Whether `removeEtcdMember` works, and a new machine that hosts etcd joins by itself, first as a learner and then as
+   * a voter. If not, machines that host etcd must not be replaced or scaled.
    */
   readonly etcdMembership?: boolean
-  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent if they can be rolled. */
+  /** The reason why etcd and control nodes must be left alone, such as missing credentials for etcd. It is absent if they can be rolled. */
   readonly controlPlaneSkipped?: string
-  /** The provider lists only some of the cluster's machines. A working Node that it does not list belongs to no node group. */
+  /** Whether the provider lists only some of the cluster's machines. A working Node that it does not list then belongs to no node group. */
   readonly sharesCluster?: boolean
   /** The system that owns the cluster and its control plane, such as Cluster API. Kobe does not destroy such a cluster. */
   readonly ownedBy?: string
-  /** Settings that `applySettings` can change on a stopped machine. */
+  /** The settings that `applySettings` can change on a stopped machine. */
   readonly changes: ReadonlySet<keyof Settings>
-  /** `upgradeMachine` and `clusterUpgradeStep` work. */
+  /** Whether the provider implements `upgradeMachine` and `clusterUpgradeStep`. */
   readonly upgrade?: boolean
-  /** How long a stop, a change and a start of a machine usually take, its boot included. Milliseconds; absent: not known. */
+  /** The usual time to stop, change, start and boot a machine, in milliseconds. It is absent if the provider does not know. */
   readonly restartMs?: number
 }
 
 export interface ProviderProblem {
-  /** `offering`, `rootDiskSizeGB`, `affinityGroups` or `image`. */
+  /** The setting that the provider objects to. */
   readonly field: keyof Settings
   /** A readable message that says what is wrong and what would be valid. */
   readonly message: string
   /** True if the setting is invalid only for existing machines, such as a disk that would shrink or has a fixed size. */
   readonly onlyForExisting: boolean
-  /** If set, it is a problem only for groups that have one of these machines. */
+  /** The machines that the problem concerns. If the list is set, only groups that have one of these machines are affected. */
   readonly machineIds?: readonly string[]
 }
 
-/** What the cloud would refuse or undo if machines of a group were replaced or removed. */
+/** Something that the cloud would refuse or undo if machines of a group were replaced or removed. */
 export interface ProviderObstacle {
   readonly group: string
-  /** What is wrong. */
+  /** A message that says what is wrong. */
   readonly message: string
   /** The setting or permission to change. */
   readonly fix: string
-  /** If false, it is only a warning. */
+  /** Whether the obstacle refuses the operation. If it is false, the obstacle is only shown as a warning. */
   readonly blocks: boolean
-  /** It matters only if a successor is launched, or if a termination lowers the size of a scaling group. Default: always. */
+  /**
+   * Limits the obstacle to operations that launch a replacement (`Launching`), or whose terminations lower the size of
+   * a scaling group (`Shrinking`). If it is absent, the obstacle always applies.
+   */
   readonly when?: 'Launching' | 'Shrinking'
-  /** Default: it concerns all machines of the group. */
+  /** The machines that the obstacle concerns. If the list is absent, it concerns all machines of the group. */
   readonly machineIds?: readonly string[]
 }
 
-/** By name of the group whose settings they are. */
+/** The provider's objections to settings, by the name of the node group that has those settings. */
 export type ProviderProblems = ReadonlyMap<string, readonly ProviderProblem[]>

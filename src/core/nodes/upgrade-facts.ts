@@ -1,12 +1,12 @@
-/** What is read from the cluster only to decide whether an upgrade may start. */
+/** Defines the facts that are read from a cluster only to decide whether an upgrade may start. */
 export interface UpgradeFacts {
   /** The version of the API server that responded. */
   readonly serverVersion: string
-  /** Nodes outside every group. They are not upgraded, but the skew policy applies to them. */
+  /** The nodes that belong to no node group. They are not upgraded, but the version skew policy applies to them. */
   readonly ungroupedNodes: readonly NodeVersion[]
-  /** One description per object that is written in an API version which the target no longer serves. */
+  /** A description of each object that is written in an API version that the target release does not serve. */
   readonly removedApiUses: readonly string[]
-  /** Why that check could not be made, if retrying would not help. */
+  /** The reason why the check for removed APIs could not be made, if retrying would not help. */
   readonly removedApiError?: string
 }
 

@@ -1,4 +1,4 @@
-/** Which change an operation makes, and to which nodes. */
+/** Describes, for an operation's timeline, which changes the operation makes and which nodes it is working on. */
 
 import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -11,7 +11,10 @@ import { withGroupImage } from '../nodes/state/ledger.ts'
 import { outOfDate, settingsDrift } from '../nodes/state/out-of-date.ts'
 import { isReplace } from '../nodes/state/strategy.ts'
 
-/** How the node differs from what the operation wants. Neither is known any more once the operation has ended. */
+/**
+ * Returns how the node's settings and version differ from those that the operation applies. The timeline records this,
+ * because neither side of the comparison is known once the operation has ended.
+ */
 export function pendingChanges(observed: NodesObserved, node: string): string[] {
   const member = observed.members.find(({ name }) => name === node)
   if (member === undefined) return []
@@ -27,7 +30,7 @@ export function pendingChanges(observed: NodesObserved, node: string): string[] 
   return [...settings, ...upgrade].map((change) => `${group}: ${change}`)
 }
 
-/** The nodes of the batch, or the machines that a scale-up still waits for. */
+/** Returns the names of the nodes in the running batch, or of the machines that a scale-up still waits for. */
 export function claimedNodes({ cluster, operation }: NodesObserved): Set<string> {
   const { batch, scale } = lockOf(cluster) ?? {}
   if (scale === undefined || scale.to < scale.from) return new Set(batch?.nodes.map(({ name }) => name))
@@ -35,10 +38,10 @@ export function claimedNodes({ cluster, operation }: NodesObserved): Set<string>
   return new Set(awaited.filter((name) => !scale.joined?.includes(name)))
 }
 
-/** The nodes that are finished in this pass. The status only counts them. */
+/** Returns the names of the nodes that this reconcile reports as finished. They cannot be read from the status, which only counts them. */
 export function doneNodes(observed: NodesObserved, { notes, status }: NodeOperationPlan): Set<string> {
   const reported = notes.flatMap(({ reason, about }) => (reason === NodeReason.NodeDone && about?.name) || [])
-  // In a rotation, a node has this step once its machine and its Node are gone.
+  // In a rotation, a node has the step `Verifying` only once its machine and its Node are gone, so it is finished.
   const replaced = isReplace(observed) ? (status.nodes ?? []).filter(({ step }) => step === 'Verifying') : []
   return new Set([...reported, ...replaced.map(({ name }) => name), ...(lockOf(observed.cluster)?.scale?.joined ?? [])])
 }

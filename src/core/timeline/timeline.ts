@@ -1,4 +1,7 @@
-/** What an operation did when, collected from the statuses that its planner computes. Times are epoch milliseconds. */
+/**
+ * Records the timeline of an operation: what it did and when, collected from the statuses that its planner computes.
+ * Times are epoch milliseconds.
+ */
 
 import type { NodeOperationStatus, NodeStep, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationHold } from '../../api/v1alpha1/operation-result.ts'
@@ -6,10 +9,13 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { HealthFacts } from '../nodes/model.ts'
 import { truncate } from '../nodes/state/step-view.ts'
 
-/** It lasts until the next one begins. `offset` counts from the start of the turn. */
+/**
+ * One step of a node, which lasts until the next step begins. `offset` is its start, in milliseconds since the start of
+ * the node's `Turn`.
+ */
 export type StepEntry = readonly [step: NodeStep, offset: number, waitedFor?: string]
 
-/** One time that a node was in progress. A node that is tried again has several. */
+/** One period in which a node was in progress. A node that is tried again has several turns. */
 export interface Turn {
   readonly name: string
   readonly group: string
@@ -17,7 +23,7 @@ export interface Turn {
   readonly to?: number
   readonly steps: readonly StepEntry[]
   readonly isDone?: true
-  /** It ended while nothing was recorded. */
+  /** Set if the turn ended while the timeline was not being recorded, so that its real end is unknown. */
   readonly isCutOff?: true
 }
 
@@ -28,26 +34,26 @@ export interface HoldSpan {
   readonly to?: number
 }
 
-/** A check's first result, or a result that differs from the one before. */
+/** A health check's first result, or a later result that changes from passing to failing or back. */
 export interface CheckVerdict {
   readonly check: string
   readonly node?: string
   readonly at: number
-  /** Absent if the check passes. */
+  /** The check's failure message. It is absent if the check passes. */
   readonly failure?: string
 }
 
 export interface Timeline {
-  /** Grows with each change that is worth storing. */
+  /** A counter that increases with each change to the timeline that is worth storing. */
   readonly revision: number
-  /** How nodes differed from their group's settings before their turn. */
+  /** The ways in which nodes differed from the desired settings and version before they were changed. */
   readonly changes: readonly string[]
   readonly current: readonly Turn[]
   readonly ended: readonly Turn[]
   readonly holds: readonly HoldSpan[]
-  /** Absent if the cluster has no health checks. */
+  /** The changes in the results of health checks. The list is absent if the cluster has no health checks. */
   readonly verdicts?: readonly CheckVerdict[]
-  /** Details were dropped to keep it small. */
+  /** Set if details were dropped to keep the timeline small. */
   readonly isTrimmed?: true
 }
 
@@ -55,32 +61,38 @@ export const EMPTY_TIMELINE: Timeline = { revision: 0, changes: [], current: [],
 
 export interface Moment {
   readonly status: NodeOperationStatus
-  /** The nodes of the batch. A pass that only does bookkeeping lists none of them in the status. */
+  /**
+   * The names of the nodes in the running batch. They are passed separately, because a reconcile that only does
+   * bookkeeping lists none of them in the status.
+   */
   readonly batch: ReadonlySet<string>
-  /** The nodes that this pass reports as done. */
+  /** The names of the nodes that this reconcile reports as done. */
   readonly done: ReadonlySet<string>
-  /** This is the first moment after the timeline was read back. */
+  /** Whether this is the first moment that is recorded after the timeline was read back from storage. */
   readonly isResumed: boolean
   readonly now: number
   readonly health?: readonly HealthFacts[]
   changesOf(node: string): readonly string[]
 }
 
-/** With these, a timeline fits into a ConfigMap. */
+/** The limits that keep a timeline small enough for a ConfigMap. */
 const MAX = { changes: 20, stepsOfTurn: 40, reasons: 300, holds: 300, turnBytes: 700_000 }
 export const MAX_VERDICTS = 300
-/** A reason that has lasted this long is kept when another follows in the same step or hold. */
+/** How long a reason for waiting must have lasted to keep its own entry when another reason follows in the same step or wait. */
 const LASTING_MS = 3_000
-/** A hold that returns within this time was only hidden by a pass that did bookkeeping. */
+/** A wait that resumes within this time is recorded as one wait, because only a reconcile that did bookkeeping interrupted it. */
 const FLICKER_MS = 1_000
 
 export const isFinalStep = (step: NodeStep): boolean => step === 'Failed' || step === 'Skipped'
 
-/** Messages count seconds and attempts. */
+/** Returns true if two messages differ only in numbers, such as the seconds and attempts that they count. */
 const isSameReason = (one = '', other = ''): boolean =>
   one === other || one.replace(/\d+( attempts?)?/g, '') === other.replace(/\d+( attempts?)?/g, '')
 
-/** Unless a turn ends, the cost depends only on the size of the batch. */
+/**
+ * Returns the timeline with the state of one reconcile added. Unless a node's turn ends, the cost depends only on the
+ * size of the batch.
+ */
 export function recordMoment(timeline: Timeline, moment: Moment): Timeline {
   const { status, batch, done, isResumed, now, changesOf } = moment
   const shown = new Map(status.nodes?.map((node) => [node.name, node]))
@@ -119,7 +131,10 @@ function isSameShape(before: Timeline, after: Timeline): boolean {
   )
 }
 
-/** Returns nothing if no check has changed its verdict. If there are too many changes, the latest ones are kept. */
+/**
+ * Returns the updated `verdicts`, or an empty object if no check has changed between passing and failing. If there are
+ * too many changes, the latest ones are kept.
+ */
 function withVerdicts({ verdicts = [] }: Timeline, { health = [], now }: Moment): Pick<Timeline, 'verdicts'> {
   const changes = health.flatMap(({ name: check, node, passes, pending, message, streak }) => {
     const last = verdicts.findLast((one) => one.check === check && one.node === node)
@@ -156,18 +171,21 @@ function withHold(holds: readonly HoldSpan[], { hold, phase }: NodeOperationStat
   return goesOn ? holds.with(-1, { ...next, from: last.from }) : [...closed, next]
 }
 
-/** The `most` items with the highest weight. */
+/** Returns the `most` items with the highest weight, heaviest first. */
 const heaviest = <T>(items: readonly T[], most: number, weightOf: (item: T) => number): T[] =>
   items.toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, most)
 
-/** Keeps failures, the longest holds, and the reasons of the longest steps. Beyond about 5,000 nodes, it also drops the quickest turns. */
+/**
+ * Returns the timeline cut down to fit into a ConfigMap. It keeps failures, the longest waits, and the reasons of the
+ * longest steps. Beyond about 5,000 nodes, it also drops the turns of the quickest nodes.
+ */
 export function trimTimeline(timeline: Timeline): Timeline {
   const always = Number.MAX_SAFE_INTEGER
   const lengthOf = ({ from, to = always }: Turn | HoldSpan): number => to - from
   const weightOf = (turn: Turn): number => (turn.steps.some(([step]) => isFinalStep(step)) ? always : lengthOf(turn))
   let bytes = 0
   const turns = heaviest(timeline.ended, always, weightOf).filter(({ name, steps }) => {
-    // Compression removes what repeats, which leaves about this much.
+    // This estimates the size of the turn after compression, which removes the text that repeats.
     bytes += name.length + 10 + 6 * steps.length
     return bytes <= MAX.turnBytes
   })

@@ -1,4 +1,7 @@
-/** Workers that are known to be blocked go last, so that they keep no other node from being done. Those that may mend a workload go first. */
+/**
+ * Ranks the workers of an operation. Workers whose drain is known to be blocked go last, so that they do not hold up
+ * the others. Workers whose restart or replacement may repair a workload go first.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
@@ -29,27 +32,30 @@ import { emptiesNodes } from '../state/retirement.ts'
 import { isForced, type RunFacts } from '../state/run-facts.ts'
 import { isReplace } from '../state/strategy.ts'
 
-/** A search that finds no room checks every node, so only this many nodes without room are passed over. */
+/**
+ * The maximum number of nodes that are postponed because their pods fit nowhere else. Each such search is costly, as it
+ * checks every node.
+ */
 const MAX_WITHOUT_ROOM = 50
 
 interface Findings {
   drains?: readonly Finding[]
-  /** Nodes that run a broken member of a group with a majority to keep. */
+  /** The nodes that run an unready member of a workload that needs a majority, such as a database. */
   mending?: ReadonlySet<string>
-  /** Nodes that run a pod which would not be recreated. */
+  /** The nodes that run a pod that would not be recreated after an eviction. */
   refused?: ReadonlySet<string>
-  /** The primaries of databases, by node. */
+  /** The primary pods of databases, by node name. */
   primaries?: ReadonlyMap<string, readonly TrimmedPod[]>
-  /** The turns of the nodes whose pods have no place, or may find it taken. */
+  /** The `Turn` of each node whose pods would fit nowhere else, or whose room pending pods may take first. */
   readonly withoutRoom: Map<string, number>
 }
 
-/** A plan asks again for each of its batches, so the answers are kept with the observation. */
+/** Returns the findings that are cached for this observation of the cluster. A dry run asks for them again for each of its batches. */
 const findingsOf = memoize((_observation: SchedulingFacts): Findings => ({ withoutRoom: new Map() }))
 
 const NO_FINDINGS: readonly Finding[] = []
 
-/** What makes drains fail, or may do so. */
+/** Returns the findings that will or may make the drain of a node fail. */
 function drainFindings(facts: RunFacts): readonly Finding[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined || isForced(facts)) return NO_FINDINGS
@@ -58,11 +64,11 @@ function drainFindings(facts: RunFacts): readonly Finding[] {
   return findings.drains
 }
 
-/** By node: why its drain would fail, unless a budget is lifted meanwhile. */
+/** Returns, by node name, why the node's drain would fail unless a PodDisruptionBudget is relaxed meanwhile. */
 export const undrainableNodes = (facts: RunFacts): ReadonlyMap<string, string> =>
   new Map(drainFindings(facts).flatMap(({ node, blocks, message }) => (blocks ? [[node, message]] : [])))
 
-/** `namespace/name` of the pods on which the node's drain is likely to fail. */
+/** Returns `namespace/name` of each pod on which the node's drain is likely to fail. */
 export const blockedPods = (facts: RunFacts, name: string): string[] =>
   drainFindings(facts).flatMap(({ node, kind, blocks, pods }) =>
     node === name && (blocks || kind === 'ZeroBudget') ? pods : [],
@@ -70,7 +76,9 @@ export const blockedPods = (facts: RunFacts, name: string): string[] =>
 
 function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
   const policy = drainPolicyOf(facts.observed.cluster)
-  // Replicas are alike, so one pod of a ReplicaSet shows whether the others are worth a look. Members differ in their roles.
+  // Only the pods of controllers with a suspect pod get the costly drain preview. One pod is a sample for a whole
+  // ReplicaSet, because its replicas are alike. Pods of a StatefulSet or database may differ in their roles, so all of
+  // those are checked.
   const isSuspect = (pod: TrimmedPod): boolean => {
     const covering = budgetsCovering(facts, pod)
     const losesData = !policy.deleteEmptyDirData && hasEmptyDir(pod)
@@ -83,7 +91,8 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
   const nodes = [...new Set(pods.map(nodeNameOf))]
   const input = { nodes, pods, budgets, policy, daemonSets: undefined }
   const previews = previewDrain({ ...input, startsFirst: (pod) => startsFirst(facts, pod) }, facts.now)
-  // The status of a budget lags behind a pod that has just become Ready.
+  // A closed budget counts only if one of its pods really is unscheduled or unready, because the budget's status lags
+  // behind a pod that has just become Ready.
   const isShort = (name: string): boolean =>
     pods.some(
       (pod) =>
@@ -101,7 +110,7 @@ function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFac
     )
 }
 
-/** The pods that Kobe itself would not evict. */
+/** Returns a blocking finding for each pod that Kobe itself would refuse to evict. */
 export function heldFindings(facts: RunFacts): Finding[] {
   const { scheduling } = facts.observed
   if (scheduling === undefined || isForced(facts)) return []
@@ -150,12 +159,15 @@ function refusedNodes(facts: RunFacts): ReadonlySet<string> | undefined {
   return findings.refused
 }
 
-/** Nodes go in this order. The cause of a failure may have been repaired, so such a node goes before those that are sure to stop the run. */
+/**
+ * The ranks by which nodes are ordered, lowest first. A node that failed in an earlier operation goes before the nodes
+ * that are sure to stop the run, because the cause of its failure may have been repaired.
+ */
 const Turn = {
   Damaged: 0,
   Mending: 1,
   Free: 2,
-  /** A retirement proves the staying nodes with a pod before it gives up a node. */
+  /** A retirement drains nodes with pods first, so that a moved pod shows that the remaining nodes work before any node is given up. */
   WithoutPods: 3,
   Doubtful: 4,
   Failed: 5,
@@ -181,8 +193,9 @@ const turnsByFindings = memoize(
 )
 
 /**
- * Orders the nodes of one turn, so it is below 1. A primary that goes last fails over once, to a member on a node that is done. A marked
- * node still goes first, and Kobe's own node last in a rotation.
+ * Returns a value below 1 that orders nodes of the same `Turn` by their number of database primaries. A primary whose
+ * node goes last fails over only once, to a member on a node that is done. A node that an earlier run left marked still
+ * goes first, and in a rotation the operator's own node goes last.
  */
 export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): number {
   const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)
@@ -201,7 +214,7 @@ export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): numb
 
 const MAX_PODS = 10_000
 
-/** Returns the turn of each node: lower numbers go first. */
+/** Returns a function that gives the rank of a node: its `Turn` plus its `failoverCost`. Lower ranks go first. */
 export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   const { scheduling, cluster } = facts.observed
   const turns = turnsByFindings(drainFindings(facts))
@@ -221,7 +234,10 @@ export function blockageOf(facts: RunFacts): (member: ClusterNode) => number {
   return (member) => Math.max(byState(member), withoutRoom?.get(member.name) ?? 0) + failoverCost(facts, member)
 }
 
-/** Returns true if it finds that the node's pods have no place or may find it taken, which `blockageOf` reports from then on. */
+/**
+ * Checks whether the node's pods would fit on other nodes. Returns true if it newly finds that they would not, or that
+ * pending pods may take the room. The result is cached, and `blockageOf` ranks the node later from then on.
+ */
 export function discoverNoRoom(facts: RunFacts, member: ClusterNode): boolean {
   const { scheduling } = facts.observed
   const known = scheduling && findingsOf(scheduling).withoutRoom

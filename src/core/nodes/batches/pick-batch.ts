@@ -1,7 +1,12 @@
 /**
- * Which nodes go next. Evaluation order:
- * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
- * not Ready, then suspect and marked ones, then the rest by their number of primaries; the operator's own node last, and blocked workers after it · as many as the budget leaves. Dead nodes get batches of their own.
+ * Picks the nodes of the next batch:
+ *
+ * 1. Groups go in the order of `spec.order`, and the first group with work is taken. Nodes that are left out are
+ *    reported.
+ * 2. Nodes that are already down go first, then nodes that are not Ready, then suspect nodes and nodes that an earlier
+ *    run left marked. The rest go by their number of database primaries. The operator's own node goes last, followed
+ *    only by workers whose drain is blocked.
+ * 3. The batch takes as many nodes as `maxUnavailable` allows. Dead nodes get batches of their own.
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -27,14 +32,14 @@ import { blockageOf, discoverNoRoom, failoverCost } from './blocked-nodes.ts'
 import { inStages, type Stage } from './stages.ts'
 
 export interface Work {
-  /** Candidates of each group, in the order in which they go; groups in the order of their tiers. */
+  /** The nodes that are still to be changed, as stages in the order in which they are worked on. */
   readonly queue: readonly Stage[]
   readonly leftOut: readonly LeftOut[]
 }
 
 const TYPES = ['etcd', 'control', 'worker'] as const
 
-/** The groups in the order in which they are worked on. */
+/** Returns the node groups in the order in which they are worked on. */
 export function orderedGroups({ spec, lock }: RunFacts): NodeGroup[] {
   const left = new Set(spec.nodeGroups)
   const ordered: NodeGroup[] = []
@@ -45,7 +50,7 @@ export function orderedGroups({ spec, lock }: RunFacts): NodeGroup[] {
       if (left.delete(group)) ordered.push(group)
     }
   }
-  // No kubelet may be newer than an API server, whatever `order` says.
+  // An upgrade always takes etcd, control and worker nodes in this order, because no kubelet may be newer than an API server.
   if (lock.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
   return ordered
 }
@@ -79,11 +84,14 @@ function rankOf(member: ClusterNode): number {
 export interface BatchSelection {
   readonly group: NodeGroup
   readonly members: readonly ClusterNode[]
-  /** Why the batch is not larger, with the numbers. */
+  /** A status message that gives the size of the batch and the limit that applied, or says why the batch is empty. */
   readonly message: string
 }
 
-/** The next batch, before preflight; undefined when nothing is left, `members` empty when the budget is spent. */
+/**
+ * Returns the next batch, which has not had its preflight checks yet, or undefined if no node is left. `members` is
+ * empty if no further node of the group may be unavailable.
+ */
 export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | undefined {
   const [first] = queue
   if (first === undefined) return undefined
@@ -93,7 +101,7 @@ export function pickBatch(facts: RunFacts, { queue }: Work): BatchSelection | un
       candidates.some(isSuspect) && (facts.lock.type !== 'Upgrade' || group.type === first.group.type),
   )
   if (suspect !== undefined) return pickFrom(facts, suspect, suspect.candidates.filter(isSuspect))
-  // An upgrade has to begin with the first control node.
+  // An upgrade is not reordered by database primaries, because it has to begin with the first control node.
   const cost = (member: ClusterNode): number => (facts.lock.type === 'Upgrade' ? 0 : failoverCost(facts, member))
   if (first.tier === undefined)
     return pickFrom(
@@ -150,7 +158,10 @@ function pickFrom(facts: RunFacts, next: Stage, open: readonly ClusterNode[]): B
 const describeUnavailable = (nodes: readonly { readonly name: string }[]): string =>
   nodes.length === 0 ? 'no node may go' : `${named(nodes)} must be in service first`
 
-/** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
+/**
+ * Returns those of the nodes that can safely be drained at the same time; the others follow in later batches. At least
+ * one node is always kept, so that the preflight checks report what blocks it.
+ */
 function safeTogether(facts: RunFacts, members: readonly ClusterNode[]): readonly ClusterNode[] {
   if (members.length <= 1) return members
   const placements = placementsOf(facts, members)
@@ -171,18 +182,24 @@ function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Clu
   return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, fewestZones(facts, candidates)))
 }
 
-/** A run of commands has no node groups by which its user could keep zones apart, so a batch fills up from the zone of its first node. */
+/**
+ * Groups the candidates by zone in a command-line run, so that a batch fills up from the zone of its first node. Such a
+ * run has no node groups with which the user could keep zones apart.
+ */
 const fewestZones = (facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] =>
   runsCommands(facts) ? [...Map.groupBy(candidates, (one) => `${rankOf(one)}/${one.zone}`).values()].flat() : candidates
 
-/** The budget counts cordoned workers too, so it alone would let one batch take all that are schedulable. */
+/**
+ * Drops candidates so that a batch leaves at least one schedulable worker, if there are several. `maxUnavailable` alone
+ * does not ensure that, because it counts cordoned workers as available.
+ */
 function sparingOneWorker(facts: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   if (facts.schedulableWorkers === facts.counts.worker) return candidates
   let left = Math.max(1, facts.schedulableWorkers - 1)
   return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
 }
 
-/** How many replacements may join before their predecessors go; 0 if nodes go down first. */
+/** Returns how many replacements may join before the old nodes are removed, or 0 if the old nodes go down first. */
 function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
   const { observed, byGroup } = facts
   if (!isReplace(observed) || !candidates.every(isServing)) return 0
@@ -192,7 +209,10 @@ function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
   return Math.min(asked, surgeRoom(observed, group.name), MAX_BATCH)
 }
 
-/** A drain moves one pod with a volume at a time. Two drains would move two. */
+/**
+ * Limits a batch of a rotation to one node with persistent volumes. A drain moves one pod with a volume at a time, and
+ * two concurrent drains would move two.
+ */
 function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNode[]): readonly ClusterNode[] {
   const first = isReplace(observed) ? candidates.find(({ workload }) => workload?.stateful) : undefined
   return first === undefined
@@ -200,7 +220,7 @@ function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNod
     : candidates.filter((member) => member === first || !member.workload?.stateful)
 }
 
-/** Whether no node of the group serves with the desired settings yet, so that they still have to be shown to work. */
+/** Returns true if no node of the group is in service with the desired settings yet, so that the change still needs a canary. */
 const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
   facts.observed.retired === undefined &&
   !(facts.byGroup.get(group.name) ?? []).some(
@@ -219,6 +239,6 @@ function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly Clu
   return candidates.filter(({ zone }) => !seen.has(zone) && seen.add(zone))
 }
 
-/** The boot ID before the restart, against which the restart is verified. */
+/** Returns the node's boot ID before the restart, as a field of its batch entry. A different boot ID later shows that it has restarted. */
 export const bootIdOf = (member: ClusterNode): { bootId?: string } =>
   hasNode(member) && member.node !== undefined ? { bootId: member.node.bootId } : {}

@@ -1,6 +1,7 @@
 /**
- * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
- * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane and the data.
+ * Checks that the rest of the cluster is healthy enough for some nodes to go down, and returns all problems that it
+ * finds. The checks run before a batch starts, and again before every step until its machines are stopped. A repair of
+ * dead nodes skips the checks on general health, and mainly has to keep the control plane and local data safe.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -27,10 +28,10 @@ import { failingCheck, isRepeat, signalProblems } from './signals.ts'
 
 interface PreflightInput {
   readonly facts: RunFacts
-  /** The members to take down. */
+  /** The nodes that are about to go down. */
   readonly going: readonly ClusterNode[]
   readonly names: ReadonlySet<string>
-  /** All other members, except leftovers of an earlier run that this run will bring back. */
+  /** All other nodes, except those that an earlier run left stopped, dead or marked and that this run will bring back. */
   readonly others: readonly ClusterNode[]
 }
 
@@ -40,7 +41,8 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
   if (unreadable !== undefined) return [unreadable]
   const names = new Set(going.map(({ name }) => name))
   const others = members.filter((member) => !names.has(member.name) && !isLeftover(facts, member))
-  // A control plane that is too small can never pass the checks that protect its availability.
+  // With `allowApiDowntime`, the nodes of a control plane that is too small to lose one are exempt, because they could
+  // never pass the checks that protect its availability.
   const { allowApiDowntime } = facts.observed.operation.spec
   const guarded = allowApiDowntime ? going.filter(({ type }) => cannotLose(type, facts.counts) === undefined) : going
   const question = { facts, going: guarded, names, others }
@@ -55,11 +57,18 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
   ].filter((problem) => problem !== undefined)
 }
 
-/** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
+/**
+ * Returns true if these nodes must wait until the pods of earlier drains have recovered, which is checked only between
+ * batches. Nodes that are out of service do not wait, because they may be the reason why those pods cannot be
+ * scheduled.
+ */
 const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly ClusterNode[]): boolean =>
   batch === undefined && going.some((member) => notInService(observed, member) === undefined)
 
-/** Earlier damage ends an automatic operation instead of holding it. */
+/**
+ * Returns the first problem with pods that keeps the next batch from starting. Workloads that an earlier operation left
+ * unhealthy (`damageProblem`) are not checked for an automatic operation, which ends in that case instead of waiting.
+ */
 const podsProblem = (facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined =>
   (going.every(isSuspect) ? undefined : recoveryProblem(facts)) ??
   (isAutomatic(facts.observed.operation) ? undefined : damageProblem(facts, going)) ??
@@ -109,7 +118,7 @@ const CHECKS: readonly Check[] = [
   ({ facts }) => failingCheck(facts),
 ]
 
-/** Names the setting with which an operation would go on beside these nodes. */
+/** Returns a hint at the setting that would let the operation continue despite these NotReady nodes, or '' if it would not help. */
 export const unreadyHint = ({ spec, lock }: RunFacts, unready: readonly ClusterNode[]): string =>
   spec.repair?.unreadyWorkers !== 'CountInGroup' &&
   lock.type === 'Rollout' &&
@@ -125,11 +134,15 @@ function beyondBudget(facts: RunFacts, going: readonly ClusterNode[], notReady: 
   return notReady.filter((member) => member.type !== 'worker' || (member.group === group && !isCovered))
 }
 
-/** Whether the machine is already down, so that working on it costs no capacity. */
+/** Returns true if the machine is already down, so that working on it costs no capacity. */
 const isDown = ({ machine }: ClusterNode): boolean =>
   machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'
 
-/** Removing an etcd member cannot be undone, so etcd has to confirm that a stopped machine is down. */
+/**
+ * Returns true if the node's etcd member is already down, so that taking the node cannot cost the quorum. A rotation
+ * removes the member, which cannot be undone, so etcd itself has to confirm that the member on a stopped machine is
+ * down.
+ */
 function hasNoVoteToLose({ observed }: RunFacts, member: ClusterNode): boolean {
   const { machine } = member
   if (!isReplace(observed) || machine?.state !== 'Stopped') return isDown(member)

@@ -1,4 +1,4 @@
-/** What holds a retirement with `--replace` between its batches. */
+/** Makes `kobe node retire --replace` wait between batches until the retired nodes have been replaced. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -9,7 +9,7 @@ import type { Problem } from '../state/problem.ts'
 import { retirementOf } from '../state/retirement.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-/** No further node goes until each retired one has a successor whose DaemonSets are Ready. */
+/** Returns a problem, which holds back the next batch, until each retired node has a replacement whose DaemonSet pods are Ready. */
 export function replacementProblem(facts: RunFacts): Problem | undefined {
   if (!retirementOf(facts)?.replaces || facts.batch !== undefined) return undefined
   const awaited = (facts.observed.retired ?? []).flatMap(({ name, awaitsReplacement: why }) =>
@@ -19,7 +19,7 @@ export function replacementProblem(facts: RunFacts): Problem | undefined {
   return causes.length === 0 ? undefined : { reason: NodeReason.NoReplacement, message: someOf(causes) }
 }
 
-/** Only DaemonSets that were Ready on the retired nodes count. */
+/** Returns a message for each DaemonSet that is not Ready on a new node. Only DaemonSets that were Ready on the retired nodes count. */
 function unreadyDaemons(facts: RunFacts): string[] {
   const { sets = [], nodes = [] } = (facts.requires.readyPods && facts.lock.daemons) || {}
   const awaited = awaitedDaemonSets(facts).filter(

@@ -1,4 +1,7 @@
-/** What holds an operation although every node and pod is Ready: a silent or closed node, and the user's health checks. */
+/**
+ * Finds what makes an operation wait although every node and pod is Ready: a kubelet that has stopped renewing its
+ * Lease, a changed node with a new taint or condition that keeps pods away, and the user's health checks.
+ */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { DEFAULT_NODE_CHECK_TIMEOUT, DEFAULT_RECOVERY_TIMEOUT } from '../../../api/v1alpha1/check-timeouts.ts'
@@ -27,7 +30,7 @@ import { replacementProblem } from './replacements.ts'
 
 const hasPassed = ({ spec }: RunFacts, { passes }: HealthFacts): boolean => passes >= spec.pace.consecutive
 
-/** Returns the problem of the first check without a role that does not pass. */
+/** Returns a problem for the first health check that has no `role` and has not passed often enough in a row. */
 export function failingCheck(facts: RunFacts): Problem | undefined {
   for (const check of activeChecks(facts).filter(({ role }) => role === undefined)) {
     const result = resultOfCheck(facts, check)
@@ -45,7 +48,10 @@ const INFRASTRUCTURE: ReadonlySet<NodeHealthCheck['type']> = new Set([
   'etcdQuorum',
 ])
 
-/** A check may fail for lack of the pods that the running batch evicted. A pause would keep them from coming back. */
+/**
+ * Returns true if a check of this type may be failing only because the running batch has evicted pods. Such a failure
+ * is ignored, because pausing the batch would keep those pods from coming back.
+ */
 function mayBeOwnDoing(facts: RunFacts, type: NodeHealthCheck['type']): boolean {
   if (INFRASTRUCTURE.has(type)) return false
   return hasDisplacedPods(facts) || ((type === 'workloads' || type === 'pdbHeadroom') && isEvicting(facts))
@@ -74,12 +80,16 @@ function recoveryProblemOf(facts: RunFacts, check: NodeHealthCheck, result: Heal
   return {
     reason: isNodeCheck(check) ? NodeReason.NodeCheckFailing : NodeReason.RecoveryCheckFailing,
     message: describeResult(facts, check, result),
-    // After a restart of Kobe, the stored wait may be over before the check has run once.
+    // The timeout applies only once the check has really failed. After a restart of Kobe, the stored waiting time could
+    // otherwise expire before the check has run once.
     recoveryTimeoutMs: isFailing(result) ? timeoutMs : Number.POSITIVE_INFINITY,
   }
 }
 
-/** A recovery check is expected to fail during a node's turn, so it never holds a running batch. */
+/**
+ * Returns a problem for each check with the role `Recovery` that has not passed. These checks are expected to fail
+ * while a node is being changed, so they count only between batches.
+ */
 function recoveryProblems(facts: RunFacts): TimedProblem[] {
   if (facts.batch !== undefined) return []
   const ofCluster = activeChecks(facts).filter((check) => check.role === 'Recovery' && !isNodeCheck(check))
@@ -89,7 +99,7 @@ function recoveryProblems(facts: RunFacts): TimedProblem[] {
   )
 }
 
-/** Returns what holds the next batch, the running one, or the operation's success. */
+/** Returns the problems that hold back the running batch, the next batch or the successful end of the operation. */
 export const signalProblems = (facts: RunFacts): TimedProblem[] =>
   [
     replacementProblem(facts),
@@ -99,12 +109,17 @@ export const signalProblems = (facts: RunFacts): TimedProblem[] =>
     ...recoveryProblems(facts),
   ].filter((problem) => problem !== undefined)
 
-/** Whether these nodes go again, or go back to their previous image. They may be the very cause of a bad signal, so none holds them. */
+/**
+ * Returns true if these nodes are changed again after a failure, or go back to their previous image. The problems of
+ * `signalProblems` do not hold such nodes back, because the nodes may be their very cause.
+ */
 export function isRepeat(facts: RunFacts, going: readonly ClusterNode[]): boolean {
   const isLeftMarked = ({ node }: ClusterNode): boolean => facts.batch === undefined && node?.mark !== undefined
-  // Nodes of the running batch are down, or keep their cordon, because it is their turn.
+  // During a batch, only nodes that are still up and waiting for their drain are judged. The others are down or
+  // cordoned because of the batch itself, which does not make them a repeat.
   const staying = facts.batch === undefined ? going : going.filter(({ name }) => leavingNodes(facts).has(name))
-  // A retried node that is in service goes only as the first one. Its correction has to pass the checks before the next one follows.
+  // A retried node that is in service is exempt only if it is the first node of the run. The corrected change has to
+  // pass the checks before a second node follows.
   const isFirst = staying.length === 1 && facts.lock.changed === undefined
   const isExempt = (one: ClusterNode): boolean => isOutOfService(one) || (isFirst && isUnsettled(one))
   return (

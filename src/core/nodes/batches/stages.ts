@@ -1,7 +1,10 @@
 /**
- * Splits the work into stages; a batch never spans two. Nodes that are down go first, across the groups. Each group goes by
- * service tier. Nodes with long jobs follow the other groups of their type. A rotation also alternates between zones, and ends
- * with the operator's node. A restart ends with the workers that are not Ready, if `repair.unreadyWorkers` lets others go beside them.
+ * Splits the nodes of an operation into ordered stages. A batch never spans two stages.
+ *
+ * Nodes that are down go first, whatever their group. Each group is split by the service tiers in `order`. Nodes with
+ * long-running jobs follow the other groups of their type. A rotation also alternates between zones, and ends with the
+ * operator's own node. A restart ends with the workers that are not Ready, if `repair.unreadyWorkers` lets the others
+ * proceed without them.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
@@ -18,7 +21,7 @@ import { isReplace } from '../state/strategy.ts'
 export interface Stage {
   readonly group: NodeGroup
   readonly candidates: readonly ClusterNode[]
-  /** Stages of workers with the same value may change places, because `order` does not rank them. */
+  /** A key that is equal for the worker stages that `order` does not rank against each other. Such stages may swap places. */
   readonly tier?: string | undefined
 }
 
@@ -26,7 +29,7 @@ const DOWN = -1
 
 export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   const replaces = isReplace(facts.observed)
-  // An upgrade keeps its order, because no kubelet may be newer than an API server.
+  // An upgrade does not move nodes that are down to the front, because no kubelet may be newer than an API server.
   const downGoFirst =
     facts.lock.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
   const stages = groups.flatMap(({ group, candidates }, index) => {
@@ -57,11 +60,15 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
     }))
 }
 
-/** A restart may well not bring such a worker back, and would then keep all others from being done. */
+/**
+ * Returns true for a NotReady worker that should go last. A restart may well fail to bring it back, which would stop
+ * the operation before the healthy workers are done.
+ */
 function isPutOff(facts: RunFacts, member: ClusterNode): boolean {
   const { type, group, node } = member
   if (facts.spec.repair?.unreadyWorkers !== 'CountInGroup' || facts.lock.type !== 'Rollout') return false
-  // A retirement does not wait for its node to return, so a dead one must not queue behind a blocked one.
+  // A retirement does not wait for a node to come back, so a dead node is not postponed. It could otherwise be stuck
+  // behind a blocked node.
   if (isRetirement(facts) && isDead(facts, member)) return false
   const isSilent = type === 'worker' && isRunning(member) && node?.ready === false && node.mark === undefined
   return isSilent && unavailableIn(facts, group).length < budgetOf(facts, group)
@@ -80,7 +87,10 @@ function tierOf({ observed }: RunFacts, member: ClusterNode): number {
   return isServing(member) ? (member.workload?.tier ?? 0) : 0
 }
 
-/** The zone with the most nodes left goes next, which needs no memory of earlier batches. */
+/**
+ * Orders the nodes so that the zone with the most nodes left goes next. This alternates between zones without a record
+ * of earlier batches.
+ */
 function acrossZones(members: readonly ClusterNode[]): ClusterNode[] {
   return [...Map.groupBy(members, ({ zone }) => zone ?? '')]
     .sort(([a], [b]) => (a < b ? -1 : 1))

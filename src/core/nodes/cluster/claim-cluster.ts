@@ -1,4 +1,4 @@
-/** How an operation claims its cluster, or why it is refused. */
+/** Plans how a NodeOperation takes the lock on its ManagedCluster (`status.operation`), or why it has to wait or is refused. */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
@@ -30,7 +30,10 @@ import { upgradeRecord } from '../upgrade/upgrade-record.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
 import { selectionRefusal } from './selection.ts'
 
-/** Every reason why the stored settings cannot be rolled out. Not checked while the requester is still storing them. */
+/**
+ * Returns one problem that lists every reason why the node groups' settings cannot be rolled out. Nothing is checked
+ * while the client that requested the operation is still storing the settings.
+ */
 export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   const { type, settingsStored } = observed.operation.spec
   const { problems: known = new Map() } = observed
@@ -40,7 +43,7 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   return { reason: NodeReason.SettingsRefused, message: fitStatus(problems.map(({ message }) => message).join('; ')) }
 }
 
-/** Types with rules of their own. They need the nodes and machines to decide. */
+/** The operation types that have their own check for refusal. These checks need the nodes and machines to have been read. */
 const OWN_RULES: Partial<Record<OperationType, (observed: NodesObserved) => Problem | undefined>> = {
   Scale: scaleRefusal,
   Upgrade: upgradeRefusal,
@@ -69,13 +72,18 @@ export function planClaim(observed: NodesObserved, now: number): Step {
   return take(observed, now)
 }
 
-/** Describes a state that the scanner is about to move to Running or Alert, so that it is no reason to refuse. */
+/**
+ * Returns a description if the cluster is in a transient state, which `planManagedCluster` is about to change to
+ * Running or Alert. The operation then waits instead of being refused.
+ */
 function passingState(observed: NodesObserved): string | undefined {
   const { operation, cluster } = observed
   const state = stateOf(cluster)
-  // This is just when someone retries after a repair.
+  // A cluster is typically Recovering just when a user retries an operation after a repair.
   if (state === 'Recovering') return missingData(observed) === undefined ? 'the cluster is recovering' : undefined
-  // An outdated CRD keeps the state of a claim and drops its lock. The scanner waits for an operation that has started.
+  // With an outdated CRD, the API server stores the new state of a claim but prunes its lock. `planManagedCluster`
+  // resets that state only while no operation has started, so an operation that has started must not wait for the
+  // reset.
   const hasTried = hasFinalizer(observed) && operation.status?.startedAt === undefined
   const isOrphaned = lockOf(cluster) === undefined && OPERATION_STATES.has(state) && state !== 'Destroying'
   return hasTried && isOrphaned ? `the cluster is ${state}, but no operation holds it` : undefined
@@ -84,7 +92,10 @@ function passingState(observed: NodesObserved): string | undefined {
 const hasFinalizer = ({ operation }: NodesObserved): boolean =>
   (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
 
-/** Waits for what the provider has yet to answer, and refuses if it names an obstacle. */
+/**
+ * Returns a step that waits until the provider has answered, or refuses the operation if the provider reports an
+ * obstacle. Returns undefined if the operation may proceed.
+ */
 function waitOrRefuse(observed: NodesObserved, now: number): Step | undefined {
   const unchecked = cannotCheckYet(observed)
   if (unchecked !== undefined) return waitOrFail(observed, unchecked, now)
@@ -104,7 +115,7 @@ function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: num
   return over('Failed', NodeReason.NoData, `could not start within ${nodeTimeoutOf(cluster.spec)}: ${why}`)
 }
 
-/** Why the settings or the selector cannot be validated now; undefined if they can. */
+/** Returns the reason why the settings or the selector cannot be validated yet, or undefined if they can. */
 export function cannotCheckYet(observed: NodesObserved): string | undefined {
   const unreadable = missingData(observed)?.message
   if (observed.operation.spec.type in OWN_RULES) return unreadable ?? observed.upgradeError
@@ -122,7 +133,7 @@ const over = (phase: OperationOutcome, reason: NodeReason, message: string): Ste
   phase,
 })
 
-/** Why an operation may not take the cluster now; undefined when it may. */
+/** Returns the reason why the operation may not take the cluster now, or undefined if it may. */
 export function refusal(observed: NodesObserved): Problem | undefined {
   const { operation, cluster } = observed
   const { type } = operation.spec
@@ -136,7 +147,10 @@ export function refusal(observed: NodesObserved): Problem | undefined {
   return overrideRefusal(observed) ?? refusalOfType(observed)
 }
 
-/** A frozen operation never finishes by itself, so waiting for it is no advice. */
+/**
+ * Returns the message for a cluster that another operation has locked. If that operation is frozen, the message advises
+ * cancelling it in place of the advice in `otherwise`, because a frozen operation never finishes by itself.
+ */
 export function busyMessage({ metadata, spec, status }: ManagedCluster, lock: OperationLock, otherwise = ''): string {
   const isFrozen = (lock.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
   const advice = isFrozen ? `: it is frozen, so cancel it first with \`kobe node cancel ${metadata.name}\`` : otherwise
@@ -219,12 +233,18 @@ function take(observed: NodesObserved, now: number): Step {
   }
 }
 
-/** Pins the current settings. Later changes to the spec apply to the next run. */
+/**
+ * Returns the current settings of each node group, which the lock stores for the whole run. Later changes to the spec
+ * apply to the next run.
+ */
 export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationLock['wanted']> {
   return cluster.spec.nodeGroups.map(({ name, settings }) => ({ name, settings: settings satisfies Settings }))
 }
 
-/** Any other operation fails on a busy cluster; a requested rotation waits for the one that it supersedes. */
+/**
+ * Returns a waiting step if the operation comes from a rotate request (a trigger or the HTTP API) and the cluster is
+ * locked, because such an operation supersedes the running one. Any other operation fails on a locked cluster.
+ */
 function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
   const lock = lockOf(cluster)
   if (lock === undefined || storedRequest(operation) === undefined) return undefined

@@ -1,11 +1,14 @@
 /**
- * `planManagedCluster`: the scanner. Counts groups and capacity, and moves a cluster that no operation holds:
+ * Plans the status of a ManagedCluster. It counts node groups and capacity, and changes the state of a cluster that no
+ * live operation has locked:
  *
- *   an operation's state and nobody holds it -> Alert (left alone while an operation of an older operator may run)
- *   held by an operation that is gone        -> Alert
- *   Created -> Running, Stopped or Alert · Running, unhealthy -> Alert · Alert, well -> Recovering -> Running
+ *   in an operation's state, without a lock -> Alert (unless an operation of an older operator may still be running)
+ *   locked by an operation that is gone     -> Alert
+ *   Created                                 -> Running, Stopped or Alert
+ *   Running, and unhealthy                  -> Alert
+ *   Alert, and healthy again                -> Recovering -> Running
  *
- * It never touches nodes, and completes only what it started itself: Recovering.
+ * It never touches nodes, and the only transitional state that it completes is its own, Recovering.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -35,7 +38,10 @@ import { unfinishedUpgrade } from '../upgrade/upgrade-record.ts'
 
 export type ManagedClusterPlan = Plan<NodeAction, ManagedClusterStatus>
 
-/** `deletionWaits`: what the deletion of the ManagedCluster waits for. */
+/**
+ * Plans one reconcile of a ManagedCluster. `deletionWaits` is set while the object is being deleted, and says what the
+ * deletion waits for.
+ */
 export function planManagedCluster(
   observed: ManagedClusterObserved,
   now: number,
@@ -79,18 +85,18 @@ interface StateChange {
   readonly state: ClusterState
   readonly notes: readonly Note[]
   readonly lastError?: string
-  /** Removes the claim of an operation that no longer exists. */
+  /** Set if the lock is to be removed, because its operation does not exist any more. */
   readonly drops?: true
 }
 
-/** The cluster is in the state of an operation that will never end. */
+/** Returns the state change for a cluster whose lock or state was left behind by an operation that is gone. */
 function orphaned({ cluster, operations, members }: ManagedClusterObserved): StateChange | undefined {
   const state = stateOf(cluster)
   const lock = cluster.status?.operation
   if (lock !== undefined) {
     if (operations.some(({ metadata }) => metadata.uid === lock.uid)) return undefined
     const lastError = `${NodeReason.OperationGone}: operation ${lock.name} was deleted before it finished${leftBehind(members)}`
-    // Leave only the state that the operation itself set. A half-destroyed cluster stays Destroying.
+    // The state changes to Alert only if the deleted operation had set it. A half-destroyed cluster stays Destroying.
     const leaves = lock.entered === state && state !== ClusterState.Destroying
     const next = leaves ? ClusterState.Alert : state
     return { state: next, lastError, drops: true, notes: [note(NodeReason.OperationGone, lastError, 'Warning')] }
@@ -105,7 +111,10 @@ function orphaned({ cluster, operations, members }: ManagedClusterObserved): Sta
   return { state: ClusterState.Alert, lastError, notes: [note(NodeReason.OperationGone, lastError, 'Warning')] }
 }
 
-/** The scanner never touches a node: the next rollout puts these back in use. */
+/**
+ * Returns the part of a message that names the nodes that the deleted operation left cordoned or marked. They are only
+ * reported here, and the next rollout returns them to service.
+ */
 function leftBehind(members: readonly ClusterNode[]): string {
   const held = members.filter(({ node }) => node !== undefined && isHeld(node))
   return held.length === 0 ? '' : `; cordoned or marked by it: ${named(held)}`
@@ -180,7 +189,7 @@ const goneOperation = ({ name, uid }: OperationLock, now: number) => ({
   finishedAt: formatTimestamp(now),
 })
 
-/** Values that could not be read are omitted, so the stored ones are kept. */
+/** Returns the counted fields of the status. Values that could not be read are omitted, so that the stored ones are kept. */
 const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity' | 'version'> =>
   omitUndefined({
     version: oldestKubelet(observed.members),

@@ -1,7 +1,12 @@
 /**
- * One pass over a NodeOperation. First match: ended -> release the cluster, then the finalizer; no claim -> claim or refuse;
- * outcome stored -> clean up; settings not stored yet -> wait; batch claimed -> one step per node; otherwise pick the next
- * batch.
+ * Plans one reconcile of a NodeOperation. The first case that applies decides:
+ *
+ * 1. The operation has ended: release the cluster, then remove the finalizer.
+ * 2. It has no lock on the cluster: take the lock, or refuse the operation.
+ * 3. Its outcome is stored: clean up.
+ * 4. Its settings are not stored yet: wait.
+ * 5. A batch is running: take one step for each node.
+ * 6. Otherwise, pick the next batch.
  */
 
 import { ConditionType } from '../../../api/v1alpha1/conditions.ts'
@@ -64,7 +69,10 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   })
 }
 
-/** Housekeeping while frozen, and the cleanup after a cancellation, must not look like a resume. */
+/**
+ * Keeps the phase Frozen on a step that sets no phase. Housekeeping during a freeze, or the cleanup after a
+ * cancellation, would otherwise look as if the operation had resumed.
+ */
 function stayFrozen(facts: RunFacts, step: Step): Step {
   const { phase, conditions } = facts.observed.operation.status ?? {}
   if (phase !== OperationPhase.Frozen || step.phase !== undefined) return step
@@ -74,7 +82,10 @@ function stayFrozen(facts: RunFacts, step: Step): Step {
   return { ...step, phase, reason: reason ?? NodeReason.Frozen }
 }
 
-/** The status is final. Releases the claim, then the finalizer. */
+/**
+ * Plans the cleanup for an operation whose status is final: it releases the nodes and the cluster's lock, and then
+ * removes the finalizer.
+ */
 function afterTheEnd({ operation }: NodesObserved, facts: RunFacts | undefined): NodeOperationPlan {
   const status = operation.status ?? {}
   if (facts !== undefined) {
@@ -113,7 +124,11 @@ function planHeld(facts: RunFacts): Step {
   return batch === undefined ? planNext(facts) : planBatch(facts, batch)
 }
 
-/** The cluster is held while its requester stores the settings; they are fixed once that is done. */
+/**
+ * Returns the step for a rollout that has locked the cluster while the client that requested it still stores the new
+ * settings. The step waits for the settings, and then copies them into the lock. Returns undefined once the lock has
+ * them.
+ */
 function whileStoring(facts: RunFacts): Step | undefined {
   const { observed, lock, now } = facts
   if (lock.wanted !== undefined) return undefined
@@ -130,7 +145,10 @@ function whileStoring(facts: RunFacts): Step | undefined {
   return { ...report(NodeReason.StoringSettings, 'waiting for the requester to store the settings'), wakeAt: [until] }
 }
 
-/** A provider that cannot tell its obstacles refuses nothing here: the first batch waits for it. */
+/**
+ * Copies the groups' settings into the lock, or fails the operation if they are refused. A provider that cannot report
+ * its obstacles right now does not fail it, because the first batch waits for that report.
+ */
 function pinSettings(facts: RunFacts): Step {
   const { observed, now } = facts
   const lock = { ...facts.lock, wanted: wantedNow(observed) }

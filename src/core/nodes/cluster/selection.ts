@@ -1,4 +1,7 @@
-/** A selection that matches nothing is probably a typo, and must not end as a successful rollout. */
+/**
+ * Refuses an operation whose choice of nodes is invalid or matches nothing. That is probably a typo, and must not end
+ * as a successful rollout.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { closest } from '../../../base/closest.ts'

@@ -1,4 +1,7 @@
-/** The pods of a node that has lost power stay Ready for about 40 seconds. Their gaps began at the node's last renewal of its Lease. */
+/**
+ * Corrects the start of gaps (times without enough Ready pods) that a lost node has caused. The pods of a node that has
+ * lost power stay Ready for about 40 seconds, so their gaps are dated back to the node's last renewal of its Lease.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { RecordedGap } from '../../../api/v1alpha1/operation-result.ts'
@@ -9,13 +12,13 @@ import type { RunFacts } from '../state/run-facts.ts'
 import type { Subject } from './subjects.ts'
 import { subjectsOfPod } from './subjects.ts'
 
-/** A change of a pod that was an endpoint before it, is one after it, or both. */
+/** A change to a pod. `before` and `after` are each set only if the pod was a Ready endpoint at that point. */
 export interface PodEvent {
-  /** Epoch milliseconds. */
+  /** The time of the change, in epoch milliseconds. */
   readonly at: number
   readonly before: TrimmedPod | undefined
   readonly after: TrimmedPod | undefined
-  /** It runs to completion, and has stopped by itself. */
+  /** Whether the pod is meant to run to completion and has stopped by itself, which does not start a gap. */
   readonly isDone?: boolean
 }
 
@@ -23,12 +26,15 @@ export const subjectKey = ({ uid, loses }: Subject | RecordedGap): string => `${
 
 export interface BackdatedGaps {
   readonly subject: Subject
-  /** The gaps replace all that the subject's record has from this time on. */
+  /** The time from which `gaps` replace all gaps that are recorded for the subject, in epoch milliseconds. */
   readonly from: number
   readonly gaps: readonly { readonly since: number; until?: number }[]
 }
 
-/** Returns the gaps of each subject that had a Ready pod on a lost node. `history` has the events since before the loss. */
+/**
+ * Returns the corrected gaps of each workload or Service that had a Ready pod on a lost node. `history` must reach back
+ * to before the loss.
+ */
 export function backdatedGaps(
   facts: RunFacts,
   scheduling: SchedulingFacts,
@@ -70,7 +76,7 @@ export function backdatedGaps(
   })
 }
 
-/** Returns the periods with fewer than `needed` Ready pods that the changes began. `ready` is the count after the last change. */
+/** Returns the periods that began during `changes` and had fewer than `needed` Ready pods. `ready` is the count after the last change. */
 function shortPeriods(
   changes: readonly { at: number; change: number }[],
   ready: number,

@@ -1,10 +1,12 @@
 /**
- * Keeps the record of gaps from the events of pods. It follows no rule of the planner and no override, so it is true also where no rule
- * foresaw the harm.
+ * Records gaps: the times in which a workload or Service has no Ready pod, or a database no majority. The record is
+ * built from pod events alone and ignores the planner's rules and overrides, so it also shows outages that no rule
+ * foresaw.
  *
- *   1. Each subject's count of Ready pods is traced back through the events, and replayed with their times.
- *   2. The gaps of pods whose node has lost power are dated back (`lost-nodes.ts`).
- *   3. Subjects that may have changed without an event are compared with the present state.
+ * 1. The count of Ready pods of each workload and Service is traced back through the events, and replayed with their
+ *    times.
+ * 2. The gaps of pods whose node has lost power are dated back (`lost-nodes.ts`).
+ * 3. Workloads and Services that may have changed without an event are compared with their present state.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -21,7 +23,7 @@ import { isDismissed, type Subject, subjectOfGap, subjectsOfPod, subjectsOfWorkl
 
 const MAX_NODES = 10
 
-/** The deletion of a workload may be seen this much later than that of its pods. */
+/** How much later the deletion of a workload may be seen than that of its pods. A shorter gap of a deleted workload is not recorded. */
 const CACHE_LAG_MS = 5_000
 
 const instant = (at: number): string => new Date(at).toISOString()
@@ -63,7 +65,7 @@ class Ledger {
     }
   }
 
-  /** A gap that lasted less than `leastMs` is dropped. */
+  /** Ends the subject's open gap at `at`. A gap that lasted less than `leastMs` is dropped from the record. */
   end(subject: Subject | RecordedGap, at: number, leastMs = 0): void {
     const gap = this.open.get(subjectKey(subject))
     this.open.delete(subjectKey(subject))
@@ -73,8 +75,9 @@ class Ledger {
 }
 
 /**
- * `events` are all that lead from `record` to the observed pods. Without them, the time since then counts as unwatched.
- * `history` has the events of the last minutes, including those.
+ * Returns the record, brought up to date with the observed pods. `events` are all pod events since `record` was made;
+ * if they are undefined, that time is recorded as unwatched. `history` has the events of the last few minutes,
+ * including `events`.
  */
 export function recordGaps(
   facts: RunFacts,
@@ -102,7 +105,7 @@ export function recordGaps(
   })
 }
 
-/** The subjects that gain or lose a Ready pod through the event. */
+/** Returns a change of +1 or -1 for each workload or Service that gains or loses a Ready pod through the event. */
 function stepsOf(facts: RunFacts, scheduling: SchedulingFacts, { at, before, after, isDone }: PodEvent) {
   const of = (pod: TrimmedPod | undefined, change: number) =>
     pod === undefined
@@ -129,14 +132,20 @@ function replay(facts: RunFacts, scheduling: SchedulingFacts, ledger: Ledger, ev
   }
 }
 
-/** A user's command may leave the pods of its node running, so its time counts only once the node has rebooted or is NotReady. */
+/**
+ * Returns true if the pods on the node cannot serve because the node is down. A user's command may leave the pods
+ * running, so a node with a command counts only once it has rebooted or is NotReady.
+ */
 function isCutOff(facts: RunFacts, name: string): boolean {
   const { machine, node } = facts.byName.get(name) ?? {}
   const hasStayedUp = machine?.command !== undefined && node?.ready && node.bootId === facts.entries.get(name)?.bootId
   return !hasStayedUp && isNodeDown(facts, name)
 }
 
-/** A reboot shows only afterwards, so the gap is counted from the start of the command. */
+/**
+ * Returns when the gap of a subject whose nodes are down began. A reboot shows only afterwards, so the gap is counted
+ * from the start of the node's command, or from now if there is no command.
+ */
 function cutOffSince(facts: RunFacts, { pods }: Subject): number {
   const down = pods.map(nodeNameOf).filter((name) => facts.entries.has(name) && isCutOff(facts, name))
   const starts = down.map((name) => facts.byName.get(name)?.machine?.command?.span?.from ?? facts.now)
@@ -156,11 +165,14 @@ function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger
   }
 }
 
-/** Pods that go down with their node send no event for a while. */
+/**
+ * Returns the subjects that have a Ready pod on a batch node that is down, and that still look available. They need a
+ * check of their own, because pods that go down with their node send no event for a while.
+ */
 function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[] {
   const down = [...facts.entries.keys()].filter((node) => facts.byName.get(node)?.node && isCutOff(facts, node))
   if (down.length === 0) return []
-  // While nodes are down, nothing else needs the far costlier snapshot behind `podsOn`.
+  // The pods are filtered directly, because `podsOn` would build a far costlier snapshot that nothing else needs while nodes are down.
   const names = new Set(down)
   const subjects = scheduling.pods
     .filter((pod) => names.has(nodeNameOf(pod)) && isEndpoint(pod))
@@ -175,7 +187,10 @@ const evictedSubjects = (facts: RunFacts): Subject[] =>
     subjectsOfWorkload(workload).filter(({ majority = 1 }) => Math.min(baseline, workload.wanted) >= majority),
   )
 
-/** The last period grows if the new one adjoins it, or if the list is full. */
+/**
+ * Returns the unwatched periods, with the time from `watchedUntil` to now added. The last period is extended instead if
+ * the new one adjoins it, or if the list is full.
+ */
 function withUnwatched({ unwatched = [], watchedUntil }: GapRecord, now: number): GapRecord['unwatched'] {
   const earlier = unwatched.filter(({ until }) => until < watchedUntil).slice(0, MAX_LISTED - 1)
   const joined = unwatched[earlier.length]?.since ?? watchedUntil

@@ -1,4 +1,4 @@
-/** The record of gaps as an operation stores and reports it. */
+/** Formats the record of gaps (times without a Ready pod or without a majority) for an operation's status and messages. */
 
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -19,7 +19,7 @@ export const longestFirst = (gaps: readonly RecordedGap[], now: number): Recorde
 
 export const withoutForecast = ({ forecast: _internal, ...record }: GapRecord): GapRecord => record
 
-/** The record of an operation that has ended. A gap that goes on is kept before any that is over. */
+/** Returns the record to store when an operation ends, with at most `most` gaps. Ongoing gaps are kept first, and then the longest. */
 export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): GapRecord {
   const all = longestFirst(record.items ?? [], now).sort((a, b) => Number(!a.ongoing) - Number(!b.ongoing))
   return omitUndefined<GapRecord>({
@@ -32,7 +32,7 @@ export function finalGaps(record: GapRecord, now: number, most = MAX_LISTED): Ga
   })
 }
 
-/** What is down now. A Service is left out if its workload is named. */
+/** Returns the names of the workloads and Services that have a gap now. A Service is left out if its workload is already listed. */
 export function namesOfOngoingGaps({ items = [] }: Pick<GapRecord, 'items'> = {}): string[] {
   const open = items.filter(({ ongoing }) => ongoing)
   return [
@@ -40,7 +40,7 @@ export function namesOfOngoingGaps({ items = [] }: Pick<GapRecord, 'items'> = {}
   ]
 }
 
-/** One sentence for each kind of loss. A Service is named only if its gap is not simply that of its workload. */
+/** Returns one sentence for each kind of gap in the record. A Service is named only if its gap is not simply that of its workload. */
 export function describeGaps(record: GapRecord | undefined, now: number): string[] {
   const { items = [], omitted, unwatched = [] } = record ?? {}
   const isImplied = ({ workload, since }: RecordedGap): boolean =>

@@ -1,4 +1,7 @@
-/** What can have a gap: a workload, a DaemonSet or a Service. One that was deleted or scaled to zero is no subject any more. */
+/**
+ * Finds the subjects that can have a gap in their availability: workloads, DaemonSets and Services. An object that was
+ * deleted or scaled to zero does not count.
+ */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -15,7 +18,7 @@ import { findWorkload, nameWithKind, type Workload, workloadNamed } from '../ava
 import type { RunFacts } from '../state/run-facts.ts'
 
 export interface Subject extends Pick<RecordedGap, 'uid' | 'name' | 'loses' | 'majority' | 'workload'> {
-  /** Its pods now. */
+  /** The current pods of the workload, DaemonSet or Service. */
   readonly pods: readonly TrimmedPod[]
 }
 
@@ -32,13 +35,13 @@ const indexOf = memoize(({ services = [], daemonSets, namespaces = [] }: Schedul
         metadata.labels?.[Label.managedBy] !== OPERATOR_NAME && status?.desiredNumberScheduled !== 0,
     ),
   ),
-  // Their pods are deleted before their workloads.
+  // The namespaces that are being deleted. Their pods go before their workloads do, which would otherwise look like a gap.
   closing: new Set<string | undefined>(namespaces.filter(isDeleting).map(({ metadata }) => metadata.name)),
 }))
 
 const podsOf = ({ pods }: SchedulingFacts, uid: string): readonly TrimmedPod[] => podsByController(pods).get(uid) ?? []
 
-/** A Ready pod counts for each of these. */
+/** Returns the workloads and Services for which the pod counts while it is Ready. */
 export function subjectsOfPod(facts: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): Subject[] {
   if (controllerOf(pod)?.kind === 'Job' || indexOf(scheduling).closing.has(pod.metadata.namespace)) return []
   const own = ownerSubjects(facts, scheduling, pod)
@@ -82,7 +85,7 @@ function withMajority(whole: Subject, members: number): Subject[] {
   return majority === 0 ? [whole] : [whole, { ...whole, loses: 'Majority', majority }]
 }
 
-/** Whether the pod went because its owner was deleted or wants no pods. An owner that cannot be read counts as present. */
+/** Returns true if the pod was removed because its owner was deleted or scaled to zero. An owner that cannot be read counts as present. */
 export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
   const owner = controllerOf(pod)
   if (owner === undefined) return false
@@ -91,7 +94,10 @@ export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boole
   return scheduling.deployments !== undefined && !workloadNamed(scheduling, ownerName(pod))?.wanted
 }
 
-/** The subject of an open gap as it is now. `open` are all open gaps. */
+/**
+ * Returns the current state of the workload or Service of an open gap, or undefined if it was deleted or scaled to
+ * zero. `open` lists all open gaps.
+ */
 export function subjectOfGap(
   facts: RunFacts,
   scheduling: SchedulingFacts,
@@ -104,7 +110,7 @@ export function subjectOfGap(
   if (workload?.wanted === 0) return undefined
   if (service !== undefined) return { ...gap, pods: podsByService(scheduling).get(service) ?? [] }
   if (workload?.uid === gap.uid) return subjectsOfWorkload(workload).find(({ loses }) => loses === gap.loses)
-  // While an operator's resource has no pod, only its Service shows that it still exists.
+  // While a custom resource, such as a database, has no pod, only its Service shows that it still exists.
   const hasService =
     !/^(Deployment|StatefulSet|ReplicaSet|DaemonSet) /.test(gap.name) &&
     open.some((one) => one.workload === gap.name && services.has(one.uid))

@@ -1,11 +1,15 @@
 /**
- * The labels and annotations with which Kobe keeps other controllers away from a node that it works on:
+ * Sets and removes guards: the labels and annotations with which Kobe keeps other controllers away from a node that it
+ * works on.
  *
- *   loadBalancers   send it no traffic; from the cordon until the node is released, its DaemonSets are back, and its checks pass
- *   scaleDown       do not remove it, although it is empty; until the operation ends
- *   karpenter       the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation
+ * - `loadBalancers` stops traffic to the node. It lasts from the cordon until the node is released, its DaemonSet pods
+ *   are back, and its checks pass.
+ * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It lasts until the operation
+ *   ends.
+ * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
  *
- * A guard is set only where it is absent, and in one write with the annotation that makes it ours. Only ours are taken off.
+ * A guard is set only if it is absent, and in the same write as an annotation that records it as Kobe's. Kobe removes
+ * only its own guards.
  */
 
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
@@ -48,7 +52,7 @@ export function guardsOf(labels: Entries<string> = {}, annotations: Entries<stri
   }
 }
 
-/** The labels and annotations of a merge patch. */
+/** Returns the labels and annotations of the merge patch that adds and removes the given guards. */
 export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange, now: number) {
   const entry = (guard: Guard, key: string, value: string): Entries<string | null> => {
     if (add.includes(guard)) return { [key]: value }
@@ -57,7 +61,7 @@ export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange,
   return {
     labels: entry('loadBalancers', Label.excludeFromLoadBalancers, 'true'),
     annotations: {
-      // With milliseconds, or the delay could end up to a second early.
+      // The timestamp includes milliseconds, because `drain.loadBalancerDelay` could otherwise end up to a second early.
       ...entry('loadBalancers', Annotation.excludedAt, new Date(now).toISOString()),
       ...(remove.includes('loadBalancers') && { [Annotation.excludedFor]: null }),
       ...(excludeFor && { [Annotation.excludedFor]: excludeFor.join() }),
@@ -69,7 +73,7 @@ export function renderGuards({ add = [], remove = [], excludeFor }: GuardChange,
   }
 }
 
-/** Returns undefined if the node has all the wanted guards. */
+/** Returns the wanted guards that the node lacks, or undefined if it has them all. */
 export function missingGuards({ guards }: NodeFacts, wanted = GUARDS): { add: Guard[] } | undefined {
   const add = wanted.filter((guard) => guards?.[guard] === 'none')
   return add.length === 0 ? undefined : { add }
@@ -80,14 +84,21 @@ export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefin
   return missing && { kind: 'GuardNode', ...nodeFence(node), ...missing }
 }
 
-/** Also removes the record of a guard that was removed by hand. Otherwise Kobe would claim the next guard that someone else sets. */
+/**
+ * Returns the write that removes Kobe's own guards from the node, if it has any. If a guard was removed by hand, the
+ * annotation that records it as Kobe's is still removed. Kobe would otherwise take the next guard that someone else
+ * sets for its own.
+ */
 export function unguardNode(node: NodeFacts, guards = GUARDS): NodeWrite | undefined {
   const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined
   const remove = guards.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))
   return remove.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), remove }
 }
 
-/** A node whose DaemonSets did not come back takes pods again, but would drop the traffic of load balancers. */
+/**
+ * Returns the write that keeps a node out of the load balancers if its DaemonSet pods did not come back. Such a node
+ * takes pods again, but would drop the traffic that load balancers send to it.
+ */
 export function excludeForDaemons(
   facts: RunFacts,
   { failed }: BatchNode,
@@ -108,14 +119,17 @@ const NODE_CHECKS = 'checks'
 
 export const awaitsNodeChecks = ({ guards }: NodeFacts): boolean => guards?.excludedFor?.includes(NODE_CHECKS) === true
 
-/** Returns the write that has to precede the node's uncordon, which would otherwise return it to the load balancers. */
+/**
+ * Returns the write that keeps the node out of the load balancers until its health checks pass. It has to precede the
+ * uncordon, which would otherwise return the node to the load balancers.
+ */
 export function excludeForNodeChecks(facts: RunFacts, node: NodeFacts | undefined): NodeWrite | undefined {
   if (node?.guards?.loadBalancers !== 'ours' || awaitsNodeChecks(node) || nodeChecks(facts).length === 0)
     return undefined
   return { kind: 'GuardNode', ...nodeFence(node), excludeFor: [NODE_CHECKS] }
 }
 
-/** The DaemonSets for which the node still has to stay out of the load balancers. */
+/** Returns the DaemonSets whose pods must be Ready on the node before it returns to the load balancers. */
 export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): DaemonSet[] {
   const uids = node?.guards?.excludedFor
   return uids
@@ -127,7 +141,10 @@ export function excludingDaemons(facts: RunFacts, { name, node }: ClusterNode): 
     : []
 }
 
-/** What a drained node still waits for; undefined once the load balancers have had their time. A node that is down gets no traffic anyway. */
+/**
+ * Returns a message while a drained node has to wait for load balancers to stop sending it traffic, or undefined once
+ * the delay is over. A node that is not Ready does not wait, because it gets no traffic anyway.
+ */
 export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: ClusterNode): string | undefined {
   const { loadBalancers, excludedAt } = node?.guards ?? {}
   if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined

@@ -1,4 +1,7 @@
-/** The label, soft taint and optional cordon of nodes outside of the batch. The taint steers evicted pods to nodes that will stay. */
+/**
+ * Plans the rotation label, the PreferNoSchedule taint and the optional cordon of the nodes outside the current batch.
+ * The taint steers evicted pods to nodes that will not be drained later.
+ */
 
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -16,10 +19,10 @@ import type { Step } from '../state/step.ts'
 import { isReplace } from '../state/strategy.ts'
 import { AUTOSCALER_GUARDS, unguardNode } from './guards.ts'
 
-/** Bounds the concurrent writes to the API server. */
+/** The maximum number of Nodes that one reconcile writes to, which bounds the concurrent requests to the API server. */
 const WRITES_PER_PASS = 50
 
-/** Undefined if the node already has this label, and the taint that goes with it. */
+/** Returns the write that gives the node this rotation label and the matching taint, or undefined if it already has both. */
 export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {
   const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
   if (node.labels?.[Label.rotation] === rotation && hasRotationTaint(node) === tainted) return undefined
@@ -32,14 +35,20 @@ function taintNode(node: NodeFacts, tainted: boolean): Extract<NodeWrite, { kind
   return { kind: 'LabelNode', ...nodeFence(node), taints }
 }
 
-/** Only rotations label nodes, so a node that a restart has tainted gets no label. */
+/**
+ * Returns the write that removes the rotation taint, if the node has it. Only rotations label nodes, so a node that a
+ * restart has tainted gets no label here either.
+ */
 export function untaintNode(node: NodeFacts): NodeWrite | undefined {
   if (!hasRotationTaint(node)) return undefined
   const label = node.labels?.[Label.rotation]
   return label === undefined || label === 'updated' ? taintNode(node, false) : labelNode(node, 'uninitialized')
 }
 
-/** Runs before each batch of a restart or an upgrade, so that evicted pods prefer the workers that are done. */
+/**
+ * Returns the writes that taint the workers that are still to be drained, so that evicted pods prefer the workers that
+ * are done. It runs before each batch of a restart or an upgrade.
+ */
 export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection): NodeAction[] {
   if (drainsPlainly(facts) || !facts.observed.scheduling?.pods.some(needsNewPlace)) return []
   const waiting = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
@@ -50,7 +59,7 @@ export function taintWaitingNodes(facts: RunFacts, { members }: BatchSelection):
   })
 }
 
-/** Steers evicted pods away from these nodes, and from no others. */
+/** Returns the writes that taint the named nodes and untaint all others, so that evicted pods avoid exactly these nodes. */
 export const taintOnly = (facts: RunFacts, names: ReadonlySet<string>): NodeAction[] =>
   forNodes(facts, (node) => {
     if (!names.has(node.name)) return untaintNode(node)
@@ -69,7 +78,10 @@ export function forNodes(
     .slice(0, WRITES_PER_PASS)
 }
 
-/** Runs before each batch. */
+/**
+ * Returns the writes that label and taint the nodes that a rotation has yet to replace, and cordon them if
+ * `cordonAllOld` is set. It runs before each batch.
+ */
 export function markOldNodes(facts: RunFacts): NodeAction[] {
   const old = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
   const { cordonAllOld } = facts.observed.operation.spec
@@ -80,10 +92,13 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
   })
 }
 
-/** Runs at the end of every operation, so that the taints and guards of a force-deleted rotation are removed too. */
+/**
+ * Returns the writes that remove Kobe's taints and guards from the nodes. It runs at the end of every type of
+ * operation, so that it also removes what a force-deleted rotation left behind.
+ */
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node, member) => {
-    // The failed command of a retirement may be terminating the machine.
+    // A node whose retirement command has failed keeps all its guards, because the command may still be terminating the machine.
     const guards = isRetirement(facts) && node.keepsCordon ? [] : node.guards?.excludedFor && AUTOSCALER_GUARDS
     return unguardNode(node, guards) ?? unmark(facts, node, member)
   })
@@ -91,14 +106,17 @@ export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
 function unmark(facts: RunFacts, node: NodeFacts, member: ClusterNode): NodeAction | undefined {
   if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
   const rotation = labelAtRest(facts, node, member)
-  // A replacement may have joined after its batch was given up.
+  // A replacement may have joined after its batch was given up, so it may still lack the labels and taints of its predecessor.
   return (
     carryOver(node, replacementRecordOf(facts.observed, member)) ??
     (rotation ? labelNode(node, rotation) : untaintNode(node))
   )
 }
 
-/** Returns undefined to keep the node's label. A node can be outdated even if the operation does not select it. */
+/**
+ * Returns the rotation label for a node that is not waiting to be replaced, or undefined to keep its current label. A
+ * node loses the label `updated` once it is outdated, even if the operation does not select it.
+ */
 function labelAtRest(facts: RunFacts, node: NodeFacts, member: ClusterNode): RotationLabel | undefined {
   const { observed, wanted, groups } = facts
   const isOutdated = (): boolean =>
@@ -109,7 +127,10 @@ function labelAtRest(facts: RunFacts, node: NodeFacts, member: ClusterNode): Rot
   return isStale ? 'uninitialized' : undefined
 }
 
-/** A freeze may last for days, and pods must be able to schedule meanwhile. */
+/**
+ * Returns the writes that uncordon the nodes that `cordonAllOld` has cordoned in advance. A freeze may last for days,
+ * and pods must be able to schedule meanwhile.
+ */
 export const liftAdvanceCordons = (facts: RunFacts): NodeAction[] =>
   forNodes(facts, (node) => (isCordonedInAdvance(node) ? releaseNode(node) : undefined))
 

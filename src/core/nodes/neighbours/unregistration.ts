@@ -1,9 +1,11 @@
 /**
- * The finalizer of a ManagedCluster. It is there only while Kobe has something to take back, so an idle registration is deleted
- * at once, even without an operator. A deletion goes through these stages:
+ * Decides about the finalizer of a ManagedCluster. The finalizer is present only while Kobe has something to clean up,
+ * so an idle ManagedCluster is deleted at once, even if no operator runs. A deletion goes through these stages:
  *
- *   the running operation is cancelled and releases its nodes -> what earlier ones left on nodes is taken off
- *   -> the provider removes its objects -> the finalizer goes
+ * 1. The running operation is cancelled, and releases its nodes.
+ * 2. Cordons, taints and annotations that earlier operations left on nodes are removed.
+ * 3. The provider removes its own objects.
+ * 4. The finalizer is removed.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -22,7 +24,8 @@ import { untaintNode } from './node-labels.ts'
  * it later.
  */
 export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedClusterObserved): NodeWrite[] {
-  // The same marks may belong to the operation of a second registration, which takes them off when it ends.
+  // The cordons and annotations may belong to an operation of another ManagedCluster for the same cluster, which
+  // removes them when it ends.
   if (foreignMark !== undefined || duplicates.some((other) => lockOf(other) !== undefined)) return []
   const cleanUp = (node: NodeFacts): NodeWrite | undefined => {
     if (isHeld(node)) return releaseNode(node)
@@ -31,7 +34,11 @@ export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedC
   return members.flatMap(({ node }) => (node && cleanUp(node)) ?? [])
 }
 
-/** Returns undefined to leave the finalizer as it is. An operation adds it with its claim. */
+/**
+ * Returns whether the ManagedCluster needs its finalizer, or undefined to leave it as it is. That applies while an
+ * operation has not ended, because it adds the finalizer when it locks the cluster, and while unreadable nodes may need
+ * a cleanup.
+ */
 export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: boolean): boolean | undefined {
   const { cluster, operations, nodesKnown } = observed
   if (hasFootprint || lockOf(cluster) !== undefined || cleanUpNodes(observed).length > 0) return true
@@ -41,11 +48,14 @@ export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: b
 
 export interface Obstacle {
   readonly message: string
-  /** When the deletion proceeds regardless. Absent while the cleanup makes progress, which has its own deadlines. */
+  /** The time at which the deletion proceeds regardless. It is absent while the cleanup makes progress, which has deadlines of its own. */
   readonly giveUpAt?: number
 }
 
-/** Describes an obstacle that may be permanent. The deletion waits a whole `nodeTimeout` only for a running operation. */
+/**
+ * Returns an obstacle to the deletion that may be permanent, with the time at which the deletion proceeds anyway. That
+ * is after `nodeTimeout` if an operation is running, and after `PROVIDER_PATIENCE_MS` otherwise.
+ */
 export function stuck({ cluster }: ManagedClusterObserved, why: string): Required<Obstacle> {
   const { metadata, status } = cluster
   const since = Math.max(momentOf(metadata.deletionTimestamp, 0), momentOf(status?.lastOperation?.finishedAt, 0))
@@ -53,13 +63,13 @@ export function stuck({ cluster }: ManagedClusterObserved, why: string): Require
   return { message: `${why}; at ${formatTimestamp(giveUpAt)} the deletion goes ahead without cleaning up`, giveUpAt }
 }
 
-/** A destroyed cluster has no nodes and no API left. */
+/** Returns true if a Destroy operation has succeeded, so that the cluster has no nodes and no API left to clean up. */
 export const isDestroyed = ({ cluster }: ManagedClusterObserved): boolean =>
   stateOf(cluster) === ClusterState.Destroying &&
   cluster.status?.lastOperation?.phase === 'Succeeded' &&
   !lockOf(cluster)
 
-/** What keeps the cleanup from starting. */
+/** Returns what keeps the cleanup of a deleted ManagedCluster from starting, or undefined if it can start. */
 export function cleanUpObstacle(observed: ManagedClusterObserved): Obstacle | undefined {
   const { cluster, operations, nodesKnown, nodesError } = observed
   if (!nodesKnown && nodesError !== undefined) return stuck(observed, `the nodes could not be read: ${nodesError}`)

@@ -1,4 +1,7 @@
-/** What restarting every worker would do to a cluster that Kobe does not manage, at default settings. It asks the planner of real operations. */
+/**
+ * Implements `kobe node check`, which predicts what restarting every worker with default settings would do to a cluster
+ * that Kobe does not manage. It uses the same planner as real operations.
+ */
 
 import { controllerOf } from '../../../api/resource.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -28,28 +31,31 @@ import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 
 interface NodeFinding {
   readonly node: string
-  /** A stable code. */
+  /** A stable, machine-readable code for the kind of finding. */
   readonly reason: string
-  /** The cause, and the change that mends it. */
+  /** A message that gives the cause, and the change that fixes it. */
   readonly message: string
 }
 
 export interface ClusterCheck {
-  /** Why the selector matches no node. */
+  /** The reason why the selector matches no node, if it matches none. */
   readonly mismatch?: string
-  /** In the order in which they would be restarted. */
+  /** The names of the workers, in the order in which they would be restarted. */
   readonly workers: readonly string[]
   readonly blocked: readonly NodeFinding[]
-  /** What may delay a drain or make it fail. */
+  /** The findings that may delay a drain or make it fail. */
   readonly warnings: readonly NodeFinding[]
-  /** `services` select the workload's pods, as `namespace/name`. */
+  /** The predicted outages of workloads. `services` lists the `namespace/name` of each Service that selects the workload's pods. */
   readonly gaps: readonly (ForeseenGap & { readonly services: readonly string[] })[]
   readonly jobs: readonly { readonly job: string; readonly fix: string }[]
-  /** Gaps of workloads that the cluster's provider owns, and whose changes it would revert. */
+  /**
+   * The predicted outages of add-ons that the cluster's provider manages. They are listed apart, because the provider
+   * would revert any fix.
+   */
   readonly addOns: ClusterCheck['gaps']
-  /** What the findings that the user has accepted are about. */
+  /** The names of the nodes, workloads and resources whose findings the user has accepted. */
   readonly accepted: readonly string[]
-  /** The kinds that could not be listed. */
+  /** The resources that could not be listed, except optional ones that RBAC forbids. */
   readonly unreadable: readonly string[]
   readonly notChecked: readonly string[]
 }
@@ -75,7 +81,8 @@ export function checkCluster(observed: Observed, now: number, selector?: NodeSel
     ...work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message: `it is left out: ${message}` })),
   ]
   const { gaps, jobs, pods, others } = atOnce(foresee(facts, batches))
-  // A pod without a controller blocks its node, so it is not ended.
+  // Pods without a controller are not reported as interrupted jobs, because such a pod blocks the drain of its node
+  // instead of being ended.
   const bare = new Set(pods.filter((pod) => !controllerOf(pod)).map(ownerName))
   const unjudged = others.map(ownerName).filter((name) => !jobs.includes(name))
   const refused = unrecoverable(facts, pods).flatMap(({ workload, cause, pods: own }) =>
@@ -158,7 +165,10 @@ export function acceptFindings(
   return { ...check, ...left, accepted: [...accepted], unmatched }
 }
 
-/** The role that release 0.4 documents lacks these, and pipelines with it must keep passing. `notChecked` still names them. */
+/**
+ * The resources whose listing may be forbidden without failing the check. The ClusterRole that release 0.4 documents
+ * lacks them, and pipelines that use it must keep passing. `notChecked` still names them.
+ */
 const OPTIONAL_KINDS: ReadonlySet<string> = new Set([
   'limitranges',
   'priorityclasses',

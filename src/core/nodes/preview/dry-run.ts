@@ -1,4 +1,4 @@
-/** Asks the rollout engine about an operation that does not exist yet. */
+/** Builds the planner's input for an operation that does not exist yet, so that previews can use the same rules as a real operation. */
 import type { StoredMeta } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'

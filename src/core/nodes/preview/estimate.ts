@@ -1,6 +1,6 @@
 /**
- * Estimates the duration of a batch from earlier rollouts, else from the provider's figure, for display only. Without
- * either, the duration is unknown.
+ * Estimates the duration of a batch, for display only. The estimate comes from earlier rollouts, or else from the
+ * provider's typical restart time. Without either, the duration is unknown.
  */
 
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
@@ -14,20 +14,20 @@ import { nodeTimeoutMs } from '../state/run-facts.ts'
 import { drainTimeoutOf, nodeTimeoutOf } from '../state/timeouts.ts'
 
 export interface Pace {
-  /** Milliseconds. */
+  /** The estimated duration of one batch, in milliseconds. */
   readonly batchMs: number
-  /** Least time between two batches. Milliseconds. */
+  /** The minimum time between two batches, in milliseconds. */
   readonly bakeMs: number
   /** The additional time for a drain, in milliseconds. Machines of an external etcd are not drained. */
   readonly drainMs: number
   readonly basis: string
-  /** Set if `batchMs` is only the timeout. */
+  /** Set if there is no basis for an estimate, so that `batchMs` is only the upper limit `nodeTimeout`. */
   readonly isUnknown?: true
 }
 
-/** How many recent rollouts count. */
+/** The number of recent rollouts on which the estimate is based. */
 const REMEMBERED = 5
-/** The assumed duration of a drain without history, unless its `timeout` is shorter. */
+/** The assumed duration of a drain if there is no earlier rollout. A shorter `drain.timeout` replaces it. */
 const USUAL_DRAIN_MS = 30_000
 
 export function paceOf({

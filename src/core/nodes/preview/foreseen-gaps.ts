@@ -1,4 +1,7 @@
-/** Which workloads and Services will have a gap, why, and what would avoid it. */
+/**
+ * Predicts which workloads and Services will have a gap (no Ready pod, or no majority) during an operation, why, and
+ * what would avoid it.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -30,7 +33,10 @@ type Cause = Pick<ForeseenGap, 'cause' | 'fix'>
 
 const gapOf = (workload: string, cause: Cause): ForeseenGap => ({ workload, loses: 'EveryPod', ...cause })
 
-/** Judges the workloads whose Ready pods, or whose majority, are in this batch. */
+/**
+ * Returns the predicted gap, if any, of each workload that has pods in this batch. For a workload with the
+ * `start-first` annotation, it also returns a note on whether the new pod can start first.
+ */
 export function forecast(
   facts: RunFacts,
   { members, placements }: DrainedTogether,
@@ -78,7 +84,10 @@ const misplacedOptIn = (workload: Workload): Note | undefined => {
   return startFirstNote(workload, `${Annotation.startFirst} takes effect only in the metadata of a Deployment itself`)
 }
 
-/** A pod that is never evicted has no gap: its node is blocked. */
+/**
+ * Returns true if a PodDisruptionBudget or Kobe's own rules would never let the workload's last pod be evicted. Such a
+ * workload has no gap, because the drain of its node is blocked instead.
+ */
 function isKeptForGood(facts: RunFacts, workload: Workload): boolean {
   const { ready } = workloadHealth(facts, workload)
   const budget = budgetOfWorkload(facts, workload)
@@ -100,7 +109,7 @@ function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly Po
   return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
 }
 
-/** Pods that the drain does not move go down with their node. */
+/** Returns the gaps of workloads whose Ready pods are all on one node and are skipped by the drain, so that they go down with that node. */
 export function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
   const why = { cause: 'the drain does not move its pods', fix: `remove their label ${DRAIN_LABELS[0]}` }
   return drained
@@ -124,7 +133,10 @@ export function daemonPods(facts: RunFacts): { name: string; all: number; ready:
   })
 }
 
-/** With surge, the daemon runs on the replacement before its node goes. A retirement has its own rule for DaemonSets that serve. */
+/**
+ * Returns a gap for each DaemonSet whose only Ready pod is on a drained node. A rotation with surge has none, because
+ * the DaemonSet runs on the replacement before the old node goes. A retirement has its own rule for DaemonSets.
+ */
 export function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
   if (emptiesNodes(facts) || (isReplace(facts.observed) && allowsSurge(facts.observed.operation.spec))) return []
   return daemonPods(facts)
@@ -132,7 +144,10 @@ export function soleDaemons(facts: RunFacts, drained: readonly TrimmedPod[]): Fo
     .map(({ name }) => gapOf(name, { cause: 'it is Ready on one node', fix: 'run it on a second node' }))
 }
 
-/** A second pod cannot share a volume, a node's devices or whatever made its owner choose `Recreate`. */
+/**
+ * Returns the cause and the fix for the gap of a workload with one replica. A second replica is not advised if it would
+ * fit on no other node, would need the same exclusive volume, or is ruled out by the strategy `Recreate`.
+ */
 function singleReplica(facts: RunFacts, workload: Workload, placements: readonly PodPlacement[]): Cause {
   const cause = 'one replica'
   const window = 'choose a time at which it may be down'
@@ -163,7 +178,10 @@ export const failovers = (facts: RunFacts, drained: readonly TrimmedPod[]): Fore
       ),
   )
 
-/** The pods that successors will preempt. A preemption that blocks its node does not happen. */
+/**
+ * Returns the pods that the batch's evicted pods will preempt on their new nodes. A preemption that blocks the drain is
+ * left out, because it does not happen.
+ */
 export function victimsOf(facts: RunFacts, { placements }: DrainedTogether): TrimmedPod[] {
   const blocked = podsWithoutRoom(facts, placements)
   return placements.flatMap((one) => (one.preemption && !blocked.includes(one) ? one.preemption.victims : []))

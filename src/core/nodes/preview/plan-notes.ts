@@ -1,4 +1,4 @@
-/** The remarks of a plan that concern no single batch. */
+/** Builds the notes of a dry-run plan that concern the whole operation and not a single batch. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -51,7 +51,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
     ...planned.filter(isBusy).map(({ name, machine }) => {
-      // In `kobe node maintain`, the state only stands for the stage of the command.
+      // In `kobe node maintain`, the machine's state is only derived from the stage of its command, so the activity is shown instead.
       const why = (machine?.command && machine.activity) ?? `its machine is ${machine?.state}`
       const message = `${name}: ${why}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
@@ -71,7 +71,10 @@ function unreportedNotes({ observed, spec }: RunFacts): Note[] {
   return message === undefined ? [] : [note(NodeReason.NoData, message, 'Warning')]
 }
 
-/** A scaling group launches its machines from a template, so what was set on a Node by hand may be lost. */
+/**
+ * Returns a note about the labels and taints that were set by hand on nodes that a rotation replaces. With scaling
+ * groups it is a warning, because they launch machines from a template, so that those settings may be lost.
+ */
 function inheritanceNotes({ observed }: RunFacts, planned: readonly ClusterNode[]): Note[] {
   const isLost = observed.capabilities.scalingGroups === true
   const message = isReplace(observed) ? describeInheritance(planned, isLost) : undefined
@@ -89,5 +92,5 @@ function imageNotes(facts: RunFacts): Note[] {
   return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
 }
 
-/** Its machine accepts no request until its current transition ends. */
+/** Returns true if the node's machine is neither running nor stopped. Such a machine accepts no request until its transition ends. */
 const isBusy = (member: ClusterNode): boolean => !isRunning(member) && !isStopped(member)

@@ -1,4 +1,4 @@
-/** What a plan says about pods and volumes: where pods go, which have no place, and what could not be judged. */
+/** Adds pods and volumes to a dry-run plan: where pods would move, which would fit nowhere, and what could not be judged. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
 import type { PodPlacement, SchedulingFacts, Unreadable, Verdict } from '../../placement/model.ts'
@@ -13,7 +13,10 @@ const podsWith = (placements: readonly PodPlacement[], wanted: Verdict): string[
   ...new Set(placements.flatMap(({ pod, verdict }) => (verdict === wanted ? pod : []))),
 ]
 
-/** `placements` and `waitsFor` are those of the node's batch. */
+/**
+ * Returns the planned node with the placements of its pods, and findings for pods that fit nowhere or preempt others.
+ * `placements` and `waitsFor` are those of the node's whole batch.
+ */
 export function withPods(
   node: PlannedNode,
   placements: readonly PodPlacement[],
@@ -62,13 +65,16 @@ const WITHOUT: Readonly<Record<string, string>> = {
   validatingwebhookconfigurations: OWN_SUCCESSOR,
 }
 
-/** For the kind of an operator's resource. */
+/** The consequence of being unable to list a custom resource that owns pods. It applies to every resource that `WITHOUT` lacks. */
 const WITHOUT_OWNERS =
   'their pods get one Ready successor for each that is evicted, even if the owner is scaled down meanwhile'
 
 export const consequenceOf = ({ resource }: Unreadable): string => WITHOUT[resource] ?? WITHOUT_OWNERS
 
-/** `placements` are those of all batches, in order. */
+/**
+ * Returns the plan's notes on pods that fit nowhere or cannot be judged, on hostPath volumes whose node is unknown, and
+ * on resources that could not be listed. `placements` are those of all batches, in order.
+ */
 export function placementNotes(scheduling: SchedulingFacts | undefined, placements: readonly PodPlacement[]): Note[] {
   if (scheduling === undefined) return []
   const about = (reason: NodeReason, names: readonly string[], what: string, level: Note['level']): Note[] =>

@@ -1,4 +1,7 @@
-/** What the plan of a retirement adds: its refusals, where each workload goes, and which idle workloads lose their nodes. */
+/**
+ * Extends the dry-run plan of `kobe node retire` with its refusals, the nodes to which each workload moves, and the
+ * workloads without pods that would lose their only nodes.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../../base/some-of.ts'
@@ -22,12 +25,15 @@ import { emptiesNodes, isDue, isRetirement, isStaying } from '../state/retiremen
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 import { note } from '../state/step.ts'
 
-/** `placements` are those of the plan's batches. */
+/**
+ * Returns the plan with the additions for a retirement, or unchanged for any other operation. `placements` are those of
+ * all its batches.
+ */
 export function withRetirement(facts: RunFacts, plan: RolloutPlan, placements: readonly PodPlacement[]): RolloutPlan {
   if (!isRetirement(facts)) return plan
   const chosen = facts.observed.members.filter(isDue)
   const data = dataProblem(facts.observed, chosen)
-  // An autoscaler may have yet to add the nodes on which a DaemonSet will run.
+  // `--allow-no-room` skips the check of DaemonSets, because an autoscaler may still add the nodes on which they will run.
   const daemons = overridesOf(facts.observed).allowNoRoom ? undefined : strandedDaemons(facts)
   const refusals = [plan.refused as Problem | undefined, data, roomRefusal(facts, chosen), daemons].filter(
     (problem) => problem !== undefined,
@@ -47,7 +53,10 @@ function byWorkload(facts: RunFacts, placements: readonly PodPlacement[]): Map<s
   })
 }
 
-/** The pods of a node that is down need a place too, but waiting would not give them one. */
+/**
+ * Returns a refusal if pods of the chosen nodes would fit on no remaining node. Pods of nodes that are already down are
+ * not counted, because keeping those nodes would not help them.
+ */
 function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem | undefined {
   const { scheduling } = facts.observed
   if (scheduling === undefined || !emptiesNodes(facts)) return undefined
@@ -62,7 +71,10 @@ function roomRefusal(facts: RunFacts, chosen: readonly ClusterNode[]): Problem |
     : { reason: NodeReason.NoRoom, message: `${someOf(causes, MAX_NAMED)}: ${advice}` }
 }
 
-/** With `--replace`, a pod may move more than once, and only its last place counts. */
+/**
+ * Returns, for each workload, how many pods move and to which nodes. With `--replace`, a pod may move more than once,
+ * and only its last destination counts.
+ */
 function movesOf(facts: RunFacts, placements: readonly PodPlacement[]): PlannedMove[] {
   const last = [...new Map(placements.map((one) => [one.pod, one])).values()]
   return [...byWorkload(facts, last)]

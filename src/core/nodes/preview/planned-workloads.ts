@@ -1,4 +1,7 @@
-/** What a plan says about workloads: which will have a gap, which Jobs will end, and what the operation does not wait for. */
+/**
+ * Adds the effects on workloads to a dry-run plan: which will be without Ready pods, which Jobs will be interrupted,
+ * and which pods the operation does not wait for.
+ */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { controllerOf } from '../../../api/resource.ts'
@@ -39,17 +42,17 @@ const listing = (reason: NodeReason, what: string, names: readonly string[], lev
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
 export interface Foresight {
-  /** The pods of the nodes that serve. */
+  /** The pods on those nodes of the batches that are running and Ready. */
   readonly pods: readonly TrimmedPod[]
   readonly victims: readonly TrimmedPod[]
   readonly gaps: readonly ForeseenGap[]
   readonly jobs: readonly string[]
-  /** Evicted pods whose successors do not have to become Ready. */
+  /** The evicted pods whose owner Kobe cannot read as a workload. The operation does not wait for their replacements to become Ready. */
   readonly others: readonly TrimmedPod[]
   readonly starts: readonly Note[]
 }
 
-/** What the tenants of the cluster will notice of these batches. */
+/** Predicts what the cluster's users will notice of these batches: outages, interrupted Jobs and preempted pods. */
 export function* foresee(facts: RunFacts, batches: readonly DrainedTogether[]): Steps<Foresight> {
   const forecasts = (yield* mapInSteps(batches, (batch) => forecast(facts, batch))).flat()
   const members = batches.flatMap((batch) => batch.members)
@@ -135,7 +138,10 @@ export function* workloadNotes(
   ]
 }
 
-/** The value and the effect of an allowed taint are not known before the change, so only its key is compared. */
+/**
+ * Returns a warning for the pods that do not tolerate a taint that the user allows the change to add. Only the key is
+ * compared, because the taint's value and effect are not known before the change.
+ */
 const intolerantNotes = (facts: RunFacts, pods: readonly TrimmedPod[]): Note[] =>
   allowedTaintKeys(overridesOf(facts.observed)).flatMap((key) =>
     listing(
@@ -148,7 +154,10 @@ const intolerantNotes = (facts: RunFacts, pods: readonly TrimmedPod[]): Note[] =
     ),
   )
 
-/** The workloads whose evicted pods would not be recreated. `pods` are those that a drain would evict all the same. */
+/**
+ * Returns the workloads whose pods would not be recreated after an eviction. In each entry, `pods` lists the pods that
+ * a drain would evict all the same.
+ */
 export function unrecoverable(facts: RunFacts, drained: readonly TrimmedPod[]) {
   return [...Map.groupBy(drained, (pod) => workloadOfPod(facts, pod))].flatMap(([workload, pods]) => {
     if (workload === undefined) return []
@@ -170,21 +179,28 @@ export function alreadyShort(facts: RunFacts): string[] {
     .map(({ name, all, ready }) => `${name} (${ready.length} of ${all} Ready)`)
 }
 
-/** The webhook with which the pod's operator takes over its eviction, as KubeVirt does to migrate a virtual machine. */
+/** Returns the name of the webhook with which the pod's operator takes over its eviction, as KubeVirt does to migrate a virtual machine. */
 function evictionWebhook({ observed: { scheduling } }: RunFacts, pod: TrimmedPod): string | undefined {
   if (scheduling === undefined || !hasOperator(pod)) return undefined
   const [group] = controllerOf(pod)?.apiVersion.split('/') ?? []
   return allWebhooks(scheduling).find((one) => intercepts(one, 'pods/eviction') && one.name.endsWith(`.${group}`))?.name
 }
 
-/** Such a pod is not ended. As a long job it would get no eviction, which is what starts its move. */
+/**
+ * Returns true if the pod's operator moves it when an eviction is attempted, so that the drain does not end it. The
+ * plan must not advise the label `wait-completed` for such a pod, which would suppress the eviction that starts the
+ * move.
+ */
 const isMovedByOperator = (facts: RunFacts, pod: TrimmedPod): boolean =>
   !isForced(facts) &&
   hasOperator(pod) &&
   (budgetsCovering(facts, pod).some((budget) => budgetState(budget) === 'never') ||
     evictionWebhook(facts, pod) !== undefined)
 
-/** What a dry-run eviction would show, for a check that tries none. */
+/**
+ * Returns a warning for each running job pod whose eviction a webhook decides. `kobe node check` tries no dry-run
+ * eviction, so it cannot learn the webhook's answer.
+ */
 export const interceptedEvictions = (facts: RunFacts, drained: readonly TrimmedPod[]) =>
   drained.flatMap((pod) => {
     const webhook = isRunningJob(pod) && evictionWebhook(facts, pod)

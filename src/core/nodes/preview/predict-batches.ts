@@ -1,6 +1,7 @@
 /**
- * Predicts the batches of a rollout by running the planner's own selection repeatedly, treating each picked batch as done. An
- * obstacle is reported and then assumed fixed. The queue is computed once and only shrinks, which keeps 5,000 nodes fast.
+ * Predicts the batches of a rollout by running the planner's own selection repeatedly, treating each picked batch as
+ * done. A problem that would hold back a batch is reported, and then assumed to be fixed. The queue is computed once
+ * and only shrinks, which keeps the prediction fast for 5,000 nodes.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -22,17 +23,20 @@ import { createProjection, type ProjectedCluster } from './projected-cluster.ts'
 
 export interface PredictedBatch {
   readonly group: string
-  /** As they are now, in the order in which they are claimed. */
+  /** The nodes of the batch in their current state, in the order in which they are taken. */
   readonly members: readonly ClusterNode[]
-  /** What must be fixed before the batch can be claimed. */
+  /** The problems that must be fixed before the batch can start. */
   readonly waitsFor: readonly Problem[]
-  /** Where its pods go, including those that an earlier batch moved to its nodes. */
+  /** The predicted destination of each pod on the batch's nodes, including pods that an earlier batch moved there. */
   readonly placements: readonly PodPlacement[]
-  /** Its pods were not placed, because earlier batches have used up the limit. */
+  /** Whether the batch's pods were not placed, because earlier batches had already reached the limit of placed pods. */
   readonly isBeyondLimit?: boolean
 }
 
-/** A request waits for a plan, and placing this many pods takes 10 to 20 seconds. */
+/**
+ * The maximum number of pods whose placement one prediction simulates. An HTTP request waits for the plan, and placing
+ * this many pods takes 10 to 20 seconds.
+ */
 const MAX_PLACED_PODS = 40_000
 
 export function* predictBatches(
@@ -69,10 +73,13 @@ export function limitNotes(batches: readonly Pick<PredictedBatch, 'members' | 'i
 
 interface Prediction {
   readonly cluster: ProjectedCluster
-  /** What is still to be done, in its order. */
+  /** The stages with the names of their nodes that are still to be done, in order. */
   readonly left: readonly (Omit<Stage, 'candidates'> & { readonly names: Set<string> })[]
   readonly leftOut: Work['leftOut']
-  /** All other members are serving, so one worker's result applies to the next, except for the room for its pods. */
+  /**
+   * Whether a batch of workers has passed the preflight checks while every node was in service. Later batches of
+   * workers then only need the check that their pods fit elsewhere.
+   */
   isClean: boolean
 }
 

@@ -1,4 +1,4 @@
-/** The projected state of a cluster as a rollout proceeds. It mutates its own copies of the lists. */
+/** Simulates the state of a cluster as a rollout proceeds, for dry runs. It changes its own copies of the observed lists. */
 
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -18,11 +18,11 @@ import { isReplace } from '../state/strategy.ts'
 export interface ProjectedCluster {
   /** The projected state after the batches so far. */
   readonly facts: RunFacts
-  /** Treats these members as restarted: up to date, Ready, without Kobe's cordon or mark. Returns where their pods went. */
+  /** Treats these nodes as restarted: up to date, Ready, and without Kobe's cordon or boot ID annotation. Returns where their pods went. */
   renew(members: readonly ClusterNode[]): readonly PodPlacement[]
-  /** Places no more pods from now on. */
+  /** Stops simulating pods, so that `renew` returns no placements from now on. */
   forgetPods(): void
-  /** Assumes that all other members have recovered and that health checks pass. */
+  /** Assumes that all nodes other than those in `except` have recovered, and that all health checks pass. */
   assumeRecovered(except: ReadonlySet<string>): void
 }
 
@@ -81,7 +81,10 @@ function renewedMember(facts: RunFacts, member: ClusterNode): ClusterNode {
   }
 }
 
-/** The upgraded node, or the replacement under the name of its predecessor. */
+/**
+ * Returns the node as it would be after an upgrade or a replacement. In the simulation, a replacement keeps the name of
+ * its predecessor.
+ */
 function replacedMember(facts: RunFacts, member: ClusterNode, machine: MachineFacts): ClusterNode {
   const { settings, version = member.node?.kubeletVersion ?? '' } = replacementTarget(facts, member)
   return omitUndefined({
@@ -96,7 +99,7 @@ function replacedMember(facts: RunFacts, member: ClusterNode, machine: MachineFa
   })
 }
 
-/** The node as `ReleaseNode` leaves it. */
+/** Returns the node as it would be after the action `ReleaseNode`, which removes Kobe's cordon and boot ID annotation. */
 export function releasedNode(marked: NodeFacts, restartId = releaseNode(marked).restartId): NodeFacts {
   const { mark: _removed, suspect, ...node } = marked
   const released = { ...node, cordon: node.cordon === 'ours' || suspect ? 'none' : node.cordon } as const
@@ -123,7 +126,7 @@ function etcdWith({ observed }: RunFacts, back: readonly ClusterNode[]): EtcdFac
   return { members, ready: etcd.ready || members.every(({ healthy }) => healthy) }
 }
 
-/** Assumes that every machine which hosts etcd is a healthy voter. */
+/** Returns a state of etcd in which every machine that hosts etcd is a healthy voter. */
 function healthyEtcd(facts: RunFacts): EtcdFacts {
   const holders = facts.observed.members.filter((member) => holdsEtcd(facts, member))
   const members = holders.map(({ name, machine }) => ({

@@ -1,6 +1,7 @@
 /**
- * What a rollout would do if it started now: refusals, leftovers to release, skipped nodes, batches and duration. It uses the
- * same functions as the real rollout, so the order matches. A refused rollout still gets its batches.
+ * Builds the dry-run plan of a rollout: what would refuse it, which nodes of an earlier run it would release, which
+ * nodes it would skip, its batches and its duration. It uses the same functions as the real rollout, so the order
+ * matches. The plan of a refused rollout still lists its batches.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -58,7 +59,10 @@ export interface RolloutObserved
     Pick<NodesObserved, 'upgrade' | 'upgradeError'> {
   readonly capabilities: Capabilities
   readonly freezes: readonly Freeze[]
-  /** Settings of the cluster as a whole, from before its groups had their own. */
+  /**
+   * The machine settings that the provider reports for the cluster as a whole. They are the starting point while no
+   * node group has settings.
+   */
   readonly clusterWide?: Settings
   /** The provider's objections to the settings that the groups would have, by group name. */
   readonly problems: ProviderProblems
@@ -69,7 +73,7 @@ export function* planRollout(observed: RolloutObserved, request: RolloutRequest,
   const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf({
     ...observed,
-    // A replacement and a restart take different amounts of time.
+    // Only earlier operations with the same strategy count, because a replacement and a restart take different amounts of time.
     operations: observed.operations.filter(
       (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
     ),
@@ -146,7 +150,8 @@ function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRe
   if (entering !== undefined) return [entering, ...blind]
   if (observed.upgradeError !== undefined) return [{ reason: NodeReason.NoData, message: observed.upgradeError }]
   const ofSettings = facts.lock.type === 'Rollout' ? settingsRefusals(observed, facts, request) : []
-  // Invalid settings would be reported a second time, as an obstacle.
+  // Obstacles are reported only if the settings are valid, because the provider would report invalid settings a second
+  // time as an obstacle.
   return [...(ofSettings.length > 0 ? ofSettings : [obstacleRefusal(facts) ?? []].flat()), ...blind]
 }
 
@@ -168,7 +173,10 @@ interface PlannedBatches {
   readonly gaps: readonly ForeseenGap[]
 }
 
-/** Later nodes list only the pods that do not simply fit. The others would be most of the plan, and will have moved by then. */
+/**
+ * The number of nodes for which a plan lists every pod. Later nodes list only the pods that do not simply fit
+ * elsewhere, because the rest would make up most of the plan and will have moved by then.
+ */
 const NODES_WITH_ALL_PODS = 500
 
 function* rolloutBatches(facts: RunFacts, work: Work, pace: Pace): Steps<PlannedBatches> {
@@ -211,7 +219,7 @@ function* scaleBatches(facts: RunFacts, pace: Pace): Steps<PlannedBatches> {
   }
 }
 
-/** Name of the running operation, if the node is in its batch. */
+/** Returns the name of the running operation if the node is in that operation's current batch. */
 function inProgressBy({ observed }: RunFacts, { name }: ClusterNode): string | undefined {
   const lock = lockOf(observed.cluster)
   return lock?.batch?.nodes.some((entry) => entry.name === name) ? lock.name : undefined

@@ -1,4 +1,7 @@
-/** Claims a batch of a rotation. The same write enters its replacements in the ledger, before any of them is requested. */
+/**
+ * Picks and starts a batch of a rotation. The write that stores the batch also records its replacements in the
+ * cluster's status (the ledger), before any of them is requested from the provider.
+ */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
@@ -39,7 +42,10 @@ import { isSpareMember, surges } from '../state/surge.ts'
 import { withExpectations } from './expectations.ts'
 import { newestOf, othersInGroup } from './new-machines.ts'
 
-/** Nodes that are down go first, then a spare of an earlier batch is used or removed, then the regular order applies. */
+/**
+ * Returns the next batch of a rotation. Nodes that are down go first. Then an extra machine that an earlier batch left
+ * is used or removed, and after that the regular order applies.
+ */
 export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | undefined {
   const { observed } = facts
   const pick = pickBatch(facts, work)
@@ -53,7 +59,11 @@ export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | 
   return { group, members: [member], message: `an earlier batch left an extra machine in group ${group.name}` }
 }
 
-/** For each spare: its predecessor if that is due now, otherwise the spare itself. */
+/**
+ * Returns the node to remove for each spare, which is an extra machine that an earlier batch left. That is the node
+ * that the spare was meant to replace, if the spare is up to date and that node is due now. Otherwise it is the spare
+ * itself.
+ */
 function resolveSpares(facts: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return replacementsOf(facts.observed).flatMap((replacement) => {
     const spare = successorOf(facts.observed, replacement)
@@ -62,7 +72,10 @@ function resolveSpares(facts: RunFacts, next: readonly ClusterNode[]): ClusterNo
   })
 }
 
-/** A scaling group that is next anyway uses its surplus as surge. */
+/**
+ * Returns the newest machine of each scaling group that an earlier batch left above its size, so that it is removed.
+ * The group whose nodes are replaced next is exempt, because it uses the extra machine as its surge.
+ */
 function surplusOfGroups({ observed }: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return (observed.scalingGroups ?? []).flatMap((group) => {
     const alive = aliveIn(observed, group.name)
@@ -126,7 +139,10 @@ function withSurge(facts: RunFacts, { group, surge, nodes, startedAt }: Batch): 
   }
 }
 
-/** When the group launched the first machine that is newer than all outdated ones. The ledger begins there, so it must go into service too. */
+/**
+ * Returns when a group that surges by itself launched its first machine that is newer than all outdated ones. The
+ * recorded surge starts at that time, so that this machine also has to go into service.
+ */
 function firstLaunchedAhead(facts: RunFacts, group: string): string | undefined {
   const alive = aliveIn(facts.observed, group)
   const lastOutdated = newestOf(alive.filter((member) => differs(facts, member)))
@@ -138,7 +154,7 @@ function firstLaunchedAhead(facts: RunFacts, group: string): string | undefined 
 function withReplacements(facts: RunFacts, members: readonly ClusterNode[]): Ledger {
   const ledger = settledLedger(facts.observed)
   const toReplace = members.filter((member) => !isSpareMember(facts, member))
-  // A failed replacement hands its place in the ledger to its own successor.
+  // If a node to be replaced is itself a failed replacement, its entry in the ledger is dropped, and its own replacement gets a new one.
   const kept = (ledger.replacements ?? []).filter(
     ({ name }) => !toReplace.some(({ machine }) => machine?.name === name),
   )
@@ -148,7 +164,10 @@ function withReplacements(facts: RunFacts, members: readonly ClusterNode[]): Led
   return { ...ledger, replacements: [...kept, ...added] }
 }
 
-/** The name depends on the predecessor only, so a request whose outcome was never learned cannot lead to a second machine. */
+/**
+ * Returns the ledger entry for the node's replacement. The new name is derived only from the old node, so repeating a
+ * request whose outcome is unknown cannot create a second machine.
+ */
 function replacementFor({ observed }: RunFacts, member: ClusterNode): Replacement {
   const { name, group, zone, machine, node } = member
   const { metadata } = observed.cluster
@@ -156,12 +175,12 @@ function replacementFor({ observed }: RunFacts, member: ClusterNode): Replacemen
     .map((seed) => fnv1a32(`${seed} ${metadata.uid}`).toString(36).slice(-5))
     .join('')
   const { affinityGroups, ...settings } = (machine ?? aliveIn(observed, group)[0]?.machine)?.settings ?? {}
-  // A replacement that failed may never have got what it was to inherit.
+  // The old node may be a failed replacement that never got its `providerData`, so the data in its own ledger entry is included.
   const providerData = { ...replacementRecordOf(observed, member)?.providerData, ...machine?.providerData }
   return omitUndefined({
     name: newMachineName(observed.cluster, group, suffix),
     replaces: name,
-    // After an upgrade in place, the image alone would bring the old version back.
+    // The version is passed on explicitly, because after an upgrade in place the image alone would bring the old version back.
     kubernetesVersion:
       machine?.kubernetesVersion ?? ((observed.capabilities.upgrade && node?.kubeletVersion) || undefined),
     group,

@@ -1,4 +1,7 @@
-/** What the ledger expects of new nodes, recorded with the claim of their batch: their predecessors may be gone when they join. */
+/**
+ * Records which labels, taints and DaemonSets the new nodes of a rotation are expected to have. They are stored when
+ * the batch starts, because the old nodes may be gone by the time the new ones join.
+ */
 
 import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
@@ -15,7 +18,8 @@ export function withExpectations(facts: RunFacts, members: readonly ClusterNode[
     replacements: replacements?.map((replacement) => {
       const predecessor = members.find(({ name }) => name === replacement.replaces)
       if (predecessor === undefined) return replacement
-      // A failed replacement passes on what it was to inherit, not the start-up taint that it is stuck with.
+      // If the old node is itself a failed replacement, it passes on what it was meant to inherit, and not the start-up
+      // taint that it is stuck with.
       const { labels, taints } = replacementRecordOf(observed, predecessor) ?? inheritanceOf(predecessor)
       return { ...replacement, ...(labels && { labels }), ...(taints && { taints }) }
     }),
@@ -28,7 +32,8 @@ export function withExpectations(facts: RunFacts, members: readonly ClusterNode[
 
 function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
   const { group } = surge
-  // A group with a surge of its own has new nodes before the first claim.
+  // A group that surges by itself already has new nodes before its first batch is stored. The surge is applied here, so
+  // that those nodes do not count as established.
   const cluster = { ...observed.cluster, status: { ...observed.cluster.status, surges: [surge] } }
   const established = observed.members.filter((member) => member.group === group && !isInLedger({ cluster }, member))
   const taints = [
@@ -39,8 +44,9 @@ function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
 }
 
 /**
- * The list outlives an operation whose ledger is still open. Otherwise the next operation would take a DaemonSet that fails on a
- * replacement for one that was unhealthy all along.
+ * Returns the DaemonSets that were healthy before the batch, and must therefore become Ready on its new nodes. The
+ * stored list carries over to the next operation while replacements are still outstanding. That operation would
+ * otherwise take a DaemonSet that fails on a replacement for one that was unhealthy all along.
  */
 function daemonSetsBefore({ observed, lock }: RunFacts, members: readonly ClusterNode[]): string[] | undefined {
   const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}
@@ -48,7 +54,7 @@ function daemonSetsBefore({ observed, lock }: RunFacts, members: readonly Cluste
   if (scheduling === undefined) return recorded
   const stillAwaited = (lock.batches ?? replacements ?? surges) === undefined ? [] : (recorded ?? [])
   const everywhere = lock.batches === undefined ? healthyDaemonSets(scheduling) : []
-  // In a large cluster, a DaemonSet nearly always has a pod somewhere that is not Ready.
+  // DaemonSets are also judged on the batch's nodes alone, because in a large cluster nearly every DaemonSet has an unready pod somewhere.
   const nodes = scheduling.nodes.filter(({ metadata }) => members.some(({ name }) => name === metadata.name))
   const names = [...new Set([...stillAwaited, ...everywhere, ...healthyDaemonSets({ ...scheduling, nodes })])]
   return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)

@@ -1,4 +1,7 @@
-/** Gets the replacements of a batch: Kobe creates them by name, or a scaling group launches them and they are counted. */
+/**
+ * Obtains the replacements for a batch of a rotation. Either Kobe creates each machine by name, or a scaling group
+ * launches the machines and Kobe counts them.
+ */
 
 import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -41,14 +44,20 @@ import { isStaying, launchLimits, oldMemberOf } from './old-node-step.ts'
 
 export interface Supply {
   readonly actions: readonly NodeAction[]
-  /** Absent once every replacement that is due is in service. */
+  /** A message that says what the batch waits for. It is absent once every replacement that is due is in service. */
   readonly waits?: string | undefined
-  /** By the name of an old node, what its own replacement waits for. Absent if a scaling group launches them. */
+  /**
+   * What the replacement of each old node waits for, by the name of the old node. The map is absent if a scaling group
+   * launches the machines.
+   */
   readonly waitsByNode?: ReadonlyMap<string, string | undefined> | undefined
   readonly failure?: Problem | undefined
 }
 
-/** A scaling group retries in other zones, and keeps reporting its last failure until a launch succeeds. */
+/**
+ * How long a scaling group may report a failed launch before the batch fails. The group retries in other zones, and
+ * keeps reporting its last failure until a launch succeeds.
+ */
 const LAUNCH_PATIENCE_MS = 60_000
 
 export function supplyOf(facts: RunFacts, batch: Batch): Supply {
@@ -63,7 +72,10 @@ export function supplyOf(facts: RunFacts, batch: Batch): Supply {
   }
 }
 
-/** A new node gets what it inherits, and protection from the autoscaler: it is empty until its predecessor is drained. */
+/**
+ * Returns the writes that give each new node its predecessor's labels and taints, and protect it from autoscalers. An
+ * autoscaler could otherwise remove the node, which is empty until its predecessor is drained.
+ */
 const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
   othersInGroup(facts, batch).flatMap((member) => {
     const { node } = member
@@ -71,7 +83,7 @@ const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
     return carryOver(node, replacementRecordOf(facts.observed, member)) ?? guardNode(node, AUTOSCALER_GUARDS) ?? []
   })
 
-/** Live members of the batch's group that are not in the batch. */
+/** Returns the nodes of the batch's group whose machine is alive, and that are not in the batch. */
 export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): ClusterNode[] {
   const claimed = new Set(nodes.map(({ machineId }) => machineId))
   return aliveIn(observed, group).filter(({ machine }) => !claimed.has(machine?.id))
@@ -80,7 +92,10 @@ export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Bat
 const needsReplacement = (facts: RunFacts, batch: Batch, entry: BatchNode): boolean =>
   (batch.surge === true && !isStaying(entry)) || oldMemberOf(facts, entry)?.machine === undefined
 
-/** Without this check, a provider that ignores the settings would have its machines replaced forever. */
+/**
+ * Returns a problem if a new machine is outdated too. Without this check, a provider that ignores the settings would
+ * have its machines replaced forever.
+ */
 function offTarget(facts: RunFacts, batch: Batch): Problem | undefined {
   const outdated = othersInGroup(facts, batch).filter((member) => differs(facts, member))
   const member = outdated.length > (batch.outdated ?? 0) ? newestOf(outdated) : undefined
@@ -110,7 +125,10 @@ function providerProblem(what: string, { code, message }: MachineFailure): Probl
   return { reason, message: `${what} (${code}): ${message}` }
 }
 
-/** `what` completes "the provider could not ...". */
+/**
+ * Returns the action that asks the provider for machines, or a failure if the provider has refused it. `what` is a verb
+ * phrase for messages, such as "grow group a to 3".
+ */
 export function requestSupply(facts: RunFacts, action: ProviderAction, what: string): Supply {
   const explain = (failure: MachineFailure): Problem => providerProblem(`the provider could not ${what}`, failure)
   const { refusal, waits = `asking the provider to ${what}` } = askProvider(facts, action, explain)
@@ -161,7 +179,10 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
   return awaitService(facts, member, group)
 }
 
-/** The group is judged last: a cloud controller may set the labels that select it only after the Node has registered. */
+/**
+ * Waits until the replacement is in service, and then fails if it is in the wrong node group. The group is checked
+ * last, because a cloud controller may set the labels that select it only after the Node has registered.
+ */
 function awaitService(facts: RunFacts, member: ClusterNode, group: string): Supply {
   const why = unverified(facts, member)
   if (why !== undefined || member.group === group)
@@ -173,7 +194,7 @@ function awaitService(facts: RunFacts, member: ClusterNode, group: string): Supp
 function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
   const base = surgeOf(facts.observed, group.name)?.size ?? group.size
   const size = base + batch.nodes.filter((entry) => !isStaying(entry) && isAlive(oldMemberOf(facts, entry))).length
-  // Terminations shrink the group again, which must not be undone.
+  // The group is grown only before the drain starts. Later terminations shrink it again, and that must not be undone.
   if (batch.surge && batch.drainStartedAt === undefined && group.size < size && group.ownSurge === undefined)
     return requestSupply(
       facts,
@@ -206,7 +227,10 @@ export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
     ? { reason: NodeReason.Provisioning, message: `group ${name} has yet to launch a machine` }
     : providerProblem(`group ${name} cannot launch a machine`, failure)
 
-/** After a batch, takes back requests that produced no usable machine. What the provider does not take back soon stays in the ledger. */
+/**
+ * Returns the requests that undo launches that produced no usable machine, after a batch has ended. They are sent only
+ * for `PROVIDER_PATIENCE_MS`. Whatever the provider has not undone by then stays recorded in the cluster's status.
+ */
 export function cancelFailedLaunches({ observed, lock, now }: RunFacts): ProviderAction[] {
   if (missingData(observed) !== undefined || now >= momentOf(lock.lastBatchAt, 0) + PROVIDER_PATIENCE_MS) return []
   const terminations = replacementsOf(observed).flatMap((replacement): ProviderAction[] => {

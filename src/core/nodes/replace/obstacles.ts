@@ -1,4 +1,7 @@
-/** No machine goes before its successor is known to be possible. Checked when an operation starts, and before each batch of a rotation. */
+/**
+ * Evaluates the obstacles that a provider reports, so that no machine is removed if its cloud would refuse the
+ * replacement or undo the removal. They are checked when an operation starts, and before each batch of a rotation.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
@@ -31,7 +34,7 @@ const inTheWay = (facts: RunFacts, leaving: readonly ClusterNode[]): ProviderObs
     (one) => one.blocks && leaving.some((member) => concerns(one, member) && matters(facts, one, member)),
   )
 
-/** Why these members must stay for now. The reason is `NoData` if the provider could not tell. */
+/** Returns a problem if an obstacle keeps these nodes from being removed. Its reason is `NoData` if the provider could not check. */
 export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]): Problem | undefined {
   const { obstaclesError } = facts.observed
   if (obstaclesError !== undefined && leaving.length > 0)
@@ -42,7 +45,10 @@ export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]
     : { reason: NodeReason.ProviderRefused, message: fitStatus(messages.join('; ')) }
 }
 
-/** The members that an operation would terminate if it started now. */
+/**
+ * Returns the nodes that the operation would terminate if it started now. It skips that work, and returns none, if the
+ * provider reports neither obstacles nor an error.
+ */
 function allLeaving(facts: RunFacts): ClusterNode[] {
   const { observed, byName } = facts
   if (!(observed.obstacles?.length || observed.obstaclesError) || missingData(observed) !== undefined) return []
@@ -52,7 +58,7 @@ function allLeaving(facts: RunFacts): ClusterNode[] {
 
 export const obstacleRefusal = (facts: RunFacts): Problem | undefined => obstacleProblem(facts, allLeaving(facts))
 
-/** For a plan: the obstacles that do not refuse it, although they may refuse another request. */
+/** Returns a warning for each obstacle that does not refuse this dry-run plan, although it may refuse another request. */
 export function obstacleNotes(facts: RunFacts): Note[] {
   const { obstacles = [], members } = facts.observed
   const refusing = describe(inTheWay(facts, allLeaving(facts)))

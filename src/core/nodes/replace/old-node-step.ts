@@ -1,9 +1,13 @@
 /**
- * The next step of a node that is being replaced:
+ * Plans the next step of a node that is being replaced. The steps are:
  *
- *   mark -> cordon -> drain -> wait for load balancers and successors -> store the intent -> leave etcd -> terminate -> delete the Node
+ * 1. Annotate the node with its boot ID, cordon it and drain it.
+ * 2. Wait for load balancers, and for the evicted pods to be Ready elsewhere.
+ * 3. Store the intent to terminate, remove the node's etcd member if it has one, and terminate the machine.
+ * 4. Delete the Node.
  *
- * The Node is deleted last: a running kubelet does not register again, so a refused termination would otherwise lose the node.
+ * The Node is deleted last, because a running kubelet does not register again. A refused termination would otherwise
+ * lose the node.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -29,7 +33,10 @@ import { ageLimitOf, batchDeadline, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep, type NodeWithMachine, type StepView } from '../state/step-view.ts'
 import { isSpareMember } from '../state/surge.ts'
 
-/** Returns undefined once the old member is gone. A cloud may give its name to another machine. */
+/**
+ * Returns the node of a batch entry, or undefined once it is gone. The machine ID is compared too, because a cloud may
+ * give the old node's name to another machine.
+ */
 export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): ClusterNode | undefined {
   const member = byName.get(name)
   return member?.machine === undefined || member.machine.id === machineId ? member : undefined
@@ -49,7 +56,7 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undef
   const on = { member, machine }
   if (isStaying(entry)) return returnToService(entry, on)
   const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
-  // There is no way back into etcd, so nothing may pause this step.
+  // A member that has left etcd cannot rejoin, so its termination is not marked `beforeStop`, and nothing can pause it.
   if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
   return {
     ...(evacuate(facts, entry, member) ?? awaitRecovery(facts, entry, member) ?? retire(facts, entry, on)),
@@ -67,7 +74,7 @@ const etcdMemberOf = ({ observed }: RunFacts, entry: BatchNode): EtcdMemberFacts
     machineId === undefined ? name === entry.name : machineId === entry.machineId,
   )
 
-/** Undefined once the node is drained. */
+/** Returns the next step of cordoning and draining the node, or undefined once it is drained. */
 function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const { node } = member
   if (node === undefined) return undefined
@@ -78,7 +85,10 @@ function evacuate(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextS
   return action === undefined ? drain : { step: 'Draining', action }
 }
 
-/** A machine that can take its pods back is kept until they are Ready elsewhere. Without surge, it has to make way for its successor. */
+/**
+ * Returns a step that keeps the drained machine until its pods are Ready elsewhere, so that it can take them back if
+ * they fail. A machine that has to go before its replacement can come, as in a batch without surge, does not wait.
+ */
 function awaitRecovery(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep | undefined {
   const canStay = facts.batch?.surge || entry.surplus || isSpareMember(facts, member)
   if (!canStay || notInService(facts.observed, member) !== undefined) return undefined
@@ -100,7 +110,10 @@ function retire(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextSte
 const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =>
   providerStep(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
 
-/** A scaling group may hold machines in reserve, which can be as outdated as those that they replace. */
+/**
+ * Returns the earliest creation time that a scaling group's new machines may have, if the operation replaces machines
+ * by age. A group may keep machines in reserve, which can be as old as those that they replace.
+ */
 export function launchLimits(facts: RunFacts): { readonly createdSince?: number } {
   const createdSince = ageLimitOf(facts)
   return createdSince === undefined || !facts.observed.capabilities.scalingGroups ? {} : { createdSince }
@@ -123,12 +136,13 @@ const UNLISTED: NextStep = {
   waits: 'the provider does not list its machine, but the node still responds',
 }
 
-/** Also applies when someone else terminated the machine. */
+/** Returns the next step for a node whose machine is terminating or gone, whether Kobe or someone else terminated it. */
 function afterTermination(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = 'Terminating'
   const { machine, node } = member ?? {}
   const looksAlive = node?.ready || etcdMemberOf(facts, entry)?.healthy
-  // A provider's list may be incomplete.
+  // A machine that is missing from the provider's list is not treated as gone while its node still responds, because
+  // the list may be incomplete.
   if (machine === undefined && looksAlive && entry.terminateRequestedAt === undefined) return UNLISTED
   const leaving = hostsEtcd(facts) ? removeDeadMember(facts, entry) : undefined
   if (leaving !== undefined) return leaving

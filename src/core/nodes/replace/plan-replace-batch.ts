@@ -1,6 +1,7 @@
 /**
- * One pass over a batch of a rotation. First match: store a new failure; store changes to the batch; close it; take the next
- * steps. After a failure, nodes that are still up return to service and the batch closes, so a frozen rotation holds no node.
+ * Plans one reconcile of a batch of a rotation. It does the first of these that applies: store a new failure, store
+ * changes to the batch, close the batch, or take each node's next step. After a failure, nodes that are still up return
+ * to service and the batch closes, so that a frozen rotation leaves no node cordoned.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -66,11 +67,12 @@ function withoutData(facts: RunFacts, problem: Problem): Step {
   return isProviderLost(facts) ? { ...step, actions: releaseHeldNodes(facts) } : step
 }
 
-/** Why no node may take another step towards its termination. */
+/** Returns the reason why no node of the batch may take another step towards its termination, or undefined if they may. */
 function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Step | undefined {
   if (!views.some(({ beforeStop }) => beforeStop)) return undefined
   if (batch.surge && supply.waits !== undefined) return { reason: NodeReason.Provisioning, message: supply.waits }
-  // A replacement that is still booting takes the place of its predecessor in the budget.
+  // A replacement that is still booting is treated as part of the batch, so that it and its terminated predecessor
+  // count as one unavailable node.
   const vacancies = batch.surge ? 0 : views.filter(({ member }) => !isAlive(member)).length
   const others = othersInGroup(facts, batch)
   const booting = others.filter((member) => !isServing(member) && !differs(facts, member)).slice(0, vacancies)
@@ -81,13 +83,13 @@ function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], suppl
   return problem && holding('Paused', problem)
 }
 
-/** Machines that a scaling group lacks are unavailable too. */
+/** Returns a problem if a scaling group has fewer machines than its normal size, because the missing machines count as unavailable too. */
 export function belowSize({ observed }: RunFacts, name: string, machines: number): Problem[] {
   const group = scalingGroupOf(observed, name)
   return group !== undefined && machines < baseSize(observed, group) ? [launchProblem(group)] : []
 }
 
-/** Pauses or withdraws a node that is still up. */
+/** Adjusts the next step of a node whose machine is still up: the node is withdrawn from the batch, or waits while `hold` is set. */
 function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined, supply: Supply): StepView {
   const { entry, member, step } = view
   if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
@@ -102,14 +104,14 @@ function held({ entry, member, step }: StepView, hold: Problem, supply: Supply):
   return { entry, member, step: 'Provisioning', waits: supply.waitsByNode?.get(entry.name) ?? hold.message }
 }
 
-/** It was claimed only because it was dead. */
+/** Returns true if the node was put into the batch only because it was dead, and is in service and up to date again. */
 const hasRecovered = (facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean =>
   !entry.surplus && !facts.batch?.surge && isServing(member) && !differs(facts, member)
 
 function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | undefined): boolean {
   const { observed, lock, batch } = facts
   if (lock.freeze !== undefined || reasonToYield(observed) !== undefined) return true
-  // Giving up before the replacement is Ready would leave a half-built machine behind.
+  // A node is not withdrawn while its replacement is still being provisioned, because that would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (
     member.node?.doNotDisrupt ||
@@ -124,13 +126,19 @@ function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | unde
   return (!batch?.surge || hold !== undefined) && yieldsToDeadNode(facts, member)
 }
 
-/** Provisioning takes minutes. A freeze during that time keeps the node in service; its replacement stays as a spare. */
+/**
+ * Returns true if a freeze exists and the node's drain has not begun. Provisioning takes minutes, and a freeze during
+ * that time keeps the old node in service. Its replacement stays as a spare.
+ */
 function isFrozenBeforeDrain(facts: RunFacts, { name, node }: ClusterNode): boolean {
   const isDraining = ['draining', 'drained'].includes(node?.labels?.[Label.rotation] ?? '')
   return freezesOf(facts).length > 0 && !isDraining && facts.entries.get(name)?.terminateRequestedAt === undefined
 }
 
-/** Another node went down meanwhile. It uses up the budget, and only a new batch can replace it. */
+/**
+ * Returns true if this healthy node must leave the batch because another node of its group has gone down meanwhile.
+ * That node counts against `maxUnavailable`, and only a new batch can replace it.
+ */
 function yieldsToDeadNode(facts: RunFacts, member: ClusterNode): boolean {
   const { observed, entries } = facts
   if (notInService(observed, member) !== undefined) return false
@@ -157,7 +165,11 @@ function failureOf(
   return notDoneInTime(facts, what, reason)
 }
 
-/** A pause does not count as drain time, or a forced drain would delete pods that it never tried to evict. Undefined: no change. */
+/**
+ * Returns the batch with its `paused` flag or the start of its drain updated, or undefined if neither changes. The
+ * drain's clock restarts after a pause, because a forced drain would otherwise delete pods that it never tried to
+ * evict.
+ */
 function drainClock({ now }: RunFacts, batch: Batch, supply: Supply, hold: Problem | undefined): Batch | undefined {
   const { paused, ...running } = batch
   const isProvisioning = batch.surge && batch.drainStartedAt === undefined
@@ -166,7 +178,7 @@ function drainClock({ now }: RunFacts, batch: Batch, supply: Supply, hold: Probl
   return paused || (isProvisioning && isSupplied) ? { ...running, drainStartedAt: formatTimestamp(now) } : undefined
 }
 
-/** Undefined if nothing changes. */
+/** Returns the batch with the changes from this reconcile applied, or undefined if there are none. */
 function updatedBatch(batch: Batch, views: readonly StepView[], retimed: Batch | undefined): Batch | undefined {
   if (retimed !== undefined) return remaining(retimed, views)
   return views.some(({ change }) => change !== undefined) ? remaining(batch, views) : undefined
@@ -185,7 +197,8 @@ function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'ac
   const { lock, now } = facts
   const replaced = views.filter((view) => view.done && !view.entry.surplus)
   const operation = finishBatch({ ...lock, done: (lock.done ?? 0) + replaced.length }, views, now)
-  // Otherwise a machine that an autoscaler added during the batch would pass for surge that is left over.
+  // The recorded surge is reduced by the terminated machines. A machine that an autoscaler added during the batch would
+  // otherwise be taken for leftover surge.
   const terminated = views.filter(({ entry, member }) => entry.terminateRequestedAt !== undefined && !isAlive(member))
   const machineIds = terminated.flatMap(({ entry }) => entry.machineId ?? [])
   const ledger = settledLedger(afterTerminations(facts.observed, lock.batch?.group ?? '', machineIds))

@@ -1,6 +1,11 @@
 /**
- * One pass of a rotation (strategy Replace). Between batches, first match: stay frozen; point scaling groups at the target; create
- * machines that an earlier batch left missing; pick the next batch like any rollout; at the end, retry skipped nodes and check health.
+ * Plans one reconcile of a rotation (strategy Replace). Between batches, it does the first of these that applies:
+ *
+ * 1. Stay frozen.
+ * 2. Create machines that an earlier batch left missing.
+ * 3. Update the launch settings of scaling groups.
+ * 4. Pick the next batch, as any rollout does.
+ * 5. At the end, retry the skipped nodes and check the cluster's health.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -50,14 +55,21 @@ function afterBatch(facts: RunFacts): Step | undefined {
 const uncordonOld = (facts: RunFacts): Step | undefined =>
   labelling(liftAdvanceCordons(facts), 'uncordoning the outdated nodes')
 
-/** The nodes that were cordoned in advance counted as room for the evicted pods. The next batch cordons them again. */
+/**
+ * Returns a step that uncordons the nodes that `cordonAllOld` has cordoned in advance, if evicted pods are Pending.
+ * Those nodes were counted as room for the pods. The next batch cordons them again.
+ */
 function makeRoom(facts: RunFacts): Step | undefined {
   const uncordon = uncordonOld(facts)
   if (uncordon === undefined || !facts.requires.readyPods || !pendingProblem(facts)) return undefined
   return facts.batch === undefined || displacedPods(facts).some(schedulingFailureOf) ? uncordon : undefined
 }
 
-/** These only add capacity, so they do not wait for the cluster to be healthy: it may be unhealthy for lack of them. */
+/**
+ * Returns a step that creates a missing replacement or updates a scaling group's launch settings. Neither takes
+ * capacity away, so neither waits for the cluster to be healthy: a missing machine may be the very reason why it is
+ * not.
+ */
 function prepare(facts: RunFacts): Step | undefined {
   const { observed } = facts
   if ((missingData(observed) ?? reasonToYield(observed)) !== undefined) return undefined
@@ -97,7 +109,7 @@ function start(facts: RunFacts, pick: BatchSelection): Step {
 
 function beforeSuccess(facts: RunFacts): Step | undefined {
   const { observed, lock } = facts
-  // Only a freeze keeps `prepare` from creating it.
+  // A replacement can still be missing here only because a freeze has kept `prepare` from creating it.
   if (replacementsOf(observed).some((one) => facts.groups.has(one.group) && isMissing(observed, one)))
     return frozen(facts, freezesOf(facts), [])
   const { skipped, ...rest } = lock
@@ -116,7 +128,10 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
   return problems.length === 0 ? allLeftOut(facts) : wait(facts, problems)
 }
 
-/** A scaling group may launch the last replacement after its batch has ended in a freeze. */
+/**
+ * Returns a problem for each etcd member that is still a learner. The end of a rotation checks this, because a scaling
+ * group may launch the last replacement after its batch has ended in a freeze.
+ */
 function learners({ observed }: RunFacts): Problem[] {
   const joining = observed.etcd?.members.filter(({ voter, machineId }) => !voter && machineId !== undefined) ?? []
   return joining.map(({ name }) => ({
@@ -125,7 +140,10 @@ function learners({ observed }: RunFacts): Problem[] {
   }))
 }
 
-/** Automatic operations come back for such nodes periodically, and would raise an alert each time. */
+/**
+ * Fails the rotation if every outdated node was left out. An automatic operation is not failed, because it retries such
+ * nodes periodically and would raise an alert each time.
+ */
 function allLeftOut(facts: RunFacts): Step | undefined {
   const [first] = workOf(facts).leftOut
   if (first === undefined || facts.lock.done || isAutomatic(facts.observed.operation)) return undefined

@@ -1,4 +1,4 @@
-/** Why a rotation cannot start. */
+/** Checks whether the provider and the operation's spec allow a rotation (strategy Replace), and returns the reason if they do not. */
 
 import type { NodesObserved } from '../model.ts'
 import { isBehind, parseVersion } from '../state/version.ts'

@@ -1,4 +1,4 @@
-/** What still depends on the chosen nodes of a retirement. */
+/** Finds the DaemonSets, workloads and pods that still depend on the nodes that `kobe node retire` is about to remove. */
 
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -16,7 +16,7 @@ import { named, type Problem } from '../state/problem.ts'
 import { emptiesNodes, isStaying } from '../state/retirement.ts'
 import type { RunFacts } from '../state/run-facts.ts'
 
-/** Returns a problem if a DaemonSet behind a Service has Ready pods, but none on a staying node. */
+/** Returns a problem if a DaemonSet behind a Service has Ready pods, but none on a node that remains after the retirement. */
 export function strandedDaemons(facts: RunFacts): Problem | undefined {
   if (!emptiesNodes(facts) || !facts.requires.readyPods) return undefined
   const services = facts.observed.scheduling?.services
@@ -35,8 +35,9 @@ export function strandedDaemons(facts: RunFacts): Problem | undefined {
 }
 
 /**
- * Returns a problem while a successor is on its way, and only a pod that has failed repeatedly keeps its workload at the baseline. The
- * baseline leaves such pods out, so one that is Ready for now would otherwise stand in for the successor of a steady pod.
+ * Returns a problem if a workload reaches its earlier count of Ready pods only thanks to a pod that has failed
+ * repeatedly, while the replacement for an evicted pod is still starting. That earlier count (the baseline) leaves
+ * flapping pods out, so one that happens to be Ready would otherwise hide that the replacement is not.
  */
 export function startingSuccessors(facts: RunFacts): Problem | undefined {
   if (!facts.requires.readyPods) return undefined
@@ -48,14 +49,17 @@ export function startingSuccessors(facts: RunFacts): Problem | undefined {
   return causes.length === 0 ? undefined : { reason: NodeReason.PodsNotReady, message: someOf(causes) }
 }
 
-/** Returns the retired nodes that are still up. A member with the same name is a replacement. */
+/**
+ * Returns the names of the retired nodes that are still Ready. If a current node of the cluster has the same name, it
+ * is a replacement and does not count.
+ */
 export const runningRetiredNodes = ({ observed: { retired = [], scheduling }, byName }: RunFacts): string[] =>
   retired.flatMap(({ name }) => {
     const node = scheduling && nodeOf(scheduling, name)
     return node !== undefined && hasReadyCondition(node) && !byName.has(name) ? name : []
   })
 
-/** Returns a problem if these drained nodes have pods again. `--force` accepts those that no cordon can keep away. */
+/** Returns a problem if these drained nodes have pods again. With `--force`, pods that tolerate the cordon are ignored. */
 export function notEmptyProblem(facts: RunFacts, nodes: readonly string[]): Problem | undefined {
   const pods = nodes
     .flatMap((name) => podsOn(facts, name))

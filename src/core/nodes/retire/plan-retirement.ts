@@ -47,12 +47,17 @@ function retirementStepOf(facts: RunFacts, entry: BatchNode): StepView {
     return { entry, member: undefined, step: lastStep, done: true }
   const view = stepOf(facts, entry)
   const { member, action, step } = view
-  // The pods of a node that is down may be unable to move until its Node is deleted.
+  // Only a node that is in service waits for its pods to be Ready elsewhere. The pods of a node that is down may be
+  // unable to move until its Node is deleted.
   const waiting = action?.kind === 'RebootMachine' && member && isServing(member) && awaitDependents(facts, entry)
   return waiting ? { entry, member, ...waiting } : { ...view, step: step === 'Changing' ? lastStep : step }
 }
 
-/** Returns undefined once the drained node may go for good. Pods that need the room of its replacement cannot be Ready before that. */
+/**
+ * Returns a step that waits until nothing depends on the drained node, or undefined once it may be removed for good. It
+ * does not wait for pods that only fit on the node's replacement, because they cannot become Ready before the node is
+ * gone.
+ */
 function awaitDependents(facts: RunFacts, { name }: BatchNode): NextStep | undefined {
   const returned = notEmptyProblem(facts, [name])
   if (returned !== undefined) return failStep(returned.reason, returned.message)

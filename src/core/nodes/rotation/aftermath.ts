@@ -1,4 +1,8 @@
-/** What failed operations have left, and what of it is over. It is judged all the time, so that a recovery counts even if it does not last. */
+/**
+ * Clears what failed operations have left behind once it has recovered: records of unhealthy workloads
+ * (`status.damage`), exclusions from load balancers, and suspect nodes. It runs on every reconcile, so that a recovery
+ * counts even if it does not last.
+ */
 
 import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
 import { remainingDamage } from '../availability/records/damage.ts'
@@ -10,14 +14,14 @@ import { lockOf } from '../state/held-cluster.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { forgetUncordoned } from '../state/suspect.ts'
 
-/** Whether `planAftermath` has anything to judge. It needs the pods, which an idle cluster is otherwise spared. */
+/** Returns true if `planAftermath` has anything to check. That check needs the pods, which are otherwise not read for an idle cluster. */
 export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
   (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
   members.some(({ node }) => node?.guards?.excludedFor || node?.suspect === 'UncordonedByHand')
 
 interface Aftermath {
   readonly damage: Damage[] | undefined
-  /** They return nodes to the load balancers, and forget suspect nodes that somebody has uncordoned. */
+  /** The writes that return nodes to the load balancers, or remove the suspect annotation from nodes that somebody has uncordoned. */
   readonly writes: readonly NodeWrite[]
 }
 
@@ -29,7 +33,7 @@ export function planAftermath(observed: Omit<NodesObserved, 'operation'>, now: n
     const { name, node } = member
     const isIdle = scheduling !== undefined && !lock?.batch?.nodes.some((entry) => entry.name === name)
     const isBack = isIdle && node?.ready && node.guards?.excludedFor && excludingDaemons(facts, member).length === 0
-    // Only the run of `kobe node maintain` knows when the node's checks have passed.
+    // A node that waits for health checks stays excluded, because only its run of `kobe node maintain` knows when they have passed.
     return (isBack && !awaitsNodeChecks(node) && unguardNode(node, ['loadBalancers'])) || []
   })
   if (lock !== undefined) return { damage: cluster.status?.damage, writes }

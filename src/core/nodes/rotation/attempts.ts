@@ -1,6 +1,7 @@
 /**
- * Paces automatic operations. Their record is in the cluster's status, because a deleted operation leaves none. It starts afresh
- * when the target changes.
+ * Decides when automatic mode may start its next operation. The attempts are recorded in the cluster's status, because
+ * a deleted operation would leave no trace. The record starts afresh when the target (the desired version and settings)
+ * changes.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -23,11 +24,14 @@ const FAILURE_BACKOFF = { baseMs: 10 * MINUTE_MS, maxMs: 360 * MINUTE_MS }
 
 export type Attempts = Pick<PolicyStatus, 'target' | 'targetSince' | 'attempt'>
 
-/** Deterministic, so that a crash between creating an operation and recording it creates no second one. */
+/**
+ * Returns the name of the operation for the current attempt, or for the next if `ahead` is 1. The name is
+ * deterministic, so a crash between creating an operation and recording it cannot lead to a second one.
+ */
 export const attemptName = ({ target, targetSince, attempt }: Attempts, ahead: 0 | 1): string =>
   `auto-${fnv1a64(targetSince + target).slice(0, 10)}-${(attempt?.number ?? 0) + ahead}`
 
-/** Records an operation that has appeared or ended. */
+/** Returns the record of the current attempt, updated if its operation has appeared, ended or been deleted. */
 export function trackAttempt(observed: RotationObserved, attempts: Attempts, now: number): Attempts['attempt'] {
   const { operations } = observed
   const { attempt } = attempts
@@ -44,7 +48,10 @@ export function trackAttempt(observed: RotationObserved, attempts: Attempts, now
   }
 }
 
-/** Returns undefined while the operation runs, or while the reading to record with its end is unavailable. */
+/**
+ * Returns the record of an attempt whose operation has ended. It returns undefined while the operation runs, and while
+ * the machines cannot be read if their settings have to be recorded with the result.
+ */
 function endOf(
   observed: RotationObserved,
   operation: NodeOperation,
@@ -58,14 +65,21 @@ function endOf(
   return missingData(observed) === undefined ? { ...ended, reading: readingOf(observed) } : undefined
 }
 
-/** The distinct ways in which machines differ from their groups. Nodes that come and go do not change it. */
+/**
+ * Returns a digest of the distinct ways in which machines differ from their groups' settings. It does not depend on
+ * which or how many nodes differ.
+ */
 function readingOf({ cluster, members }: RotationObserved): string {
   const wanted = new Map(cluster.spec.nodeGroups.map(({ name, settings }) => [name, settings]))
   const differences = members.flatMap(({ group, machine }) => settingsDrift(machine?.settings, wanted.get(group) ?? {}))
   return fnv1a64([...new Set(differences)].sort().join('\n'))
 }
 
-/** A provider that accepts a setting and reports another, perhaps in another spelling, would do so after every restart. */
+/**
+ * Blocks further attempts after one failed with `SettingsNotTaken`, until the desired or the reported settings change.
+ * A provider that accepts a setting and reports another, perhaps in another spelling, would do so again after every
+ * restart.
+ */
 export function futileHold(observed: RotationObserved, { attempt }: Attempts): Hold | undefined {
   if (attempt?.reading === undefined || attempt.reading !== readingOf(observed)) return undefined
   const message = `${attempt.result}; there is no further attempt until the settings, or what the provider reports, change`
@@ -92,7 +106,10 @@ export function backoffHold(observed: RotationObserved, attempts: Attempts, now:
   return { reason: NodeReason.RetryBackoff, message: `${result}; the next attempt waits until ${retryAt}`, until }
 }
 
-/** A requested operation for this target sets the pace too: cancelling it must not hand its work to automatic mode. */
+/**
+ * Returns the cluster's last operation if a user requested it for the current target. Its outcome delays automatic mode
+ * too, because automatic mode would otherwise redo at once what the user has just cancelled.
+ */
 function lastRequested(
   { cluster, operations }: RotationObserved,
   { targetSince }: Attempts,

@@ -1,4 +1,7 @@
-/** Whether a rotate request can be carried out. Checked before anything is superseded, so that a typo stops no rotation. */
+/**
+ * Checks whether a rotate request can be carried out. The check runs before any operation is superseded, so that a typo
+ * in a request does not stop a running rotation.
+ */
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
@@ -14,7 +17,7 @@ import { imageChanges, optionsOf } from '../targets/rotate-request.ts'
 import { withSettings } from '../targets/store-settings.ts'
 import { isSupersedable } from './plan-requests.ts'
 
-/** The groups that get the image: those named, or else those with a selected node. */
+/** Returns the node groups that get the request's image: the groups that it names, or else all groups that have a selected node. */
 export function targetGroups(
   { spec }: ManagedCluster,
   members: readonly ClusterNode[],
@@ -46,7 +49,7 @@ export function rotationRefusal(observed: RolloutObserved, request: RotateReques
   }
 }
 
-/** The cluster as the new operation will find it. */
+/** Returns the cluster as the new operation will find it, once a running rotation has been superseded or a recovery has finished. */
 function afterSuperseding({ cluster, operations }: RolloutObserved): ManagedCluster {
   const { operation: lock, ...status } = cluster.status ?? {}
   const yields = operations.some((operation) => operation.metadata.uid === lock?.uid && isSupersedable(operation))

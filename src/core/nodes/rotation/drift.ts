@@ -1,4 +1,7 @@
-/** How a cluster differs from its target, and which operation removes each difference. */
+/**
+ * Finds how a cluster's nodes differ from the desired version, settings, age and group size, and which operation
+ * removes each difference.
+ */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -26,7 +29,10 @@ export interface Drift {
   readonly remedy: OperationOptions
 }
 
-/** In the order of their remedies. A replacement also applies the settings, so it goes before a restart. */
+/**
+ * Returns the differences, in the order in which they should be fixed. A replacement also applies the settings, so it
+ * goes before a restart.
+ */
 export function findDrift(observed: RotationObserved, now: number): Drift[] {
   const { cluster, members, capabilities } = observed
   const { version, maxNodeAge = '' } = cluster.spec.policy
@@ -61,11 +67,15 @@ export function findDrift(observed: RotationObserved, now: number): Drift[] {
   return drifts.filter((drift) => drift.members.length > 0)
 }
 
-/** An interrupted rotation may leave a machine too many or too few, even if all the others are on target. */
+/**
+ * Returns the groups in which an interrupted rotation has left a machine too many or too few. That can happen even if
+ * all their nodes are up to date.
+ */
 function unbalancedGroups(observed: RotationObserved): { name: string }[] {
   if (lockOf(observed.cluster) !== undefined) return []
   const { replacements = [], surges = [] } = settledLedger(observed)
-  // A rotation would leave a machine that may be an autoscaler's, and so be started over and over.
+  // An extra machine that may be an autoscaler's does not count. A rotation would leave it alone, and would therefore
+  // be started over and over.
   const own = surges.filter((surge) => !isUnclear(surge))
   return [...new Set([...replacements, ...own].map(({ group }) => group))].map((name) => ({ name: `group ${name}` }))
 }
@@ -77,11 +87,14 @@ export const describeDrift = (drifts: readonly Drift[]): string =>
     )
     .join('; ')
 
-/** Why the remedy would be refused, change nothing or wait for health. It is not started then. */
+/**
+ * Returns the reason why the operation that fixes this drift would be refused, change nothing, or wait for the
+ * cluster's health. Automatic mode does not start the operation in that case.
+ */
 export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, now: number): Problem | undefined {
   const facts = dryRun(observed, remedy, now)
   const refused = refusal(facts.observed) ?? settingsRefusal(facts.observed)
-  // The cluster may be unhealthy just because a machine is missing.
+  // A drift of size skips the health checks, because the cluster may be unhealthy just because a machine is missing.
   if (refused !== undefined || cause === 'size') return refused
   const work = workOf(facts)
   const pick = pickBatch(facts, work)

@@ -1,4 +1,4 @@
-/** Input and actions of `planRotation`. */
+/** Defines the input and the actions of `planRotation`. */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
 import type { ManagedCluster, NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -12,11 +12,11 @@ export interface RotationObserved extends ManagedClusterObserved {
   readonly capabilities: Capabilities
   readonly freezes: readonly Freeze[]
   readonly earlierWaves: readonly FleetPeer[]
-  /** The other clusters of its fleet. */
+  /** The other clusters of this cluster's fleet. */
   readonly fleet: readonly ManagedCluster[]
-  /** Rotate triggers whose current data has not been acted on, newest first. */
+  /** The rotate triggers (ConfigMaps that request a rotation) whose current data has not been acted on, newest first. */
   readonly triggers: readonly ConfigMap[]
-  /** The check of the newest trigger, if its data is valid. */
+  /** The result of checking the newest trigger against the cluster. It is absent if that trigger's data is invalid. */
   readonly triggerCheck?: RotationCheck | undefined
 }
 
@@ -29,7 +29,7 @@ export type RotationAction =
   | { readonly kind: 'RecordTrigger'; readonly trigger: ConfigMap; readonly status: string }
 
 export interface RotationStep {
-  /** Executed in order; an error stops the rest. */
+  /** The actions, which are executed in order. An error stops the remaining ones. */
   readonly actions: readonly RotationAction[]
   readonly notes: readonly Note[]
 }

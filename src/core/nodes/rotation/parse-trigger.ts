@@ -1,4 +1,7 @@
-/** The data of a rotate trigger. Unknown keys are refused: a misspelt `zones` would otherwise replace every node. */
+/**
+ * Parses the data of a rotate trigger, a ConfigMap that requests a rotation. Unknown keys are refused, because a
+ * misspelt `zones` would otherwise replace every node.
+ */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'

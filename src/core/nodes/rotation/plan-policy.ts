@@ -1,6 +1,13 @@
 /**
- * Automatic mode, and what a fleet needs to know of a cluster. First match: invalid policy; frozen; an operation is running; no
- * data; no drift; manual mode without a due restart; wave, backoff or window, obstacle; the fleet's limit; otherwise start an operation.
+ * Plans automatic mode, and the part of a cluster's status that the rest of its fleet reads. An operation starts unless
+ * one of these applies, which are checked in order:
+ *
+ * 1. The policy is invalid, the cluster is frozen, an operation is running, or the cluster cannot be read.
+ * 2. No node differs from its desired state.
+ * 3. The mode is Manual, and no automatic restart is due.
+ * 4. An earlier wave, a backoff or a closed maintenance window delays the operation.
+ * 5. The operation would be refused or would wait for the cluster's health.
+ * 6. The fleet has reached its limit of clusters that change at the same time.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -45,7 +52,7 @@ interface PolicyFacts {
 
 interface Decision extends Hold {
   readonly start?: OperationOptions
-  /** Whether the cluster takes, or keeps, its turn in the fleet. */
+  /** Whether the cluster takes, or keeps, one of the fleet's slots for clusters that change at the same time. */
   readonly isStarting?: boolean
 }
 
@@ -55,7 +62,10 @@ const isUnattended = (cluster: ManagedCluster): boolean => isAutomaticMode(clust
 
 export const hasPolicy = (cluster: ManagedCluster): boolean => isUnattended(cluster) || fleetOf(cluster) !== undefined
 
-/** Requested restarts have a switch of their own. */
+/**
+ * Returns true if the policy lets this operation start by itself. Restarts that nodes request are enabled by
+ * `policy.restarts`, and everything else by `policy.mode`.
+ */
 const mayStart = (cluster: ManagedCluster, { restart }: OperationOptions): boolean =>
   restart === undefined ? isAutomaticMode(cluster) : restartsAutomatically(cluster)
 
@@ -114,7 +124,10 @@ function attemptsOf(observed: RotationObserved, now: number): Attempts {
   })
 }
 
-/** Reverting the spec must stop the spread of a bad image. An upgrade cannot be reverted, so it continues. */
+/**
+ * Cancels an automatic operation if its automation was turned off, and supersedes one whose target has changed, so that
+ * reverting the spec stops the spread of a bad image. An upgrade cannot be reverted, so it is never superseded.
+ */
 function stopOutdated({ cluster, operations }: RotationObserved, attempts: Attempts): RotationAction[] {
   const running = operations.filter((operation) => isAutomatic(operation) && isActive(operation))
   const unwanted = running.find(({ spec }) => !mayStart(cluster, spec))
@@ -151,7 +164,7 @@ function withoutDrift(observed: RotationObserved): Problem {
   return { reason: unknown === undefined ? NodeReason.UpToDate : NodeReason.NoData, message }
 }
 
-/** Reported before any drift, so that the mistake shows when it is made. */
+/** Returns a problem if the policy is invalid. It is reported even without any drift, so that the mistake shows as soon as it is made. */
 function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
   const { policy } = observed.cluster.spec
   const field = (['maxNodeAge', 'bakeTime', 'blockedAfter'] as const).find(
@@ -172,7 +185,8 @@ function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyF
   const { cluster, earlierWaves, triggers } = observed
   const drifts = all.filter(({ remedy }) => mayStart(cluster, remedy))
   if (drifts.length === 0) return drifted('policy.mode is Manual, so an operation must be requested')
-  // Operation names, backoff and bake time rest on this record, so it is stored first.
+  // No operation starts until the current target and attempt are stored in the status, because the operation's name,
+  // the backoff and the bake time all depend on that record.
   const stored = cluster.status?.policy
   if (stored?.target !== attempts.target) return drifted('the target is new')
   if (stored.attempt?.number !== attempts.attempt?.number) return drifted('an operation has just ended')
@@ -184,7 +198,7 @@ function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyF
   return hold ?? startFirst({ observed, attempts, drifts, window, now })
 }
 
-/** Starts the first remedy that nothing stands in the way of. */
+/** Decides to start the operation for the first drift that has no obstacle, if the fleet has a free slot. */
 function startFirst({ observed, attempts, drifts, now }: PolicyFacts): Decision {
   const { cluster, earlierWaves } = observed
   const obstacles = drifts.map(

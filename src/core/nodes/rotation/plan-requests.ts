@@ -1,4 +1,7 @@
-/** The newest rotate request supersedes every other rotation. Once it holds the cluster, its image is stored in the spec. */
+/**
+ * Lets the newest rotate request supersede every other rotation. Once its operation has locked the cluster, the
+ * requested image is stored in the cluster's spec.
+ */
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { lockOf } from '../state/held-cluster.ts'
 import { hasEnded, isAutomatic } from '../state/operation.ts'
@@ -12,7 +15,10 @@ export function isActive(operation: NodeOperation): boolean {
   return !hasEnded(operation) && !spec.cancel && spec.supersededBy === undefined && !metadata.deletionTimestamp
 }
 
-/** Any other operation is somebody's unrelated work, which a rotation must not cut short. */
+/**
+ * Returns true for a rotation or an automatic rollout. Any other operation is somebody's unrelated work, which a rotate
+ * request must not cut short.
+ */
 export const isSupersedable = (operation: NodeOperation): boolean =>
   operation.spec.type === 'Rollout' && (operation.spec.strategy === 'Replace' || isAutomatic(operation))
 

@@ -1,6 +1,7 @@
 /**
- * Rotate triggers act once per UID and data; an annotation on the ConfigMap records the result. Each pass handles the newest
- * pending one. Accepting it retires the older pending ones, so that an outdated target never starts.
+ * Acts on rotate triggers, the ConfigMaps that request a rotation. A trigger takes effect once for each combination of
+ * UID and data, and an annotation on it records the result. Each reconcile handles the newest pending trigger.
+ * Accepting it supersedes the older pending ones, so that an outdated request never starts.
  */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
@@ -17,7 +18,7 @@ import { parseRotateTrigger } from './parse-trigger.ts'
 
 const revisionOf = ({ metadata, data = {} }: ConfigMap): string => `${metadata.uid}/${fnv1a64(canonicalJson(data))}`
 
-/** Last written first. */
+/** Returns the cluster's rotate triggers whose current data has not been acted on, the most recently written first. */
 export const pendingTriggers = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>
   triggers
     .filter((trigger) => triggerKind(trigger) === 'rotate' && isTriggerFor(cluster, trigger))
@@ -56,7 +57,10 @@ export function planTriggers(observed: RotationObserved, now: number): RotationS
   }
 }
 
-/** The record is missing after a crash, and after `kubectl replace`, which drops annotations. */
+/**
+ * Returns the name of the operation that the trigger's current data has already started, if any. The trigger's own
+ * annotation cannot tell, because it is missing after a crash, and after `kubectl replace`, which drops annotations.
+ */
 function startedBy({ operations }: RotationObserved, trigger: ConfigMap): string | undefined {
   const latest = requestedRotations(operations).find(({ request }) =>
     request.trigger?.startsWith(`${trigger.metadata.uid}/`),
@@ -91,7 +95,7 @@ function about(
   return note(reason, `trigger ${name} ${text}`, level, { kind: 'ConfigMap', name })
 }
 
-/** Explains a trigger that no cluster will act on. */
+/** Returns a note that explains why no cluster will act on the trigger, or nothing if one will. */
 export function ignoredTrigger(trigger: ConfigMap, clusters: readonly ManagedCluster[]): Note[] {
   const ignored = (why: string) => [about(trigger, NodeReason.TriggerIgnored, `is ignored: ${why}`)]
   const kind = triggerKind(trigger)

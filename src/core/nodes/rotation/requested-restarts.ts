@@ -1,4 +1,4 @@
-/** Which nodes `policy.restarts` restarts without anybody asking for an operation. */
+/** Finds the nodes that request a restart, and that `policy.restarts` restarts automatically. */
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
@@ -8,7 +8,11 @@ import { requestedRestart } from '../state/restart.ts'
 import type { OperationOptions } from '../targets/rotate-request.ts'
 import type { RotationObserved } from './model.ts'
 
-/** A request that a restart does not clear would restart its node for as long as the window is open. Less than a day, so that the next daily window is not missed. */
+/**
+ * The minimum time between two automatic restarts of a node. A request that a restart does not clear would otherwise
+ * restart its node for as long as the maintenance window is open. It is less than a day, so that the next daily window
+ * is not missed.
+ */
 const REST_HOURS = 20
 const REST_MS = REST_HOURS * 3_600_000
 
@@ -22,7 +26,11 @@ function signalsOf({ spec }: ManagedCluster) {
 const requesting = ({ cluster, members }: RotationObserved): ClusterNode[] =>
   members.filter((member) => member.node !== undefined && requestedRestart(member, signalsOf(cluster)) !== undefined)
 
-/** The restart ID that stays on the Node tells when it was restarted. Kobe's own annotation is removed then, so it is always a new request. */
+/**
+ * Returns true if the node was restarted automatically within the last `REST_HOURS`, which the time in its restart ID
+ * shows. A request through Kobe's own annotation is exempt: a restart removes that annotation, so it is always a new
+ * request.
+ */
 function isResting({ node }: ClusterNode, now: number): boolean {
   const { [Annotation.restartId]: id = '', [Annotation.restartRequired]: request = 'false' } = node?.annotations ?? {}
   const seconds = /^auto-(\d+)$/.exec(id)?.[1]
@@ -32,7 +40,10 @@ function isResting({ node }: ClusterNode, now: number): boolean {
 export const dueRestarts = (observed: RotationObserved, now: number): ClusterNode[] =>
   restartsAutomatically(observed.cluster) ? requesting(observed).filter((member) => !isResting(member, now)) : []
 
-/** Nodes beyond the limit of a selector are left to the next operation. */
+/**
+ * Returns the options of the operation that restarts the due nodes. Nodes beyond the size limit of a selector are left
+ * to the next operation.
+ */
 export const restartOptions = (
   cluster: ManagedCluster,
   due: readonly ClusterNode[],

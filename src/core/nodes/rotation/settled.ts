@@ -1,4 +1,4 @@
-/** What a cluster tells its fleet: its state, its restarts, and since when it has been on target and healthy. */
+/** Computes what a cluster reports to its fleet: its state, its restarts, and since when it has been up to date and healthy. */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { FleetState, PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
@@ -20,22 +20,28 @@ export function fleetState(observed: RotationObserved, isStarting: boolean): Fle
 export function settledSince(observed: RotationObserved, drifts: readonly Drift[], now: number): string | undefined {
   const { cluster, nodesError, machinesError } = observed
   const before = cluster.status?.policy?.settledSince
-  // Some node is always about to age out or to request a restart, which says nothing about the target.
+  // Drift of age and requested restarts is ignored. Some node is always about to get too old or to request a restart,
+  // which says nothing about whether the desired settings work.
   if (drifts.some(({ cause }) => cause !== 'age' && cause !== 'restart')) return undefined
   if ((nodesError ?? machinesError ?? failedRestart(observed)) !== undefined) return undefined
   const problem = healthProblem(observed)
-  // An operation takes nodes down on purpose, and a restarted operator has no results yet. Neither restarts a bake of days.
+  // The time is kept while an operation takes nodes down on purpose, and while a restarted operator has no health
+  // results yet. Neither should restart a bake time that may last days.
   if (lockOf(cluster) !== undefined || problem?.reason === NodeReason.NoData) return before
   return problem === undefined ? (before ?? formatTimestamp(now)) : undefined
 }
 
-/** A restart can fail on its last node and leave no request behind, so the failure counts until a later rollout succeeds. */
+/**
+ * Returns a problem, which holds back later waves, if the last restart in a cluster of a fleet failed. It lasts until a
+ * later rollout succeeds, because a restart can fail on its last node and leave no pending request that would show the
+ * failure.
+ */
 export function failedRestart({ cluster, operations }: RotationObserved): Problem | undefined {
   if (fleetOf(cluster) === undefined) return undefined
   const last = cluster.status?.lastOperation
   const ended = operations
     .filter(({ spec, status }) => spec.type === 'Rollout' && status?.startedAt !== undefined)
-    // The cluster has the outcome before the operation does.
+    // The cluster's `lastOperation` is preferred, because the outcome is written there before it reaches the operation's own status.
     .map(({ metadata: { name, uid }, spec, status = {} }) => ({
       ...(uid === last?.uid ? last : status),
       name,
@@ -50,7 +56,10 @@ export function failedRestart({ cluster, operations }: RotationObserved): Proble
   return { reason: NodeReason.LastRestartFailed, message }
 }
 
-/** What later waves need to know about the restarts of this cluster, whoever requested them. */
+/**
+ * Returns the status fields that tell later waves whether this cluster is restarting nodes or when it finished, whoever
+ * requested the restarts.
+ */
 export function restartProgress(
   observed: RotationObserved,
   drifts: readonly Drift[],

@@ -1,4 +1,4 @@
-/** Checks of a rotate request that need no cluster. Triggers and the HTTP API share them. */
+/** Validates the parts of a rotate request that can be checked without a cluster. Triggers and the HTTP API share these checks. */
 import { parseDuration } from '../../../api/duration.ts'
 import { parseObject } from '../../../api/parse.ts'
 import { API_VERSION, NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'

@@ -1,7 +1,8 @@
 /**
- * Records due work, and finds out when it is blocked. Progress decides that, so every reason to wait is covered.
+ * Records the work that is due in automatic mode, and detects when it is blocked. It looks only at whether nodes get
+ * finished, so it covers every reason for waiting.
  *
- *   waiting -> stalled   a window is open
+ *   waiting -> stalled   a maintenance window is open
  *   stalled -> blocked   no node was finished for `policy.blockedAfter`, or from the opening of a window to its close
  *   any     -> waiting   a node was finished; or the window closed on an operation that was going well
  */
@@ -20,7 +21,10 @@ import type { RotationObserved } from './model.ts'
 type Waiting = NonNullable<PolicyStatus['waiting']>
 type Stall = NonNullable<Waiting['stall']>
 
-/** Less than a day, so that a node that is stuck shows even if others are restarted every night. */
+/**
+ * The default of `policy.blockedAfter`. It is less than a day, so that a stuck node is reported even if other nodes are
+ * restarted every night.
+ */
 const DEFAULT_BLOCKED_AFTER_MS = 12 * 3_600_000
 
 const isUnderWay = ({ reason }: { readonly reason: string }): boolean =>
@@ -32,7 +36,10 @@ export function blockedWork({ status }: ManagedCluster): Pick<Stall, 'reason' | 
   return { reason: stall.reason, message: `no progress since ${stall.since}: ${stall.message}` }
 }
 
-/** `status` is the result of this pass. A cluster that cannot be read keeps its count, and stalls even if that is 0. */
+/**
+ * Returns the new value of `status.policy.waiting`, or undefined if no work is due. `status` is the policy status from
+ * this reconcile. A cluster that cannot be read keeps its count of waiting nodes, and stalls even if that count is 0.
+ */
 export function trackWaiting(
   observed: RotationObserved,
   due: readonly Drift[],
@@ -62,14 +69,14 @@ function withStall(observed: RotationObserved, waiting: Waiting, status: PolicyS
 }
 
 function whileOpen({ cluster }: RotationObserved, stall: Stall | undefined, status: PolicyStatus, now: number): Stall {
-  // The failure before a retry says more than that the retry is running.
+  // During a retry, the stall keeps the reason of the earlier failure, which says more than that the retry is running.
   const { reason, message } = stall !== undefined && isUnderWay(status) && status.attempt?.failures ? stall : status
   const hasOpened = cluster.status?.policy?.nextWindow !== undefined
   return { since: formatTimestamp(now), ...stall, reason, message, ...(hasOpened && { spansOpening: true }) }
 }
 
 function whileClosed(stall: Stall, { reason, attempt }: PolicyStatus): Stall | undefined {
-  // The last batch of the window may still finish.
+  // The stall is left unchanged while an operation is running, because the last batch of the window may still finish.
   if (reason === NodeReason.Operating || stall.blocked) return stall
   const failure = attempt?.failures ? attempt.result : undefined
   const last = failure && isUnderWay(stall) ? { ...stall, reason: NodeReason.RetryBackoff, message: failure } : stall

@@ -1,5 +1,6 @@
 /**
- * A hard failure freezes a rotation. Each arrow is one write, so a crash at any point neither loses the freeze nor repeats it:
+ * Freezes a rotation after a hard failure, and resumes it when the freeze is deleted. Each arrow is one write, so a
+ * crash at any point neither loses the freeze nor repeats it:
  *
  *   failure stored -> freeze object created -> `created` stored -> (somebody deletes the object) -> failure cleared
  */
@@ -17,7 +18,10 @@ import { momentOf, type RunFacts } from '../state/run-facts.ts'
 import { holding, note, report, type Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 
-/** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
+/**
+ * The longest time for which the phase Frozen is delayed while the batch uncordons its nodes. The limit keeps an
+ * unreachable cluster from delaying the alert.
+ */
 const CLEANUP_MS = 30_000
 
 export const withFailure = ({ lock, now }: RunFacts, { reason, message }: Problem): OperationLock => ({
@@ -25,7 +29,10 @@ export const withFailure = ({ lock, now }: RunFacts, { reason, message }: Proble
   freeze: { reason, message: truncate(message), at: formatTimestamp(now) },
 })
 
-/** `cleanup` is what the rotation still has to do for its nodes. */
+/**
+ * Plans the next step of a rotation that has a stored failure. `cleanup` is the step that the rotation still has to
+ * take for its nodes, if any.
+ */
 export function planAutoFreeze(
   facts: RunFacts,
   freeze: NonNullable<OperationLock['freeze']>,
@@ -45,7 +52,7 @@ export function planAutoFreeze(
   const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
   const step = holding('Frozen', { reason, message: freeze.message })
-  // Clients add the remedy to the message themselves, but an Event is read on its own.
+  // The remedy is added only to the note, which becomes an Event and is read on its own. Clients add it to the status message themselves.
   const remedy = describeRemedy(remedyOfFreeze(cluster.metadata.name, reason))
   const notes = [note(reason, `${step.message}. To continue, ${remedy}`, 'Warning')]
   return { ...cleanup, ...step, notes, phase: OperationPhase.Frozen }

@@ -1,6 +1,7 @@
 /**
- * A restart in place waits while a package manager or an inhibitor of shutdown is at work on the node: before the cordon, and again
- * after the drain. Each of the two checks is a chain of Jobs. One ends when the holders change, and the next waits for those.
+ * Makes a restart in place wait while a package manager holds a lock on the node, or a systemd inhibitor blocks its
+ * shutdown. The check runs before the cordon and again after the drain. Each check is a chain of Jobs: a Job ends when
+ * the set of lock holders changes, and the next Job waits for the holders that it reported.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { isOver } from '../../node-jobs/job-progress.ts'
@@ -18,12 +19,12 @@ import { canRunJobs, createJob, turnOf } from './hook-steps.ts'
 type Moment = 'Claimed' | 'Draining'
 
 interface Check {
-  /** Name of the last Job of the chain, which may not exist yet. */
+  /** The name of the last Job of the chain, which may not exist yet. */
   readonly name: string
-  /** What the Job before it found. Empty for the first. */
+  /** The lock holders that the previous Job of the chain found. The string is empty for the first Job. */
   readonly holders: string
   readonly isFree: boolean
-  /** Why that Job has no answer and will have none. */
+  /** The reason why the last Job has given no answer and never will. */
   readonly failure: string | undefined
 }
 
@@ -41,10 +42,17 @@ function checkAt(facts: RunFacts, node: string, moment: Moment): Check {
   }
 }
 
-/** A holder that was seen counts until a Job finds it gone. */
+/**
+ * Returns true if the check failed without ever seeing a lock holder. A holder that was seen keeps the node waiting
+ * until a Job finds it gone.
+ */
 const cannotCheck = ({ isFree, holders, failure }: Check): boolean => !isFree && holders === '' && failure !== undefined
 
-/** Undefined once the node may take its next step. The wait ends at half time, so that the restart itself still fits. */
+/**
+ * Returns a step that waits while a process holds a lock on the node, or undefined once the node may proceed. The node
+ * is skipped if a lock is still held half of `nodeTimeout` before the batch's deadline, because the restart itself
+ * needs the remaining time.
+ */
 export function awaitMachine(facts: RunFacts, member: ClusterNode, step: Moment): NextStep | undefined {
   const [settings] = lockCheckOf(facts)
   const { name: node } = member

@@ -1,4 +1,4 @@
-/** The steps of a batch as notes and as rows of the status. */
+/** Turns the steps of a batch's nodes into notes, and into the per-node entries of the operation's status. */
 
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -72,7 +72,7 @@ export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<O
   })
 }
 
-/** Empty unless the drain is what the node waits for. */
+/** Returns the drain's progress for a node's status entry. The result is empty unless the drain is what the node waits for. */
 function drainOf(
   progress: DrainFacts['progress'],
   waits: string | undefined,
@@ -92,7 +92,7 @@ function drainOf(
 
 export function summary(views: readonly StepView[]): string {
   const steps = [...Map.groupBy(views, ({ step }) => step)].map(([step, own]) => `${own.length} ${step}`).join(', ')
-  // The row of a failed node gives its failure, so only this line can say why it is not released yet.
+  // A failed node's own status entry shows its failure, so only this summary can say why the node has not been released yet.
   const unreleased = views.find(({ entry, waits }) => entry.failed && waits)
   const waits =
     views.find(({ forPods }) => forPods)?.waits ?? (unreleased && `${unreleased.entry.name} waits: ${unreleased.waits}`)

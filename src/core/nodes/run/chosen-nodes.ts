@@ -1,4 +1,7 @@
-/** The cordons of a retirement. All chosen nodes get one before the first eviction, so that each pod moves only once. */
+/**
+ * Cordons and uncordons the nodes that `kobe node retire` has chosen. All of them are cordoned before the first
+ * eviction, so that each pod moves only once.
+ */
 
 import { AUTOSCALER_GUARDS, guardNode, missingGuards } from '../neighbours/guards.ts'
 import { forNodes, labelling } from '../neighbours/node-labels.ts'
@@ -9,7 +12,10 @@ import type { RunFacts } from '../state/run-facts.ts'
 import type { Step } from '../state/step.ts'
 import { withoutRefused } from './refused-writes.ts'
 
-/** The nodes stay in the load balancers until their turn. Autoscalers must not remove them, because they are the way back. */
+/**
+ * Returns a step that cordons the chosen nodes. Each stays in the load balancers until its own drain. They are
+ * protected from autoscalers, because the pods have to return to them if the retirement fails.
+ */
 export function cordonChosenNodes(facts: RunFacts): Step | undefined {
   const actions = forNodes(facts, (node, member) => {
     if (!isDue(member) || facts.skipped.has(member.name)) return undefined
@@ -20,7 +26,10 @@ export function cordonChosenNodes(facts: RunFacts): Step | undefined {
   return labelling(actions, 'cordoning the chosen nodes')
 }
 
-/** Once a staying node is suspect, its moved pods need the chosen nodes again. */
+/**
+ * Returns a step that uncordons the chosen nodes that are not retired yet. It runs once a remaining node is suspected
+ * of being broken, because the pods that moved there then need the chosen nodes again.
+ */
 export function reopenChosenNodes(facts: RunFacts): Step | undefined {
   if (!emptiesNodes(facts)) return undefined
   const actions = forNodes(facts, (node, member) => (isDue(member) && isHeld(node) ? releaseNode(node) : undefined))

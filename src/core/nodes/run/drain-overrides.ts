@@ -1,4 +1,4 @@
-/** Returns the drain settings in which the operation differs from its cluster, if any. */
+/** Computes the settings for a node's drain that come from the operation and override those of its cluster. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { parseDuration } from '../../../api/duration.ts'
@@ -16,7 +16,7 @@ import { isForced, isServing, momentOf, type RunFacts } from '../state/run-facts
 
 export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<DrainPolicy> | undefined {
   const retry = isRetry(facts, member) && !isForced(facts) ? { blockedFirst: true } : undefined
-  // A drain keeps the settings with which it began.
+  // The pods that are likely to block are looked up only before the drain starts, because a drain keeps the settings with which it began.
   const blocked = member.drain === undefined && isServing(member) ? blockedPods(facts, member.name) : []
   const order = blocked.length === 0 ? retry : { ...retry, blockedPods: blocked }
   const longJobsUntil = jobDeadline(facts, member)
@@ -32,7 +32,7 @@ export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<Dr
 const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =>
   Boolean(lock.resumes ?? lock.retriedSkipped ?? observed.cluster.status?.failedNodes?.includes(name))
 
-/** Returns what the drains of the batch keep for now, and how that affects their timeout. */
+/** Returns which pods the batch's drains must not evict yet, which they evict first or last, and how that wait affects their timeout. */
 export function successorWait(facts: RunFacts): SuccessorWait {
   const { awaitsSuccessors: isStored, successorsReadyAt } = facts.batch ?? {}
   const kept = new Set(keptPods(facts).keys())
@@ -47,7 +47,11 @@ export function successorWait(facts: RunFacts): SuccessorWait {
   }
 }
 
-/** Without surge, a successor may have nowhere to run until this node is replaced. An override accepts that it never has. */
+/**
+ * Returns true if the drain can wait for the replacements of evicted pods to be Ready. Without surge, they may have
+ * nowhere to run until this node is replaced. If the user has accepted a lack of room or the loss of local volumes,
+ * they may never run.
+ */
 function successorsCanRun({ observed, batch, requires }: RunFacts): boolean {
   const { discardVolumes } = overridesOf(observed)
   if (batch?.surge !== true || !requires.room) return false

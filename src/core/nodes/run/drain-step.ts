@@ -1,4 +1,4 @@
-/** The drain as a step of a node, which restarts, upgrades, rotations and scale-downs share. */
+/** Plans the drain as one step of a node. Restarts, upgrades, rotations and scale-downs all use it. */
 
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -17,7 +17,10 @@ import { failStep, type NextStep, truncate } from '../state/step-view.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { afterDrainHooks } from './hook-steps.ts'
 
-/** Budgets close briefly in every healthy drain, so a cancellation gives up only on one that has run for this long. */
+/**
+ * How long a drain must have run before a cancellation abandons it. PodDisruptionBudgets block evictions briefly in
+ * every healthy drain.
+ */
 const CANCEL_GRACE_MS = 30_000
 const BLOCKING: ReadonlySet<BlockCause> = new Set([
   'BudgetExhausted',
@@ -38,7 +41,10 @@ const isBlocked = (drain: DrainFacts | undefined): boolean =>
 export const isAbandoned = (facts: RunFacts): boolean =>
   isCancelled(facts.observed) && facts.now >= drainStart(facts) + CANCEL_GRACE_MS
 
-/** A superseded operation finishes a drain that makes progress; a cancelled one does not wait for any. */
+/**
+ * Returns true if the drain is given up after the grace period. A cancelled operation gives up any drain, and a
+ * superseded one only a drain that is blocked.
+ */
 const isDrainAbandoned = (facts: RunFacts, drain: DrainFacts | undefined): boolean =>
   isAbandoned(facts) && (!isSuperseded(facts.observed) || isBlocked(drain))
 
@@ -47,20 +53,26 @@ export const timedOut = (facts: RunFacts, { reason, message }: Problem): NextSte
 
 const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: truncate(why) } })
 
-/** Without the node's name, which stands before every message about a node. */
+/** Returns the drain's message without the node's name, which is put in front of every message about a node anyway. */
 const detailsOf = ({ progress, message }: DrainFacts): string => progress?.details ?? message
 
 const abandon = (drain: DrainFacts | undefined): NextStep =>
   skip(`drain cancelled${drain === undefined ? '' : `: ${detailsOf(drain)}`}`)
 
-/** Returns a node to service unchanged, as long as its provider has not been asked to take it down. */
+/**
+ * Returns a step that skips the node if it is annotated do-not-disrupt or its drain is abandoned, so that it returns to
+ * service unchanged. That is possible only until the provider has been asked to take the node down.
+ */
 export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: ClusterNode): NextStep | undefined {
   if (entry.stopRequestedAt !== undefined) return undefined
   if (node?.doNotDisrupt) return skip('it is annotated do-not-disrupt')
   return isDrainAbandoned(facts, drain) ? abandon(drain) : undefined
 }
 
-/** Undefined once the node is drained and out of the load balancers, no proof is awaited, and its hooks have run. */
+/**
+ * Returns the next step of the node's drain. It returns undefined once the node is empty and out of the load balancers,
+ * its AfterDrain hooks have run, and it need not stay up until the change is proven on other nodes.
+ */
 export function drainStep(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const { drain, name } = member
   const kept = keptProblem(facts, member)

@@ -1,4 +1,7 @@
-/** What must be read again, bypassing the caches, before an action may run. The operation and its ManagedCluster always are. */
+/**
+ * Decides what must be read again, bypassing the caches, before an action may run. The NodeOperation and its
+ * ManagedCluster are always read again.
+ */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Batch, ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
@@ -7,13 +10,16 @@ import type { NodeAction } from '../state/action.ts'
 import { takesNodeDown } from '../state/action.ts'
 
 export const Freshness = {
-  /** Nothing else: the action is fenced by a resourceVersion, or by PodDisruptionBudgets and `podsReliedOn`. */
+  /**
+   * Nothing else is read. The action is safe on cached data, because a resourceVersion, or PodDisruptionBudgets and
+   * `podsReliedOn`, guard it.
+   */
   Cached: 0,
-  /** The provider's list of machines. */
+  /** The provider's list of machines is read again. */
   Machines: 1,
-  /** Also etcd, the API servers, and the volumes while machines are terminated. */
+  /** The machines, the health of etcd and of the API servers, and during terminations the volumes, are read again. */
   ControlPlane: 2,
-  /** Also all nodes, and the pods and volumes of nodes about to go down. */
+  /** Everything in `ControlPlane` is read again, and so are all Nodes and the pods and volumes of the nodes that are about to go down. */
   Everything: 3,
 } as const
 export type Freshness = (typeof Freshness)[keyof typeof Freshness]
@@ -34,7 +40,8 @@ export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluste
   if (FENCED.has(action.kind)) return Freshness.Cached
   if (takesNodeDown(action)) return Freshness.Everything
   if (isPlainRelease(action, status)) return Freshness.ControlPlane
-  // Progress within a batch of workers is the bulk of a large rollout, and does not depend on other nodes.
+  // Steps within a batch of workers need only the machines to be read again. They are the bulk of a large rollout, and
+  // do not depend on other nodes.
   const { batch, outcome } = status?.operation ?? {}
   const isOfWorkers = (one: Batch | undefined): boolean =>
     spec.nodeGroups.some(({ name, type }) => name === one?.group && type === 'worker')
@@ -45,7 +52,10 @@ export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluste
   return isBookkeeping ? Freshness.ControlPlane : Freshness.Everything
 }
 
-/** The success was decided on fresh nodes, and the status has nothing to settle or to record about any node. */
+/**
+ * Returns true if the action only unlocks the cluster after a successful rollout. The Nodes need not be read again for
+ * that, because the success was decided on fresh Nodes and the status records nothing about any node.
+ */
 const isPlainRelease = (action: NodeAction, before: ManagedClusterStatus | undefined): boolean =>
   action.kind === 'SetCluster' &&
   before?.operation?.type === 'Rollout' &&
@@ -56,12 +66,19 @@ const isPlainRelease = (action: NodeAction, before: ManagedClusterStatus | undef
     (one) => (one.replacements ?? one.surges ?? one.failedNodes ?? one.lastError) === undefined,
   )
 
-/** Such a claim decides neither the result nor the size of a group, and all nodes are read again before one of its workers goes down. */
+/**
+ * Returns true for the lock of a rollout or a started upgrade that has neither an outcome nor a failure. Writing such a
+ * lock needs no fresh Nodes: it decides neither the result nor a group's size, and all Nodes are read again before a
+ * worker goes down.
+ */
 const isUnderWay = (lock: OperationLock | undefined): lock is OperationLock =>
   (lock?.type === 'Rollout' || (lock?.type === 'Upgrade' && (lock.batch ?? lock.batches) !== undefined)) &&
   (lock.outcome ?? lock.freeze) === undefined
 
-/** For the final status of an operation. A stored success was decided on fresh nodes. */
+/**
+ * Returns what must be read again before an operation's final status is written. A stored success needs less, because
+ * it was decided on fresh Nodes.
+ */
 export const freshnessOfEnd = ({ status }: ManagedCluster, { metadata }: NodeOperation): Freshness =>
   status?.operation?.uid === metadata.uid && status.operation.outcome?.phase === 'Succeeded'
     ? Freshness.ControlPlane

@@ -1,4 +1,4 @@
-/** When a batch returns a node to service although nothing is wrong with that node. */
+/** Decides when a batch returns a node to service unchanged, although nothing is wrong with that node. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { heldProblem } from '../availability/blocking-pods.ts'
@@ -13,7 +13,10 @@ import type { RunFacts } from '../state/run-facts.ts'
 import { type StepView, truncate } from '../state/step-view.ts'
 import { subjectOfDoubt } from './suspicion.ts'
 
-/** Once a node is suspect, those that were only drained return to service. They are not at fault, even if their time is up. */
+/**
+ * Skips a node that has not gone down yet, once another node is suspected of being broken by the change. The skipped
+ * node is not at fault, so it does not fail even if its deadline has passed.
+ */
 export function givenBack(facts: RunFacts, { entry, member, beforeStop, change }: StepView): StepView | undefined {
   const { suspicion } = facts.lock
   if (suspicion === undefined) return undefined
@@ -26,7 +29,10 @@ export function givenBack(facts: RunFacts, { entry, member, beforeStop, change }
   return { entry, member, step: 'Skipped', change: { skipped } }
 }
 
-/** A withdrawn node is released like a skipped one, but a later batch takes it again. */
+/**
+ * Withdraws a node from the batch if Pending pods need it during a pause, or if its drain is blocked and other nodes
+ * can go first. It is uncordoned like a skipped node, but a later batch takes it again.
+ */
 export function withdrawn(facts: RunFacts, { entry, member, beforeStop }: StepView): StepView | undefined {
   const cause = beforeStop && entry.stopRequestedAt === undefined ? whyToWithdraw(facts, member) : undefined
   if (cause === undefined || isRepeat(facts, member ? [member] : [])) return undefined
@@ -42,7 +48,11 @@ function whyToWithdraw(facts: RunFacts, member: ClusterNode | undefined): string
     : undefined
 }
 
-/** A pod that blocks the drain may have failed only after the claim. The same rule then keeps the node out of the next batch. */
+/**
+ * Returns true if a pod that must not be evicted blocks the node's drain, while another node of its group could be
+ * drained. The pod may have become a blocker only after the batch started. `heldProblem` then also keeps the node out
+ * of the next batch.
+ */
 function isBlockedBeforeOthers(facts: RunFacts, member: ClusterNode): boolean {
   if (keptProblem(facts, member)?.reason !== NodeReason.PodMustStay || !heldProblem(facts, [member])) return false
   const undrainable = undrainableNodes(facts)

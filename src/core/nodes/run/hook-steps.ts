@@ -1,9 +1,9 @@
 /**
- * The hooks of one node, and the pulls of images that come first:
+ * Runs the hooks of one node as Jobs, after Jobs that pull the images that are needed later:
  *
  *   pull -> BeforeDrain -> (cordon, drain) -> AfterDrain -> (down, back, end of its batch) -> AfterNode
  *
- * Progress is read from the Jobs, whose names follow from the operation, the batch, the node and the hook.
+ * Progress is read from the Jobs, whose names are derived from the operation, the batch, the node and the hook.
  */
 import type { OwedHooks } from '../../../api/v1alpha1/availability-status.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -30,13 +30,13 @@ import { differs, nodeTimeoutMs, type RunFacts } from '../state/run-facts.ts'
 import { failStep, type NextStep } from '../state/step-view.ts'
 
 export interface Task {
-  /** Name of its Job. */
+  /** The name of the task's Job. */
   readonly name: string
   readonly title: string
-  /** Name of its hook. Absent for a pull or a check. */
+  /** The name of the task's hook. It is absent for an image pull or a check. */
   readonly hook?: string
   readonly settings: JobSettings
-  /** The node that it is for. */
+  /** The name of the node that the task is for. */
   readonly node: string
   readonly when: Hook['when'] | 'Pull' | 'LockCheck'
 }
@@ -44,7 +44,10 @@ export interface Task {
 export const hooksFor = (facts: RunFacts, when: Hook['when'], group: string): Hook[] =>
   hooksOf(facts).filter((hook) => hook.when === when && isForGroup(facts.spec, hook, group))
 
-/** A node may have several turns in one rotation. */
+/**
+ * Returns a key for the current batch, which becomes part of the Job names. A rotation may take the same node in
+ * several batches, and each needs its own Jobs.
+ */
 export const turnOf = ({ lock }: RunFacts): string => `${lock.uid}/${lock.batches ?? 0}/${lock.batch === undefined}`
 
 export function hookTask(facts: RunFacts, hook: Hook, node: string, turn = turnOf(facts)): Task {
@@ -60,13 +63,19 @@ export function hookTask(facts: RunFacts, hook: Hook, node: string, turn = turnO
   }
 }
 
-/** Each operation tries a failed hook once more, and so does each resumption of a rotation. */
+/**
+ * Returns the tasks that retry a node's failed AfterNode hooks. Each operation retries a failed hook once, and so does
+ * each resumption of a rotation.
+ */
 export const retryTasks = (facts: RunFacts, { name, hooks }: OwedHooks): Task[] =>
   afterNodeHooks(facts, hooks).map((hook) =>
     hookTask(facts, hook, name, `${turnOf(facts)}/retry/${facts.lock.resumes ?? 0}`),
   )
 
-/** The pod is that of the later Job but for its command, so a policy that denies it, or a Secret that is missing, shows as well. */
+/**
+ * Returns a task for each image that the node's later Jobs need, which pulls it before the drain. Its pod differs from
+ * the later Job's only in its command, so it also reveals an admission policy that denies the pod, or a missing Secret.
+ */
 function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] {
   const later = [
     ...hooksFor(facts, 'AfterDrain', group),
@@ -82,7 +91,10 @@ function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] 
   }))
 }
 
-/** The checks of an upgrade by Jobs. They all run first, so that none stops an upgrade that is half done. */
+/**
+ * Returns a task for each outdated control node that runs the upgrade image with `checkArgs`. All of these checks run
+ * before the first node is changed, so that none stops an upgrade that is half done.
+ */
 export function checkTasks(facts: RunFacts): Task[] {
   const args = facts.spec.provider.reboot?.upgrade?.checkArgs
   const [settings] = upgradeJobOf(facts)
@@ -103,7 +115,10 @@ export const canRunJobs = ({ node, machine }: ClusterNode): boolean =>
   (machine?.state ?? 'Running') === 'Running' &&
   (node.labels?.['kubernetes.io/os'] ?? 'linux') === 'linux'
 
-/** An image need not have the program `true`: a container that could not run it has been pulled all the same. */
+/**
+ * Returns true if the task's Job has succeeded. A pull also counts if its container failed, because an image need not
+ * contain the program `true`, and has been pulled all the same.
+ */
 const isDone = ({ when }: Task, job: HookJob | undefined): boolean =>
   job?.state === 'Succeeded' || (when === 'Pull' && job?.exitCode !== undefined)
 
@@ -112,7 +127,10 @@ export const openHooks = ({ observed }: RunFacts, tasks: readonly Task[]): strin
 
 export type TaskProgress = { readonly failure: Problem } | { readonly action: NodeAction; readonly waits: string }
 
-/** The first of the tasks that is not done. Its action stays while the Job runs; `withHooks` leaves out those that are not due. */
+/**
+ * Returns the progress of the first task that is not done, or undefined if all are. The result includes the action
+ * `CreateJob` even while the Job runs, and `withHooks` drops that action if the Job exists.
+ */
 export function nextTask(facts: RunFacts, tasks: readonly Task[]): TaskProgress | undefined {
   const { hookJobs, hookJobsError } = facts.observed
   const jobOf = ({ name }: Task) => hookJobs?.get(name)
@@ -150,13 +168,17 @@ export function createJob(facts: RunFacts, { name, title, settings, node, when }
       [BATCHES_LABEL]: String(lock.batches ?? 0),
     },
     annotations: { [NODE_ANNOTATION]: node, ...(isCheck && { [READ_ONLY_ANNOTATION]: 'true' }) },
-    // A check that finds a lock fails, and would set off alerts for a day.
+    // A lock check's Job is kept only for `nodeTimeout`. It fails whenever it finds a lock, and would otherwise set off
+    // alerts on failed Jobs for a day.
     keptSeconds: isCheck ? Math.ceil(nodeTimeoutMs(facts) / 1000) : undefined,
   })
   return { kind: 'CreateJob', node, job, title, changesNothing: when === 'Pull' || isCheck }
 }
 
-/** Once the provider may have been asked, it is too late for the hooks that come before. */
+/**
+ * Returns true if the provider may already have been asked to stop, upgrade or terminate the node. It is then too late
+ * to run the hooks that precede that.
+ */
 const hasBegun = ({ lock }: RunFacts, entry: BatchNode | undefined): boolean =>
   (entry?.upgrade ?? entry?.stopRequestedAt ?? entry?.terminateRequestedAt ?? lock.scale?.removingSince) !== undefined
 
@@ -173,12 +195,12 @@ export const tasksOf = (
   { name, group }: Pick<ClusterNode, 'name' | 'group'>,
 ): Task[] => hooksFor(facts, when, group).map((hook) => hookTask(facts, hook, name))
 
-/** Undefined once the node may be cordoned. */
+/** Returns the next step of the node's image pulls and BeforeDrain hooks, or undefined once the node may be cordoned. */
 export function beforeCordon(facts: RunFacts, member: ClusterNode): NextStep | undefined {
   const pulls = canRunJobs(member) ? pullTasks(facts, member) : []
   return asStep(facts, 'Claimed', member, [...pulls, ...tasksOf(facts, 'BeforeDrain', member)])
 }
 
-/** Undefined once the drained node may go down. */
+/** Returns the next step of the node's AfterDrain hooks, or undefined once the drained node may go down. */
 export const afterDrainHooks = (facts: RunFacts, member: ClusterNode): NextStep | undefined =>
   asStep(facts, 'Draining', member, tasksOf(facts, 'AfterDrain', member))

@@ -1,4 +1,7 @@
-/** Somebody may uncordon a node when its restart can no longer be held back. It is cordoned again, and the result names its pods. */
+/**
+ * Handles a node that somebody uncordons when its restart cannot be stopped any more. The node is cordoned again, and
+ * the operation's result names the pods that were scheduled on it meanwhile.
+ */
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { MAX_BATCH, MAX_EXPOSED_PODS, type OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -14,7 +17,11 @@ import { markAndCordon } from './node-step.ts'
 
 type LostCordon = NonNullable<OperationLock['lostCordons']>[number]
 
-/** Before its stop, a node is simply cordoned and drained again. Kobe's own uncordon removes the mark too. */
+/**
+ * Returns true if the node is past the point at which it could be drained again, and is not done yet. A node that has
+ * not been stopped is simply cordoned and drained again. Kobe's own uncordon is recognized because it also removes the
+ * boot ID annotation (`mark`).
+ */
 function mustStayCordoned({ entry, member, beforeStop, done }: StepView): boolean {
   if (member?.node === undefined || beforeStop || done) return false
   if ((entry.failed ?? entry.skipped) !== undefined) return member.machine?.command?.stage === 'Running'
@@ -25,7 +32,10 @@ function mustStayCordoned({ entry, member, beforeStop, done }: StepView): boolea
 
 const hasLostCordon = (view: StepView): boolean => view.member?.node?.cordon === 'none' && mustStayCordoned(view)
 
-/** The cordon takes the place of a wait. It also precedes the failure of a command, whose node has to stay cordoned. */
+/**
+ * Replaces a step that only waits with a new cordon, if somebody has uncordoned the node. The cordon is also restored
+ * before a failed command is recorded, because that node has to stay cordoned.
+ */
 export function withCordon(view: StepView): StepView {
   const { entry, member, action, change } = view
   if (member?.node === undefined || !hasLostCordon(view) || action || (change && !member.node.keepsCordon)) return view
@@ -39,7 +49,10 @@ const exposedPods = (facts: RunFacts, node: string): string[] =>
     .filter(({ metadata }) => metadata.labels?.[Label.managedBy] !== OPERATOR_NAME)
     .map(podName)
 
-/** Undefined if there is nothing new. Pods may show up only after the cordon is back. */
+/**
+ * Returns a step that records which nodes were uncordoned too early, with their pods, or undefined if there is nothing
+ * new. It keeps adding pods after the cordon is restored, because they may show up late.
+ */
 export function recordLostCordons(facts: RunFacts, views: readonly StepView[]): Step | undefined {
   const { lock, observed, byName } = facts
   const { lostCordons: stored = [] } = lock

@@ -1,5 +1,5 @@
 /**
- * The steps of a node that go through its provider, and what follows when the provider says no:
+ * Plans the steps of a node that call its provider, and what follows when the provider refuses or fails:
  *
  *   stop or reboot refused                   -> the node fails; it never went down
  *   change or start refused, or no capacity  -> the previous settings are restored and the machine is started, once
@@ -49,7 +49,10 @@ const refusalOf = (failure: MachineFailure): Problem => ({
   message: describeFailure(failure),
 })
 
-/** Judges the last attempt at a request. With a `refusal` it must not be sent again; `waits` says why it is being repeated. */
+/**
+ * Returns how the last attempt at this request ended. If the result has a `refusal`, the request must not be sent
+ * again. `waits` says why it is being retried.
+ */
 export function askProvider(
   { observed }: RunFacts,
   action: ProviderAction,
@@ -90,13 +93,17 @@ export function bringUp(facts: RunFacts, entry: BatchNode, on: NodeWithMachine):
   if (Object.keys(settings).length > 0) {
     if (!isRespelled(entry, machine, settings))
       return request('Changing', machine, { kind: 'ApplySettings', ...targetOf(on), settings })
-    // The machine will still be out of date once it runs, so record that it was stopped.
+    // The provider will still report the machine as outdated once it runs, so the stop is recorded before the start.
+    // The machine would otherwise look as if it had never been restarted.
     if (!entry.stopped) return { step: 'Starting', change: { stopped: true } }
   }
   return request('Starting', machine, { kind: 'StartMachine', ...targetOf(on) })
 }
 
-/** The provider took the change but reports a third offering. Asking again would only keep the machine powered off. */
+/**
+ * Returns true if the provider accepted the change but reports an offering that is neither the old nor the wanted one,
+ * such as another spelling. Repeating the request would only keep the machine powered off.
+ */
 function isRespelled({ before }: BatchNode, machine: MachineFacts, wanted: Settings): boolean {
   const { offering } = machine.settings
   if (offering === undefined || before?.offering === undefined || offering === before.offering) return false
@@ -105,7 +112,10 @@ function isRespelled({ before }: BatchNode, machine: MachineFacts, wanted: Setti
 
 const MIN_ATTEMPTS = 3
 
-/** A change that keeps failing is abandoned at half time: at the deadline the machine would be left powered off. */
+/**
+ * Returns true if Kobe should give up on the new settings and restore the previous ones. A change that keeps failing is
+ * given up half of `nodeTimeout` before the deadline, because the machine would otherwise be left powered off.
+ */
 function shouldFallBack(facts: RunFacts, failure: MachineFailure): boolean {
   if (failure.request === 'StopMachine') return false
   if (isPermanent(failure)) return true
@@ -123,7 +133,8 @@ function restore({ before = {}, restoreCause }: BatchNode, on: NodeWithMachine):
   const { machine } = on
   const { failure } = machine
   const isRestored = hasSettings(machine, before)
-  // Until the next request, `failure` is still the one that caused the restore.
+  // Until the next request is sent, `failure` is still the one that caused the restore, so it must not count as a
+  // failure of the restore itself.
   const failedAgain = isRestored ? failure?.request !== 'ApplySettings' : sameStatus(failure?.settings, before)
   if (failure !== undefined && isPermanent(failure) && failedAgain) {
     const first = restoreCause === undefined ? '' : `; with the new ones, ${restoreCause}`

@@ -1,14 +1,15 @@
 /**
- * The next step of one node of the batch, derived from what is observed:
+ * Derives the next step of one node of a batch from its observed state:
  *
- *   failed or skipped    -> released if it never went down or is back; otherwise it stays cordoned
- *   Node and machine deleted -> dropped from the batch
+ *   failed or skipped          -> released if it never went down or is back; otherwise it stays cordoned
+ *   Node and machine deleted   -> dropped from the batch
  *   running, not yet restarted -> locks -> mark -> cordon -> drain -> load balancers -> locks -> stop, or restart in place
- *   stopped              -> change (or restore the previous settings) -> start
- *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy, DaemonSets Ready -> uncordon and unmark
+ *   stopped                    -> change (or restore the previous settings) -> start
+ *   running again              -> verify: Ready, new boot ID, up to date, etcd healthy, DaemonSets Ready -> uncordon and unmark
  *
- * In `kobe node maintain`, the user's command is the restart in place.
- * An external etcd machine has no Node, so no mark, cordon, drain or boot ID: its state, settings and endpoint verify it.
+ * "Locks" waits for package managers on the node, and "mark" records its boot ID in an annotation. In `kobe node
+ * maintain`, the user's command is the restart in place. A machine of an external etcd has no Node, so it is neither
+ * marked, cordoned nor drained. It is verified by its state, its settings and its etcd endpoint.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -73,7 +74,10 @@ function commandStep({ stage }: CommandFacts, waits = ''): NextStep {
   return { step: stage === 'Running' ? 'Changing' : 'Verifying', waits }
 }
 
-/** A node is gone only if the provider and the cluster both answered and both lack it: a provider's list may be incomplete. */
+/**
+ * Returns the step for a node whose machine the provider does not list. The node counts as gone only if the provider
+ * and the cluster both answered and both lack it, because a provider's list may be incomplete.
+ */
 function withoutMachine(
   { observed }: RunFacts,
   { name, machineId }: BatchNode,
@@ -83,7 +87,7 @@ function withoutMachine(
   const unreadable = missingData(observed)
   if (unreadable !== undefined) return { step, waits: unreadable.message }
   if (observed.ungrouped.includes(name)) return { step, waits: 'it no longer belongs to a node group' }
-  // An external etcd machine has no Node to confirm it; its membership does.
+  // A machine of an external etcd has no Node that could show that it still exists, so its etcd membership is checked instead.
   if (member === undefined && observed.etcd?.members.some((one) => one.machineId === machineId))
     return { step, waits: 'the provider does not list its machine, but it is still a member of etcd' }
   if (member === undefined) return { step, gone: true }
@@ -93,7 +97,10 @@ function withoutMachine(
   }
 }
 
-/** While the Nodes cannot be read, the batch is paused, and a node that was draining must not be shown as stopping. */
+/**
+ * Returns the step for a machine without a known Node. While the Nodes cannot be read, the batch is paused and the
+ * previous step is still shown, so that a node that was draining does not appear to be stopping.
+ */
 function withoutNode(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): NextStep {
   const next = takeDown(facts, entry, on)
   return facts.observed.nodesKnown || next.change ? next : { ...next, step: shownStep(facts.observed, entry.name) }
@@ -109,7 +116,7 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
     return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
   }
   if (member.node === undefined) return withoutNode(facts, entry, on)
-  // A run that is resumed on another machine may find that machine in its batch.
+  // A node of the batch can become excluded later, for example if the run is resumed from that very node.
   const skipped = on.machine.command?.leftOut
   if (skipped !== undefined) return { step: 'Skipped', change: { skipped } }
   const kept = giveBack(facts, entry, member)
@@ -119,13 +126,19 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
   return preparation === undefined ? drainThenTakeDown(facts, entry, on) : { ...preparation, beforeStop: true }
 }
 
-/** The guards are set with the cordon, or on their own if the node was cordoned already. */
+/**
+ * Returns the next write that marks, cordons and guards the node, or undefined once all are in place. The guards
+ * against load balancers and autoscalers are set with the cordon, or on their own if the node was cordoned already.
+ */
 export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   const action = guardNode(node)
   return takeNode(entry, node) ?? (action && { step: 'Cordoning', action })
 }
 
-/** The mark comes first, so our cordon never exists without it. A node that someone else cordoned gets no mark. */
+/**
+ * Returns the step that annotates the node with its boot ID (the mark), and then the one that cordons it. The mark
+ * comes first, so that this cordon never exists without it. A node that someone else has cordoned gets no mark.
+ */
 function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   if (node.cordon === 'foreign') {
     if (node.mark === undefined) return undefined
@@ -147,14 +160,18 @@ function whileStopped(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): N
   if ((isRestart(facts) || isSuspect(on.member)) && !entry.stopped)
     return { step: 'Starting', change: { stopped: true } }
   if (!facts.observed.nodesKnown || node === undefined) return bringUp(facts, entry, on)
-  // Either the provider lags or the machine went down again. Starting it now would let a stale Ready pass as verified.
+  // Either the provider's state lags or the machine went down again. Kobe waits, because starting the machine now would
+  // let a stale Ready condition pass the verification.
   if (hasRestarted(entry, on.member) && node.ready)
     return { step: 'Verifying', waits: 'the provider reports it as stopped, but its Node is Ready with a new boot ID' }
-  // No pods may be scheduled on it before it is verified.
+  // The stopped node is cordoned before it is started, so that no pod is scheduled on it before it is verified.
   return markAndCordon(entry, node) ?? bringUp(facts, entry, on)
 }
 
-/** Undefined once the node is Ready and etcd is healthy. Members of etcd for which `comesNext` holds may still be down. */
+/**
+ * Returns a step that waits until the node is Ready and, if it hosts etcd, until etcd is healthy. Returns undefined
+ * once both are. The etcd members for which `comesNext` returns true may still be down.
+ */
 export function awaitHealth(
   facts: RunFacts,
   member: ClusterNode,
@@ -166,7 +183,7 @@ export function awaitHealth(
 }
 
 function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextStep {
-  // Two members that an earlier run left stopped are brought back one after the other.
+  // An etcd member that an earlier run left stopped is not waited for, because two such members are brought back one after the other.
   const waiting = awaitHealth(facts, member, (other) => isStopped(other) && isLeftover(facts, other))
   if (waiting !== undefined) return waiting
   if (entry.restoring) {
@@ -181,18 +198,22 @@ function verify(facts: RunFacts, entry: BatchNode, member: ClusterNode): NextSte
   return awaitDaemons(facts, member) ?? finish(facts, entry, member)
 }
 
-/** Undefined once the node's DaemonSets are Ready again. */
+/** Returns a step that waits for the node's DaemonSet pods, or undefined once they are Ready again. */
 export function awaitDaemons(facts: RunFacts, { name, node }: ClusterNode): NextStep | undefined {
   const problem = daemonsProblem(facts, (other) => other === name)
   if (problem === undefined) return undefined
   if (facts.now >= batchDeadline(facts)) return timedOut(facts, problem)
   const waiting = { step: 'Verifying', waits: problem.message, forPods: true } as const
   if (node?.cordon !== 'ours' || !displacedPods(facts).some(schedulingFailureOf)) return waiting
-  // A daemon may depend on a pod that waits for this node. The node stays out of the load balancers meanwhile.
+  // The node is uncordoned early, because a DaemonSet pod may depend on a Pending pod that needs this node. It stays
+  // out of the load balancers meanwhile.
   return { ...waiting, action: { ...releaseNode(node), remove: [] } }
 }
 
-/** Somebody else's cordon stays. */
+/**
+ * Returns the name of a node's last step. It is not `Uncordoning` if somebody else cordoned the node, because Kobe
+ * leaves that cordon in place.
+ */
 const lastStep = (node: NodeFacts | undefined): NextStep['step'] =>
   node?.cordon === 'foreign' ? 'Verifying' : 'Uncordoning'
 
@@ -220,7 +241,8 @@ export function uncordon({ node }: ClusterNode): NextStep {
 function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   const unreadable = missingData(facts.observed)
-  // A failure ends the run, which releases the node later. A skipped node has to be released now.
+  // While the machines cannot be read, a skipped node waits, because it has to be uncordoned before the run goes on. A
+  // failed node need not wait, because its failure ends the run, whose cleanup uncordons it.
   if (unreadable !== undefined && (!facts.observed.nodesKnown || (step === 'Skipped' && !isProviderLost(facts))))
     return { step, waits: unreadable.message }
   if (member?.machine?.command?.stage === 'Running') return { step, waits: 'its command is still running' }
@@ -230,7 +252,8 @@ function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefi
 
 function releaseIfUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): Omit<NextStep, 'step'> {
   if (member?.node === undefined || !isHeld(member.node)) return { settled: true }
-  // A provider may have reported a stop that never happened.
+  // A node also counts as back without a new boot ID if it has been running undisturbed, because a provider may report
+  // a stop that never happened.
   const stayedUp = isRunning(member) && member.machine?.undisturbed === true
   const isBack = member.node.ready && (hasRestarted(entry, member) || stayedUp)
   if (isRestartPending(facts, entry, member)) return { waits: 'the requested restart may still happen' }
@@ -239,12 +262,18 @@ function releaseIfUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | un
   return { action: releaseNode(member.node) }
 }
 
-/** An operator that has taken over does not know the outcome of an earlier request, so it waits until any effect would be visible. */
+/**
+ * Returns true if an earlier request may still stop or terminate the machine. An operator that has taken over from
+ * another does not know the outcome of that request, so it waits until any effect would be visible.
+ */
 export const mayStillGoDown = (entry: BatchNode, machine: MachineFacts | undefined): boolean =>
   machine?.mayGoDown ??
   ((entry.stopRequestedAt ?? entry.terminateRequestedAt) !== undefined && machine?.undisturbed !== true)
 
-/** An in-place restart cannot be withdrawn. A reboot Job has one timeout to start, and another to take the node down. */
+/**
+ * Returns true if a requested restart in place may still happen, since such a request cannot be withdrawn. The wait
+ * covers two reboot timeouts: one for the reboot Job to start, and one for it to take the node down.
+ */
 function isRestartPending(facts: RunFacts, entry: BatchNode, member: ClusterNode): boolean {
   if (!restartsInPlace(facts) || member.machine?.state !== 'Starting') return false
   if (!member.node?.ready || hasRestarted(entry, member)) return false

@@ -1,4 +1,7 @@
-/** `status` of a NodeOperation: nodes in flight, failed or skipped by name, everything else as counts, so that it stays small. */
+/**
+ * Builds the `status` of a NodeOperation. To keep it small, only nodes that are in progress, failed or skipped are
+ * listed by name, and the rest are counted.
+ */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.ts'
@@ -34,7 +37,7 @@ interface StatusInput {
   readonly operation: NodeOperation
   readonly step: Step
   readonly now: number
-  /** Absent if the operation does not hold its cluster. */
+  /** The facts of the running operation. They are absent if the operation has not locked its cluster. */
   readonly facts?: RunFacts
 }
 
@@ -44,7 +47,7 @@ export function operationStatus(input: StatusInput): NodeOperationStatus {
   const gaps = facts?.observed.gaps ?? operation.status?.gaps
   if (gaps === undefined) return status
   if (status.finishedAt !== undefined) return { ...status, gaps: finalGaps(gaps, now) }
-  // The time alone is not worth a write.
+  // If only `gaps.watchedUntil` has changed, the stored value is kept, so that the passing of time alone causes no status write.
   const unchanged = { ...status, gaps: { ...gaps, watchedUntil: operation.status?.gaps?.watchedUntil ?? '' } }
   return sameStatus(operation.status ?? {}, unchanged) ? unchanged : { ...status, gaps }
 }
@@ -88,7 +91,7 @@ const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
   omitUndefined({ state, startedAt, counts })
 
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
-  // Nodes that cannot be read would drop out of the counts.
+  // The previous counts are kept while nodes or machines cannot be read, because those nodes would drop out of the counts.
   const { machinesKnown, nodesKnown } = facts.observed
   if (before.counts !== undefined && facts.lock.type === 'Rollout' && !(machinesKnown && nodesKnown))
     return unheld(before)
@@ -115,14 +118,16 @@ function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
-  // A retirement blames staying nodes, which are no part of its work.
+  // Nodes that are blamed for failing pods count as failed, except in a retirement, where they are remaining nodes and
+  // not part of the work.
   const blamed = isRetirement(facts) ? [] : blamedNodes(facts.lock)
   const inFlight = entries.filter((entry) => entry.failed === undefined).length
   const failed = entries.length - inFlight + blamed.length
   const waiting = queue
     .flatMap(({ candidates }) => candidates)
     .filter(({ name }) => !facts.entries.has(name) && !facts.lock.suspicion?.nodes.includes(name)).length
-  // A resumed maintenance run also counts the nodes of its earlier parts.
+  // Blamed nodes that were counted as done are subtracted again. In a command-line run that applies to all of them,
+  // because its count includes the nodes from before a resume.
   const done =
     (facts.lock.done ?? 0) - blamed.filter((name) => runsCommands(facts) || facts.lock.changed?.includes(name)).length
   const outOfDate = waiting + inFlight
@@ -137,7 +142,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   })
 }
 
-/** Terminated machines are no longer listed, so they are counted from the earlier total. */
+/** Returns the counts of a Destroy. The provider does not list terminated machines, so their number is derived from the earlier total. */
 function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undefined): OperationCounts {
   const left = observed.members.filter(hasMachine)
   const total = Math.max(before?.total ?? 0, left.length)
@@ -145,7 +150,10 @@ function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undef
   return { total, done: total - left.length, outOfDate: left.length, inFlight, failed: 0, skipped: 0 }
 }
 
-/** Extrapolates from the finished batches. It changes only when a batch ends, so an idle pass writes nothing. */
+/**
+ * Estimates the end of the operation from its finished batches. The estimate does not depend on the current time, so an
+ * idle reconcile writes nothing.
+ */
 function etaOf({ lock }: RunFacts, { done, outOfDate }: OperationCounts): string | undefined {
   if (done === 0 || lock.lastBatchAt === undefined) return undefined
   const last = momentOf(lock.lastBatchAt, 0)

@@ -1,7 +1,7 @@
 /**
- * One pass over the claimed batch. Changes to the batch are stored first, in a write of their own; then every node takes its
- * next step. Steps up to the stop pause while the rest of the cluster is unhealthy or the budget is used up. Nodes that are
- * already down are always brought back.
+ * Plans one reconcile of the running batch. Changes to the batch are stored first, in a write of their own, and then
+ * every node takes its next step. The steps before a machine's stop pause while the rest of the cluster is unhealthy or
+ * `maxUnavailable` is reached. Nodes that are already down are always brought back.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -69,13 +69,16 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
 const WAITS_FOR_PODS: ReadonlySet<string> = new Set([NodeReason.PodsNotReady, NodeReason.PodsPending])
 const NODE_IS_DOWN: ReadonlySet<string> = new Set([NodeReason.PreflightFailed, NodeReason.NodeSilent])
 
-/** A node that runs out of time during a pause fails because of the pause, not because of the step that it had reached. */
+/**
+ * Replaces the reason of a node's failure if the node ran out of time while the batch was paused. The cause is then
+ * what paused the batch, and not the step that the node had reached.
+ */
 function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView, view: StepView): StepView {
   const failure = view.change?.failed
   if (failure === undefined) return view
   const isPaused = before.beforeStop || failure.reason === NodeReason.DrainFailed
   if (!isPaused && !WAITS_FOR_PODS.has(failure.reason)) return view
-  // Pods that do not become Ready have a cause of their own, unless a node is down.
+  // Outside a pause, a failure over unready pods keeps its own reason, unless another node is down and may explain it.
   const cause = preflight(facts, membersOf(steps)).find(({ reason }) => isPaused || NODE_IS_DOWN.has(reason))
   return cause === undefined
     ? view
@@ -84,7 +87,7 @@ function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView
 
 const membersOf = (views: readonly StepView[]): ClusterNode[] => views.flatMap(({ member }) => member ?? [])
 
-/** After a failure in the batch, nodes that are still up are not taken down. */
+/** Fails a node that is still up after another node of its batch has failed, so that it is not taken down. */
 function abortWithBatch(view: StepView): StepView {
   if (view.beforeStop !== true || view.change !== undefined) return view
   return failed(view, {
@@ -100,7 +103,10 @@ const failed = ({ entry, member, step }: StepView, { reason, message }: Problem)
   step,
 })
 
-/** Stores changes to the batch, or closes it when it is finished. Undefined if there is nothing to write. */
+/**
+ * Returns a step that stores changes to the batch, or closes the batch if it is finished. Returns undefined if there is
+ * nothing to write.
+ */
 function remember(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step | undefined {
   const kept = views.filter(({ done, gone }) => !done && !gone)
   if (kept.every(({ settled }) => settled)) return closeBatch(facts, batch, views, kept)
@@ -113,7 +119,7 @@ export const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
   nodes: kept.map(({ entry, change }): BatchNode => ({ ...entry, ...change })),
 })
 
-/** The claim, updated for the nodes that leave the batch. */
+/** Returns the operation's lock, updated with the nodes that leave the batch because they are done or were deleted. */
 function withProgress(facts: RunFacts, views: readonly StepView[]): OperationLock {
   const { lock } = facts
   const done = views.filter((view) => view.done)
@@ -170,7 +176,7 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
 
 const MAX_SKIP_MESSAGE = 250
 
-/** Returns the claim without its batch. It remembers the skipped nodes, and fails the operation if they are too many. */
+/** Returns the operation's lock without its batch. The lock records the skipped nodes, and gets a failed outcome if there are too many. */
 export function finishBatch(
   { batch: _closed, ...lock }: OperationLock,
   views: readonly StepView[],
@@ -192,7 +198,10 @@ export function finishBatch(
   })
 }
 
-/** The intent is stored first: an operator that takes over must know that the machine may be about to go down. */
+/**
+ * Records `stopRequestedAt` before a stop or reboot is sent, so that an operator that takes over knows that the machine
+ * may be about to go down.
+ */
 function withStopIntent({ now }: RunFacts, view: StepView): StepView {
   const stops = view.action?.kind === 'StopMachine' || view.action?.kind === 'RebootMachine'
   if (!stops || view.entry.stopRequestedAt !== undefined) return view
@@ -226,7 +235,10 @@ function holdOf(facts: RunFacts, views: readonly StepView[]): Problem[] {
   return preflight(facts, membersOf(views))
 }
 
-/** Withholds the actions that a pause or the budget forbids. Stops are counted one by one against the budget. */
+/**
+ * Removes the actions that a pause or `maxUnavailable` forbids. Each stop in this reconcile counts against
+ * `maxUnavailable` for the next one.
+ */
 function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepView[]): StepView[] {
   let stops = 0
   return views.map((view) => {
@@ -240,7 +252,7 @@ function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepVi
   })
 }
 
-/** A node that is already down does not count against the budget. */
+/** Returns how much taking the node down counts against `maxUnavailable`: 1, or 0 if the node is already out of service. */
 const costOf = ({ member }: StepView): number => (member !== undefined && isServing(member) ? 1 : 0)
 
 function whyNot(facts: RunFacts, hold: readonly Problem[], view: StepView, stops: number): string | undefined {
@@ -248,7 +260,10 @@ function whyNot(facts: RunFacts, hold: readonly Problem[], view: StepView, stops
   return takesNodeDown(view.action) && costOf(view) > 0 ? overBudget(facts, view, stops) : undefined
 }
 
-/** All nodes of a batch are of one group. */
+/**
+ * Returns a message if stopping the node would exceed its group's `maxUnavailable`. All `stops` of this reconcile
+ * count, because all nodes of a batch are in one group.
+ */
 function overBudget(facts: RunFacts, { member }: StepView, stops: number): string | undefined {
   const group = member?.group ?? ''
   const budget = budgetOf(facts, group)

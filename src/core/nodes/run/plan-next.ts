@@ -1,6 +1,10 @@
 /**
- * One pass of a rollout between batches. First match: release healthy leftovers of an earlier run; end if cancelled or
- * finished; wait while frozen, baking or unhealthy (the last for at most `nodeTimeout`); claim the next batch.
+ * Plans one reconcile of a rollout between batches. It does the first of these that applies:
+ *
+ * 1. Uncordon healthy nodes that an earlier run left behind.
+ * 2. End the operation if it is cancelled or finished.
+ * 3. Wait during a freeze or the bake time, or for at most `nodeTimeout` while the cluster is unhealthy.
+ * 4. Start the next batch.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -51,10 +55,10 @@ import { aboutNode, foreignCordonNotes, holding, note, POLL_MS, type Step } from
 import { isReplace } from '../state/strategy.ts'
 import { freezesOf, frozen, wait } from './wait.ts'
 
-/** Where strategies differ between batches. */
+/** The parts of planning between batches that differ among restarts, rotations and retirements. */
 export interface Procedure {
   readonly pick: (facts: RunFacts, work: Work) => BatchSelection | undefined
-  /** Called once the batch has passed all checks. */
+  /** Returns the step that starts the picked batch. It is called once the batch has passed all checks. */
   readonly start: (facts: RunFacts, pick: BatchSelection) => Step
   readonly beforeSuccess?: (facts: RunFacts) => Step | undefined
 }
@@ -71,7 +75,7 @@ export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
   return resume(facts) ?? readmitCheckedNodes(facts) ?? cancelled(facts) ?? proceed(facts, procedure)
 }
 
-/** Returns the marked nodes that can go back into service: they have restarted, or are no longer out of date. */
+/** Returns the nodes that Kobe left cordoned or marked and that can return to service, because they have restarted or are up to date. */
 export function healthyLeftovers(facts: RunFacts): readonly ClusterNode[] {
   const { nodesKnown, machinesKnown, members } = facts.observed
   if (!nodesKnown || !machinesKnown) return []
@@ -101,7 +105,7 @@ function isHealthy(facts: RunFacts, member: ClusterNode): boolean {
   return node.mark !== node.bootId || !differs(facts, member)
 }
 
-/** Whether the member's machine needs no more work, but the member is not healthy yet. */
+/** Returns true if a selected node's machine needs no more work, but the node is not healthy yet. */
 const isOnItsWay = (facts: RunFacts, member: ClusterNode): boolean =>
   isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
@@ -140,7 +144,10 @@ function begin(facts: RunFacts, procedure: Procedure, pick: BatchSelection): Ste
   return deferred(facts, damage) ?? soaking(facts, serviceSoak) ?? procedure.start(facts, pick)
 }
 
-/** A rotation has no trial pod, so its service checks soak before the second batch. */
+/**
+ * Returns a problem while the service health checks have not yet passed for the soak time. A restart runs this soak
+ * after moving one trial pod. A rotation has no trial pod, so its soak comes before the second batch.
+ */
 function soakBetweenBatches(facts: RunFacts): Problem | undefined {
   if (!isReplace(facts.observed)) return serviceSoakProblem(facts, 'Trial')
   return facts.lock.batches === 1 && hasDisrupted(facts) ? finalSoakProblem(facts) : undefined
@@ -161,7 +168,10 @@ function readmitCheckedNodes(facts: RunFacts): Step | undefined {
   return labelling(actions, 'returning checked nodes to the load balancers')
 }
 
-/** Providers need a moment to find out which nodes request a restart. Starting before that would break the order of the groups. */
+/**
+ * Returns a step that waits, for a limited time, until the provider knows which nodes request a restart. Starting
+ * before that could take the node groups out of order.
+ */
 function awaitRestartAnswers({ lock, now }: RunFacts, { leftOut }: Work): Step | undefined {
   const undecided = leftOut.filter(({ reason }) => reason === NodeReason.RestartUnknown)
   const [first] = undecided
@@ -192,7 +202,10 @@ function problemsAtEnd(facts: RunFacts): Problem[] {
   return [...(isJudged || returnedNodes(facts).length > 0 ? signalProblems(facts) : []), ...(ofPods ? [ofPods] : [])]
 }
 
-/** Waits for nodes that an earlier run left behind and that are still recovering. */
+/**
+ * Plans the end of a rollout that has no batch left. It succeeds once the nodes that an earlier run left behind are
+ * back, and the final checks have passed.
+ */
 function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step['notes']>): Step {
   const unlisted = unlistedMachines(facts)
   if (unlisted.length > 0) {
@@ -222,7 +235,10 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
   return soaking(facts, serviceSoak) ?? { ...succeed(facts, message), notes: [...notes, ...upToDate] }
 }
 
-/** A Node or etcd member that the provider omits must not pass as up to date. */
+/**
+ * Returns the Nodes and etcd members whose machine the provider does not list. Their settings are unknown, so they must
+ * not pass as up to date.
+ */
 export function unlistedMachines({ observed, externalEtcd }: RunFacts): { readonly name: string }[] {
   const listed = new Set(observed.members.map(({ machine }) => machine?.id))
   const etcdMembers = externalEtcd && !observed.ungroupedMachines?.length ? (observed.etcd?.members ?? []) : []

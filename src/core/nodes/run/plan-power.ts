@@ -1,6 +1,7 @@
 /**
- * Start, Stop and Destroy act on all machines, tier by tier, without draining. Start goes etcd, control, workers; the others
- * in reverse. A cluster stays Destroying until no machine is left; then its ManagedCluster is deleted.
+ * Plans the operations Start, Stop and Destroy, which act on all machines without draining them. Start takes the etcd
+ * machines first, then the control nodes, then the workers; Stop and Destroy go in reverse. A cluster stays Destroying
+ * until no machine is left, and then its ManagedCluster is deleted.
  */
 
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
@@ -27,7 +28,7 @@ interface PowerProcedure {
   /** Whether the machine has reached the target state. */
   readonly isThere: (member: ClusterNode) => boolean
   readonly action: 'StartMachine' | 'StopMachine' | 'TerminateMachine'
-  /** The states in which the action is sent; in the others it is in progress. */
+  /** Returns true if the action is to be sent to a machine in this state. In any other state, the machine is waited for. */
   readonly actsOn: (state: MachineState) => boolean
   readonly reason: NodeReason
   /** Returns what is still wrong once every machine has reached the target state. */
@@ -65,7 +66,10 @@ const DESTROY: PowerProcedure = {
   done: () => 'all machines are gone',
 }
 
-/** Kobe does not terminate machines that fit no group, and deleting the ManagedCluster would orphan them. */
+/**
+ * Returns a problem if machines that match no node group are left. Kobe does not terminate them, and deleting the
+ * ManagedCluster would orphan them.
+ */
 function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefined {
   if (ungroupedMachines.length === 0) return undefined
 
@@ -108,7 +112,7 @@ function proceed(facts: RunFacts, open: readonly ClusterNode[], message: string,
       wakeAt,
     }
   const { reason, action, actsOn } = courseOf(lock)
-  // Otherwise a scaling group would replace every machine.
+  // A termination also shrinks the machine's scaling group, which would otherwise replace every terminated machine.
   const shrink = action === 'TerminateMachine' && observed.capabilities.scalingGroups ? { shrinkTo: 0 } : {}
   const actions = (observed.machinesKnown ? open : []).flatMap(({ name, machine }): NodeAction[] =>
     machine !== undefined && actsOn(machine.state)
@@ -131,7 +135,7 @@ function providerAnswer(members: readonly ClusterNode[]): string | undefined {
   return undefined
 }
 
-/** Returns the unfinished machines of the first tier that has any. */
+/** Returns the machines that have not reached the target state, from the first node type in `tiers` that has any. */
 function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): ClusterNode[] {
   for (const tier of tiers) {
     const open = observed.members.filter((member) => member.type === tier && !isThere(member))

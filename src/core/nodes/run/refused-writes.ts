@@ -1,4 +1,7 @@
-/** An admission rule may refuse a write to a Node for good. The operation then has to end and say so, rather than try forever. */
+/**
+ * Handles writes to a Node that the API server keeps refusing, for example because of an admission policy. The
+ * operation then ends and reports the refusal, instead of retrying forever.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { RefusedWrite } from '../model.ts'
@@ -11,7 +14,7 @@ import type { Step } from '../state/step.ts'
 import { holding } from '../state/step.ts'
 import { failStep, type StepView } from '../state/step-view.ts'
 
-/** An operation that is ending gives a refused write this long, in case somebody is just editing the rule. */
+/** How long an operation that is ending keeps retrying a refused write, in case somebody is just editing the admission policy. */
 const CLEANUP_PATIENCE_MS = 10_000
 
 const refusalOf = ({ observed }: RunFacts, action: NodeAction | undefined): RefusedWrite | undefined =>
@@ -25,7 +28,7 @@ const describeRefusal = ({ kind, message }: RefusedWrite): string =>
 const isFinal = (refusal: RefusedWrite | undefined): boolean =>
   refusal !== undefined && refusal.lastAt - refusal.since >= CLEANUP_PATIENCE_MS
 
-/** Returns the actions of a cleanup that are still worth sending. */
+/** Returns the actions of a cleanup without those that have been refused for `CLEANUP_PATIENCE_MS`. */
 export const withoutRefused = (facts: RunFacts, actions: readonly NodeAction[]): NodeAction[] =>
   actions.filter((action) => !isFinal(refusalOf(facts, action)))
 
@@ -33,7 +36,10 @@ export const withoutRefused = (facts: RunFacts, actions: readonly NodeAction[]):
 export const describeRefusedWrites = ({ observed }: RunFacts): string[] =>
   (observed.refusedWrites ?? []).filter(isFinal).map((refusal) => `${refusal.node}: ${describeRefusal(refusal)}`)
 
-/** A node of the batch waits for a refused write until its deadline. One that has already failed or was skipped is left as it is. */
+/**
+ * Adjusts a node's step if its write is being refused. The node keeps retrying until the batch's deadline, and then
+ * fails. A node that has already failed or was skipped is left as it is after `CLEANUP_PATIENCE_MS`.
+ */
 export function withRefusal(facts: RunFacts, view: StepView): StepView {
   const { entry, member, step } = view
   const refusal = refusalOf(facts, view.action)
@@ -45,7 +51,10 @@ export function withRefusal(facts: RunFacts, view: StepView): StepView {
   return { entry, member, ...failStep(NodeReason.NodeWriteRefused, notDoneInTime(facts, waits).message) }
 }
 
-/** Between batches, a refused write holds the operation for up to `nodeTimeout`. */
+/**
+ * Makes the operation wait if a write to a Node is refused between batches, and fails it after `nodeTimeout`. An
+ * operation that is cancelled or has a suspect node fails after `CLEANUP_PATIENCE_MS`.
+ */
 export function withRefusedWrites(facts: RunFacts, step: Step): Step {
   const { batch, lock, now } = facts
   const [refusal] =

@@ -1,11 +1,13 @@
 /**
- * Cleans up after a run, whatever its outcome. Every part is decided from what is observed, so it can be repeated:
+ * Cleans up after an operation, whatever its outcome. Every part is decided from the observed state, so it can safely
+ * be repeated:
  *
- *   nodes that are back (Ready, with a new boot ID), or never went down -> mark and our cordon are taken off
- *   everything else stays cordoned for manual repair, and is named in lastError
- *   every node -> our guards and taints are taken off
- *   the operation's own status -> its end
- *   the cluster -> capacity counted from its machines, Running or Alert, lastError written or cleared, claim gone
+ * 1. Nodes that are back (Ready, with a new boot ID) or never went down lose Kobe's cordon and boot ID annotation.
+ *    Other cordoned nodes stay so for manual repair, and are named in `lastError`.
+ * 2. Kobe's taints, and its guards against load balancers and autoscalers, are removed from the nodes.
+ * 3. The operation gets its final status.
+ * 4. The cluster's status gets its new capacity, the state Running or Alert, and a new or cleared `lastError`. Its lock
+ *    is removed.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -49,13 +51,16 @@ import {
 } from './result.ts'
 import { failedNodesAfter, upgradeAfter } from './unrepaired.ts'
 
-/** Cordons first, then taints and guards: two writes to one node would conflict. */
+/**
+ * Returns the next writes that clean up the nodes. Cordons are removed in one reconcile and taints and guards in a
+ * later one, because two writes to one Node would conflict.
+ */
 export function releaseActions(facts: RunFacts): NodeAction[] {
   const releases = withoutRefused(facts, releaseHeldNodes(facts))
   return releases.length > 0 ? releases : withoutRefused(facts, unmarkOldNodes(facts))
 }
 
-/** One action for each node that can be released. */
+/** Returns an action for each node whose cordon and boot ID annotation can be removed. */
 export function releaseHeldNodes(facts: RunFacts): NodeAction[] {
   return facts.observed.members.flatMap((member) => {
     const { node } = member
@@ -79,7 +84,10 @@ function canRelease(facts: RunFacts, member: ClusterNode, node: NodeFacts): bool
 const isBack = (member: ClusterNode, node: NodeFacts): boolean =>
   member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
-/** A start, a stop or a destroy touches no Node, and a stopped cluster has no API to read one from. */
+/**
+ * Returns true if the cleanup has to wait because machines or Nodes cannot be read. Start, Stop and Destroy do not wait
+ * for Nodes, because they touch none, and a stopped cluster has no API to read them from.
+ */
 function isBlind(facts: RunFacts): boolean {
   const { machinesKnown, nodesKnown } = facts.observed
   return (!machinesKnown && !isProviderLost(facts)) || (!nodesKnown && !WITHOUT_NODES.has(facts.lock.type))
@@ -100,8 +108,9 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
       .map(({ node, uid }) => note(NodeReason.Uncordoning, `${node} is back in service`, 'Info', aboutNode(node, uid)))
     return { actions, notes, reason: reason as NodeReason, message }
   }
-  // This pass writes the final status of the operation. The next pass sees it and releases the cluster.
-  // A deleted cluster keeps no lastError, and no later rotation cleans up, so the Event must say what is left.
+  // This reconcile writes the final status of the operation. The next one sees it and unlocks the cluster. If the
+  // ManagedCluster is being deleted, the Event has to say what is left behind, because no `lastError` will remain and
+  // no later rotation will clean up.
   const left = isDeleted(facts) && outcome.phase !== 'Failed' ? lastError(facts, outcome) : undefined
   const level = outcome.phase === 'Failed' || left !== undefined ? 'Warning' : 'Info'
   return {
@@ -120,7 +129,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   }
 }
 
-/** An ended operation lists only nodes that failed or were skipped, never a step in progress. */
+/** Returns the nodes to list in the final status: only those that failed or were skipped, and never one with a step in progress. */
 function unfinishedNodes({ lock, batch, byName, spec }: RunFacts): NonNullable<Step['nodes']> {
   const row = (name: string, step: NodeStep, message = '') => ({
     name,
@@ -137,7 +146,7 @@ function unfinishedNodes({ lock, batch, byName, spec }: RunFacts): NonNullable<S
   ]
 }
 
-/** The last write of an operation: releases the cluster, or deletes a destroyed one. */
+/** Returns the last write of an operation, which unlocks the ManagedCluster, or deletes it after a successful Destroy. */
 export function lastAction(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster } = facts.observed
   const isDestroyed = facts.lock.type === 'Destroy' && outcome.phase === 'Succeeded'
@@ -176,7 +185,10 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   return setCluster(cluster, next)
 }
 
-/** Scaling sets the size of a group anew, whatever an earlier rotation meant to return to. */
+/**
+ * Returns the outstanding replacements and surges to keep in the cluster's status. A successful Scale drops those of
+ * its group, because its new size overrides the size that an earlier rotation meant to return to.
+ */
 function ledgerAfter({ observed, lock }: RunFacts, { phase }: Outcome): Ledger {
   const resized = phase === 'Succeeded' ? lock.scale?.group : undefined
   const ofOtherGroups = <T extends { group: string }>(entries: T[] = []): T[] | undefined => {

@@ -1,4 +1,4 @@
-/** What an operation reports when it ends: its result, its message, and the `lastError` of its cluster. */
+/** Builds what an operation reports when it ends: its result, its message, and the `lastError` of its cluster. */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -57,7 +57,10 @@ export const resultOf = (facts: RunFacts, outcome: Outcome): OperationResult =>
 const judgedBy = (facts: RunFacts, { phase }: Outcome): string[] | undefined =>
   phase === 'Succeeded' && hasDisruptedService(facts) ? activeChecks(facts).map(({ name }) => name) : undefined
 
-/** A workload that an earlier operation took down has no gap in this operation's record. */
+/**
+ * Returns the workloads and Services that are down now. It adds those that an earlier operation took down, because this
+ * operation's record of gaps does not include them.
+ */
 function downNow(facts: RunFacts): string[] {
   const { gaps, cluster } = facts.observed
   const earlier = (cluster.status?.damage ?? [])
@@ -88,7 +91,10 @@ function missingProof(facts: RunFacts, { phase }: Outcome): string | undefined {
     : undefined
 }
 
-/** Describes unrepaired nodes. They stay in `lastError`, and keep an alert open, even if this operation did not fail. */
+/**
+ * Returns a sentence about the nodes that are still unrepaired after an earlier failure. They stay in `lastError`, and
+ * keep an alert open, even if this operation did not fail.
+ */
 export function remainingFailure(facts: RunFacts): string[] {
   const nodes = unrepairedNodes(facts)
   return nodes.length === 0
@@ -101,7 +107,10 @@ export const finalMessage = (facts: RunFacts, outcome: Outcome): string =>
     .filter(Boolean)
     .join('. ')
 
-/** Clients list the gaps themselves, so these are left out unless that list is incomplete. */
+/**
+ * Returns the text of `result.cause`. It leaves out the outages of workloads, which clients list from `status.gaps`,
+ * unless that list is incomplete.
+ */
 function causeOf(facts: RunFacts, outcome: Outcome): string {
   const { omitted, unwatched } = facts.observed.gaps ?? {}
   return fitStatus(
@@ -135,14 +144,20 @@ export const isDeleted = ({ observed }: RunFacts): boolean => observed.cluster.m
 
 const MAX_ERROR = 8_000
 
-/** An earlier failure stays until its nodes are repaired, but must not hide what this operation leaves behind. */
+/**
+ * Returns the cluster's `lastError` after this operation. An earlier error is kept until its nodes are repaired, but is
+ * put after this operation's own, so that it does not hide what this operation leaves behind.
+ */
 export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefined): string | undefined {
   const own = lastError(facts, outcome)
   if (earlier === undefined || outcome.phase === 'Failed' || remainingFailure(facts).length === 0) return own
   return own === undefined || earlier.includes(own) ? earlier : `${own}. Earlier: ${earlier}`.slice(0, MAX_ERROR)
 }
 
-/** The failure, the skipped nodes and those that need attention; undefined if there are none. */
+/**
+ * Returns a message with the operation's failure, the nodes that it left out and the nodes that need attention, or
+ * undefined if there are none.
+ */
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}${failedRepairHint(facts)}`] : []),
@@ -157,7 +172,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
       isDeleted(facts) || hasUnclearSurge(facts) ? 'left to you' : 'left for the next rotation',
       isReplace(facts.observed) ? describeLedger(facts.observed) : [],
     ),
-    // `kobe node maintain` lists its cordoned nodes itself, with the outcome of their commands.
+    // A command-line run omits its cordoned nodes here, because it lists them itself, with the outcome of their commands.
     ...list('Needs attention', [
       ...(runsCommands(facts) ? [] : leftBehind(facts)),
       ...excludedNodes(facts),
@@ -189,7 +204,7 @@ function leftOut(facts: RunFacts, { phase }: Outcome): LeftOut[] {
   ]
 }
 
-/** For a restart that began with a dead worker, and never got to the others. */
+/** Returns a hint at `repair.unreadyWorkers` if a restart began with a dead worker, failed on it, and so never reached the other nodes. */
 function failedRepairHint(facts: RunFacts): string {
   const dead = [...facts.entries.keys()]
     .flatMap((name) => facts.byName.get(name) ?? [])
@@ -210,9 +225,10 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
   if (phase !== 'Failed') return []
   const undrainable = undrainableNodes(facts)
   const work = workOf(facts)
-  // The failure itself names the batch that could not begin.
+  // The nodes of the batch that could not begin are left out, because the failure's own message names them.
   const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
-  // A suspect node has been drained already. A pod without a controller there is usually that of the check which has blamed it.
+  // Suspect nodes are left out, because they have been drained already. A pod without a controller that seems to block
+  // one usually belongs to the health check that blamed the node.
   return work.queue
     .flatMap(({ candidates }) => candidates)
     .filter((one) => !isSuspect(one))
@@ -232,12 +248,12 @@ function describeLeft(facts: RunFacts, member: ClusterNode): string[] {
   if (!held && !(entry !== undefined && isStopped(member))) return []
   const state = member.machine?.state
   const machine = state === 'Error' ? 'broken' : (state?.toLowerCase() ?? 'not listed by its provider')
-  // The Node of a stopped machine stays Ready for a while, which would only confuse.
+  // Readiness is mentioned only for a running machine. The Node of a stopped machine stays Ready for a while, which would only confuse.
   const readiness = state === 'Running' && node?.ready !== true ? ', but its Node is not Ready' : ''
   return [`the machine of ${name} is ${machine}${readiness}${held ? ', and the node stays cordoned' : ''}`]
 }
 
-/** What the users of the cluster may have noticed. */
+/** Returns sentences about what the cluster's users may have noticed, such as outages, deleted pods and interrupted Jobs. */
 export const describeInterruptions = (facts: RunFacts): string[] => [
   ...describeGaps(facts.observed.gaps, facts.now),
   ...otherInterruptions(facts),

@@ -1,4 +1,7 @@
-/** A rollout keeps the settings it started with. If the spec changes meanwhile, it says so and says what to do. */
+/**
+ * Adds a warning to a rollout whose node groups' settings have changed since it started. The rollout keeps the settings
+ * that it started with, and the warning says how to apply the new ones.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
@@ -32,7 +35,7 @@ export function withSettingsWarning(facts: RunFacts, step: Step): Step {
   }
 }
 
-/** A restart never changes the image, and the order of affinity groups means nothing. */
+/** Returns the settings in a form for comparison: without the image, which a restart never changes, and with sorted affinity groups. */
 const comparable = ({ offering, rootDiskSizeGB, affinityGroups }: Settings) => ({
   offering,
   rootDiskSizeGB,

@@ -1,10 +1,14 @@
 /**
- * What happens when moved pods keep failing on changed nodes. Each stage is derived from the pods and from `suspicion` in the claim:
+ * Finds out whether changed nodes are at fault when the pods that moved to them keep failing. Each stage is derived
+ * from the pods and from `suspicion` in the operation's lock:
  *
- *   the nodes are stored as suspect -> the batch gives back the nodes that it only drained -> the suspect nodes are cordoned
- *   -> their failing pods are evicted -> the successors show whether the nodes or the workloads are at fault -> the operation fails
+ * 1. The nodes are recorded as suspect.
+ * 2. The batch uncordons the nodes that it has only drained.
+ * 3. The suspect nodes are cordoned, and their failing pods are evicted.
+ * 4. The replacement pods show whether the nodes or the workloads are at fault, and the operation fails.
  *
- * A node that takes no pods, or fails its own check, is cordoned without that test. `test-change.ts` has the test for a service check.
+ * A node that takes no pods, or fails its own health check, is cordoned without that test. `test-change.ts` has the
+ * test for a failing service check.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -59,16 +63,25 @@ import {
 } from './suspicion.ts'
 import { suspectForService, testChange } from './test-change.ts'
 
-/** How long pods may fail under an unproven change, and how long a budget may then refuse their eviction. */
+/**
+ * How long pods may fail on changed nodes before the nodes become suspect, while the change is unproven. It is also how
+ * long the eviction of those pods is then retried against a PodDisruptionBudget.
+ */
 const PATIENCE_MS = 120_000
 
-/** A successor without a readiness probe is Ready until its first crash, so a finding has to last at least this long. */
+/**
+ * The minimum time for which the verdict on nodes or workloads must stay the same. A pod without a readiness probe is
+ * Ready until its first crash, so an earlier verdict could be wrong.
+ */
 const MIN_FINDING_MS = 10_000
 
-/** A container that has crashed for two minutes is started again within three, and then has to keep running for a while. */
+/**
+ * How long crashing pods get to recover once the drained nodes are back. After two minutes of crashes, the kubelet's
+ * back-off restarts a container within three minutes, and it then has to keep running for a while.
+ */
 const BACK_OFF_MS = 240_000
 
-/** Takes over from `plan` while there is a suspicion to store or to resolve. */
+/** Returns the step from `plan`, unless a node has to be recorded as suspect, or a recorded suspicion has to be resolved first. */
 export function withSuspects(facts: RunFacts, plan: (facts: RunFacts) => Step): Step {
   const { lock, observed } = facts
   const { suspicion, batch, outcome } = lock
@@ -140,7 +153,8 @@ function suspectForOwnFault(facts: RunFacts, planned: Step): Step | undefined {
 function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const { lock, batch, now } = facts
   const { unready, failing } = unreadyOnChangedNodes(facts)
-  // A pod that was created just before the deadline has not had its time.
+  // An unready pod counts only if it is at least half of `nodeTimeout` old, because one that was created just before
+  // the deadline has had no time to start.
   const slow = unready.filter((pod) => now - createdAt(pod) >= nodeTimeoutMs(facts) / 2)
   if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
     return [...new Set([...failing, ...slow])]
@@ -161,7 +175,10 @@ function suspectForPods(facts: RunFacts, planned: Step): Step | undefined {
   })
 }
 
-/** An application may crash only because its database is pinned to the drained node. Its own node is then not at fault. */
+/**
+ * Waits for the failing pods to recover where they are, now that the drained nodes are back. An application may crash
+ * only because its database is pinned to a drained node, and its own node is then not at fault.
+ */
 function awaitRecoveryInPlace(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   if (facts.now >= momentOf(suspicion.waitUntil, 0) || isCancelled(facts.observed)) return undefined
   return suspicion.controllers.some((uid) => unreadySuccessors(facts, uid).unready.length > 0)
@@ -172,7 +189,10 @@ function awaitRecoveryInPlace(facts: RunFacts, suspicion: Suspicion): Step | und
     : storeSuspicion(facts, { ...suspicion, culprit: 'Drain', concluded: true })
 }
 
-/** Adds the pods that have begun to fail since. A further node counts only if its pod can leave all changed nodes, or each would be cordoned in turn. */
+/**
+ * Returns the suspicion, extended by the pods that have begun to fail since it was stored. A further node is added only
+ * if its failing pod fits on an unchanged node, because every changed node would otherwise be cordoned in turn.
+ */
 function widened(facts: RunFacts, suspicion: Suspicion): Suspicion {
   const pods = unreadyOnChangedNodes(facts).failing.filter(
     (pod) => suspicion.nodes.includes(nodeNameOf(pod)) || fitsOutside(facts, pod, changedNodes(facts)),
@@ -199,7 +219,8 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   )
   const cordons = cordonSuspects(facts, suspicion, pinned)
   const since = momentOf(suspicion.movingSince, 0)
-  // A successor can return to a suspect node that is not cordoned, and is not evicted over and over.
+  // On a suspect node that is not cordoned, only pods from before the test are evicted. Their replacements can land on
+  // the same node, and would otherwise be evicted over and over.
   const evictions = (facts.now < since + PATIENCE_MS ? movable : [])
     .filter((pod) => createdAt(pod) < since || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none')
     .map((pod): NodeAction => ({ kind: 'EvictPod', pod: refOfPod(pod) }))
@@ -211,7 +232,10 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
   return sameStatus(suspicion, judged) ? waiting : { ...storeSuspicion(facts, judged), ...waiting, notes: [] }
 }
 
-/** Undefined while successors are still on their way. */
+/**
+ * Returns `Workloads` if the pods also fail on unchanged nodes, and otherwise `Nodes`. Returns undefined while
+ * replacement pods are still starting.
+ */
 function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
   const failsElsewhere = (uid: string): boolean =>
     unreadySuccessors(facts, uid)[isOverdue ? 'unready' : 'failing'].some(
@@ -244,7 +268,11 @@ function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
   return omitUndefined<Suspicion>({ ...suspicion, culprit, culpritSince: culprit && formatTimestamp(since) })
 }
 
-/** A suspect node without Kobe's cordon is due again in another way, so that a repeat still takes it. */
+/**
+ * Returns the write that leaves a suspect node in its final state: cordoned if it is at fault, and uncordoned if the
+ * workloads are. A faulty node that Kobe has not cordoned loses its restart ID instead, so that a repeated restart
+ * still takes it.
+ */
 function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: NodeFacts): NodeAction[] {
   if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [suspectNode(node, 'Cordon')]
   if (node.suspect === 'Cordoned') return culprit === 'Workloads' ? [suspectNode(node, 'Uncordon')] : []
@@ -260,7 +288,7 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   const workloads = unique(
     controllers.flatMap((uid) => findWorkload(facts, uid)?.name ?? []).concat(pods.map(ownerName)),
   )
-  // A new revision may have replaced the failing pods by now.
+  // The stored cause is the fallback for the names, because a new revision may have replaced the failing pods by now.
   const owners = named(workloads) || `their workloads (${cause})`
   if (culprit === 'Drain') {
     const message = `pods of ${owners} crashed while other pods waited for a drained node, and recovered with them: to accept that outage, annotate the workload with ${Annotation.waitForReady}=false`
@@ -272,7 +300,10 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   }
 }
 
-/** Undefined once the outcome is stored. Another failure of the batch remains the cause. */
+/**
+ * Returns the steps that put the suspect nodes in their final state and fail the operation, or undefined once an
+ * outcome is stored. If the batch has already failed for another reason, that outcome is kept.
+ */
 function conclude(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const problem = problemOf(facts, suspicion)
   const writes = suspectedNodes(facts, suspicion).flatMap((node) => lastWrite(facts, suspicion, node))

@@ -1,4 +1,4 @@
-/** What the two ways of resolving a suspicion have in common: that of failing pods, and that of a failing service check. */
+/** Contains the helpers that both tests of suspect nodes share: the test for failing pods, and the test for a failing service check. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { MAX_RECORDED } from '../../../api/v1alpha1/availability-status.ts'
@@ -19,7 +19,10 @@ import { suspectNode } from '../state/suspect.ts'
 
 export const unique = (values: readonly string[]): string[] => [...new Set(values)].sort().slice(0, MAX_RECORDED)
 
-/** Returns what a suspicion is about, as a noun phrase in the singular. A retirement changes no node. */
+/**
+ * Returns a singular noun phrase for what is suspected, such as "the change of node-1". A retirement changes no node,
+ * so it says "the state of".
+ */
 export const subjectOfDoubt = (facts: RunFacts, nodes: readonly string[]): string =>
   `${isRetirement(facts) ? 'the state' : 'the change'} of ${named(nodes)}`
 

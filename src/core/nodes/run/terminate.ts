@@ -1,4 +1,4 @@
-/** The last steps of a node that a rotation or a Scale removes: terminate its machine, then delete its Node. */
+/** Plans the last steps of a node that a rotation or a Scale removes: terminating its machine, and then deleting its Node. */
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { NodeFacts } from '../model.ts'
 import { type MachineAction, nodeFence } from '../state/action.ts'
@@ -9,8 +9,9 @@ export const terminateMachine = (node: string, machineId: string, shrinkTo?: num
   omitUndefined({ kind: 'TerminateMachine', node, machineId, shrinkTo })
 
 /**
- * Deletes the Node of a machine that is no longer listed, or returns `ifRunning` while that machine may still run. A provider's
- * list can be incomplete, and a running kubelet does not register again once its Node is deleted.
+ * Returns the step that deletes the Node of a machine that the provider does not list, or the result of `ifRunning`
+ * while that machine may still run. A provider's list can be incomplete, and a running kubelet does not register again
+ * once its Node is deleted.
  */
 export function deleteNode(
   { observed }: RunFacts,

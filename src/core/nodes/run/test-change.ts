@@ -1,8 +1,10 @@
 /**
- * Tests whether the change is why a service check keeps failing in its soaks. The moved pods are Ready, so only an experiment can tell:
+ * Tests whether the change to the nodes is the reason why a service health check keeps failing. The moved pods are
+ * Ready, so only an experiment can tell:
  *
- *   the batch gives back its drained nodes -> the changed nodes with moved pods are cordoned -> those pods are evicted, a few at a time
- *   -> the check passes for a whole soak, and the nodes are suspect; or it does not, and they are uncordoned
+ * 1. The batch uncordons its drained nodes.
+ * 2. The changed nodes with moved pods are cordoned, and those pods are evicted, a few at a time.
+ * 3. If the check then passes for a whole soak time, the nodes stay cordoned as suspect. Otherwise they are uncordoned.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -30,7 +32,10 @@ import type { Step } from '../state/step.ts'
 import { truncate } from '../state/step-view.ts'
 import { cordonSuspects, fitsOutside, storeSuspicion, unique, waitingFor } from './suspicion.ts'
 
-/** The pods get this long to move, and the checks then get as long to pass a soak. */
+/**
+ * How long the pods get to leave the changed nodes. The service checks then get as long again, or two soak times if
+ * that is longer, to pass.
+ */
 const TEST_MS = 600_000
 
 export function suspectForService(facts: RunFacts): Step | undefined {
@@ -56,20 +61,24 @@ export function testChange(facts: RunFacts, suspicion: Suspicion): Step {
 
 const update = (facts: RunFacts, suspicion: Suspicion): Step => ({ ...storeSuspicion(facts, suspicion), notes: [] })
 
-/** Returns undefined once every pod that can leave has left, and their workloads are Ready. */
+/**
+ * Returns the next step in moving pods off the changed nodes, or undefined once every pod that can leave has left and
+ * its workload is Ready.
+ */
 function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   const changed = nodesWithChange(facts)
   const { movable = [], pinned = [] } = Object.groupBy(movedPodsOnChangedNodes(facts), (pod) =>
     fitsOutside(facts, pod, changed) ? 'movable' : 'pinned',
   )
-  // A successor may land on another changed node, which then has to be tested too.
+  // The replacement of an evicted pod may land on another changed node, which then has to be tested too.
   const nodes = unique([...suspicion.nodes, ...movable.map(nodeNameOf)])
   if (nodes.length > suspicion.nodes.length) return update(facts, { ...suspicion, nodes })
   const isShort = disturbedWorkloads(facts).some(
     (health) => facts.requires.readyPods && shortfall(health, health.baseline) > 0,
   )
   if (movable.length === 0 && !isShort) return undefined
-  // A successor can return to a node that is not cordoned, and is not evicted over and over.
+  // On a node that is not cordoned, only pods from before the test are evicted. Their replacements can land on the same
+  // node, and would otherwise be evicted over and over.
   const due = movable.filter(
     (pod) =>
       createdAt(pod) < momentOf(suspicion.movingSince, 0) || facts.byName.get(nodeNameOf(pod))?.node?.cordon !== 'none',

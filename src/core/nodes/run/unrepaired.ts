@@ -1,11 +1,14 @@
-/** A failure is over when its nodes are repaired, not when some later operation succeeds. */
+/**
+ * Tracks the nodes on which operations have failed. A failure is over when its nodes are repaired, and not when some
+ * later operation succeeds.
+ */
 import { MAX_BATCH, type ManagedClusterStatus, type Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterNode } from '../model.ts'
 import { replacementReasons } from '../state/out-of-date.ts'
 import { completedRestart, requestedRestart } from '../state/restart.ts'
 import { isServing, type RunFacts } from '../state/run-facts.ts'
 
-/** Nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
+/** Returns the nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
 export function unrepairedNodes(facts: RunFacts): ClusterNode[] {
   const { status } = facts.observed.cluster
   return (status?.failedNodes ?? []).flatMap((name) => {

@@ -1,4 +1,4 @@
-/** How an operation waits between batches, and when it gives up. */
+/** Plans how an operation waits between batches, and when it gives up. */
 
 import { formatDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -34,14 +34,17 @@ export function frozen(
   const { holdSince, recoveryWaitSince, ...rest } = facts.lock
   return omitUndefined({
     ...step,
-    // Time does not run while frozen.
+    // The start times of the current wait are cleared, so that the time of a freeze does not count towards a timeout.
     actions: (holdSince ?? recoveryWaitSince) === undefined ? undefined : [setLock(facts.observed.cluster, rest)],
     phase: OperationPhase.Frozen,
     notes: [...notes, note(step.reason, step.message)],
   })
 }
 
-/** Every healthy rollout waits for these: for pods to start, for budgets to notice, for start-up taints to go, and for its checks. */
+/**
+ * The reasons for waiting that are reported as Info instead of Warning. Every healthy rollout waits for pods to start,
+ * for PodDisruptionBudgets to update, for start-up taints to go, and for its checks.
+ */
 const ROUTINE: ReadonlySet<NodeReason> = new Set([
   NodeReason.PodsNotReady,
   NodeReason.BudgetClosed,
@@ -53,8 +56,9 @@ const ROUTINE: ReadonlySet<NodeReason> = new Set([
 ])
 
 /**
- * Waits for the problems to clear. After `nodeTimeout` the run gives up, and the next one does the rest. Recovery checks have a clock of
- * their own, so that the hours of a rebuild do not use up the time of other problems.
+ * Returns a step that waits for the problems to clear. After `nodeTimeout` the operation gives up, and leaves the
+ * remaining nodes to the next one. Recovery checks have their own timer, so that a rebuild that takes hours does not
+ * use up the time for other problems.
  */
 export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   const freezes = freezesOf(facts)
@@ -77,11 +81,14 @@ export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   return giveUp(facts, blockedFor(nodeTimeoutOf(facts.spec), problem))
 }
 
-/** A check that merely lacks a result must not hide the reason of a real problem. */
+/** Sorts health checks that merely lack a result last, so that they do not hide the reason of a real problem. */
 const pendingChecksLast = (a: Problem, b: Problem): number =>
   Number(a.reason === NodeReason.HealthCheckPending) - Number(b.reason === NodeReason.HealthCheckPending)
 
-/** A check that flaps cannot reset the clock of other problems for good, because the clock of the recovery keeps running. */
+/**
+ * Returns the lock with the start times of both kinds of wait. `holdSince` is cleared whenever the other problems are
+ * gone, but `recoveryWaitSince` is kept, so that a flapping check cannot make the operation wait forever.
+ */
 function withClocks({ lock, now }: RunFacts, isHeld: boolean, isRecovering: boolean): OperationLock {
   return omitUndefined<OperationLock>({
     ...lock,
@@ -92,7 +99,10 @@ function withClocks({ lock, now }: RunFacts, isHeld: boolean, isRecovering: bool
 
 const MAX_OVERRUN_MS = 30_000
 
-/** A check that hangs has no verdict at its timeout, so the wait can be much longer. */
+/**
+ * Returns the duration to report for a recovery check that has timed out. That is its timeout, unless the wait was much
+ * longer because a hanging check gave no result in time.
+ */
 const describeWait = (waitedMs: number, { recoveryTimeoutMs = 0 }: TimedProblem): string =>
   formatDuration(waitedMs - recoveryTimeoutMs <= MAX_OVERRUN_MS ? recoveryTimeoutMs : waitedMs - (waitedMs % 1000))
 
@@ -101,7 +111,7 @@ const blockedFor = (duration: string, { reason, message }: Problem): Problem => 
   message: `blocked for ${duration}: ${message}`,
 })
 
-/** A hard failure between batches freezes a rotation, and ends any other operation. */
+/** Returns the step for a hard failure between batches, which freezes a rotation and fails any other operation. */
 export function giveUp(facts: RunFacts, problem: Problem): Step {
   if (!isReplace(facts.observed)) return fail(facts, problem)
   return { ...problem, actions: [setLock(facts.observed.cluster, withFailure(facts, problem))] }

@@ -1,12 +1,13 @@
 /**
- * Puts the hooks that belong to no step of a node around the plan of any operation. First match:
+ * Adds to the plan of any operation the hooks that are not part of a node's own steps. The first case that applies
+ * decides:
  *
- *   the first change of the operation       -> the checks of an upgrade and BeforeOperation run first
- *   a batch is over, or the operation is    -> Jobs that are left end, then AfterNode runs for the nodes that are owed it
- *   an untouched node is next, or success   -> the AfterNode hooks that have failed earlier run again
- *   the first change to a node              -> store that it is owed AfterNode, so that no crash loses the hook
+ * 1. Before the operation's first change, the checks of an upgrade and the BeforeOperation hooks run.
+ * 2. After a batch or the operation, the remaining Jobs are ended or awaited, and the pending AfterNode hooks run.
+ * 3. Before an untouched node, or before success, the AfterNode hooks that failed earlier run again.
+ * 4. Before the first change to a node, its AfterNode hooks are recorded as pending, so that a crash cannot lose them.
  *
- * No node is given back while a hook runs for it.
+ * No node is uncordoned while a hook runs for it.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -44,7 +45,7 @@ import {
   tasksOf,
 } from './hook-steps.ts'
 
-/** Jobs are not watched. */
+/** The interval at which an operation polls its Jobs, because it does not watch them. */
 const JOB_POLL_MS = 1_000
 
 export function withHooks(facts: RunFacts, planned: Step): Step {
@@ -73,7 +74,7 @@ function dueFor(facts: RunFacts, action: NodeAction): NodeAction[] {
 const describeWait = ({ node, message, timesOutAt, metadata }: HookJob): string =>
   `${node}: a hook ${message}${timesOutAt && metadata ? `; it is waited for until ${formatTimestamp(timesOutAt)}, or until you run \`kubectl delete job -n ${metadata.namespace} ${metadata.name}\`` : ''}`
 
-/** Says why a node is not given back yet. */
+/** Adds a message to the step if a node's uncordon has to wait for a running hook. */
 function awaitingJobs(facts: RunFacts, step: Step): Step {
   const isReleased = ({ node }: HookJob): boolean =>
     step.actions?.some((one) => one.kind === 'ReleaseNode' && one.node === node) === true
@@ -86,14 +87,17 @@ function awaitingJobs(facts: RunFacts, step: Step): Step {
   return { ...step, ...report(NodeReason.RunningHook, message), ...(nodes && { nodes }) }
 }
 
-/** A Job that only looks can be ended at any time, like one that has not started. */
+/** Treats a read-only Job as Pending, because it can be deleted at any time, like a Job that has not started. */
 const asWithdrawable = (job: HookJob): HookJob =>
   job.metadata?.annotations?.[READ_ONLY_ANNOTATION] === undefined ? job : { ...job, state: 'Pending' }
 
 const unfinishedJobs = ({ observed }: RunFacts): HookJob[] =>
   [...(observed.hookJobs?.values() ?? [])].filter((job) => !isOver(job)).map(asWithdrawable)
 
-/** A Job that has not started could do so at any later time. One that runs is waited for, up to its timeout. */
+/**
+ * Returns the actions that delete the Jobs that have not started, because they could otherwise start at any later time.
+ * A running Job is waited for instead, up to its timeout.
+ */
 const withdraw = (jobs: readonly HookJob[]): NodeAction[] =>
   jobs.flatMap(({ state, metadata }) => (state === 'Running' || !metadata ? [] : { kind: 'DeleteJob', metadata }))
 
@@ -102,7 +106,10 @@ const running = (message: string, actions: readonly NodeAction[]): Step => ({
   actions,
 })
 
-/** Giving back what an earlier operation left is no change of this one. */
+/**
+ * Returns true if the action is a change that the BeforeOperation hooks must precede. Uncordoning a node that an
+ * earlier operation left behind does not count.
+ */
 const isChange = (action: NodeAction): boolean =>
   action.kind === 'SetCluster'
     ? action.status.operation?.batch !== undefined
@@ -137,11 +144,11 @@ const onNode = (node: string, problem: Problem): Problem => ({ ...problem, messa
 
 function afterBatch(facts: RunFacts, planned: Step): Step | undefined {
   const { batch, batches, outcome, freeze } = facts.lock
-  // The phase of an outcome is planned once the nodes are given back.
+  // Once there is an outcome, the hooks wait until the plan sets the final phase, which it does only after the nodes are uncordoned.
   const isDue = outcome === undefined ? batch === undefined && batches !== undefined : planned.phase === outcome.phase
   const step = isDue && facts.observed.nodesKnown ? afterNodes(facts) : undefined
   if (step === undefined || freeze === undefined || outcome !== undefined) return step
-  // A freeze and its alert do not wait for hooks.
+  // The steps of a freeze go first, so that the freeze and its alert do not wait for hooks.
   if (planned.actions?.length) return planned
   return { ...planned, actions: step.actions ?? [], wakeAt: [facts.now + JOB_POLL_MS] }
 }
@@ -166,7 +173,11 @@ function afterNodes(facts: RunFacts): Step | undefined {
   return owed.length === 0 ? undefined : runAll(facts, owed)
 }
 
-/** Repairs and rollbacks do not wait for them, nor does a node whose own hooks are about to run again. */
+/**
+ * Returns a step that reruns the AfterNode hooks that failed earlier, before a batch takes an untouched node or the
+ * operation succeeds. Repairs and rollbacks do not wait for these hooks, and neither does a node whose own hooks are
+ * about to run again.
+ */
 function retryFailed(facts: RunFacts, { actions = [] }: Step): Step | undefined {
   const { lock, observed, byName } = facts
   const owed = failedEarlier(facts)
@@ -203,7 +214,10 @@ function runAll(facts: RunFacts, nodes: readonly NodeTasks[]): Step {
   )
 }
 
-/** Failed hooks stay owed in the status of the cluster, so that they outlast the operation. */
+/**
+ * Stores the result of the nodes' AfterNode hooks. Failed hooks are kept in the cluster's `status.owedHooks`, so that a
+ * later operation retries them.
+ */
 function settle(
   facts: RunFacts,
   nodes: readonly NodeTasks[],
@@ -238,7 +252,10 @@ function settle(
   }
 }
 
-/** An earlier failure remains the cause. */
+/**
+ * Returns the lock with a hook's failure recorded, which freezes a rotation and fails any other operation. If the
+ * operation had already failed, the earlier reason is kept.
+ */
 function stopped(facts: RunFacts, problem: Problem): OperationLock {
   const { lock } = facts
   const { outcome, freeze } = lock

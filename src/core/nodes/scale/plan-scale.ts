@@ -1,4 +1,7 @@
-/** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
+/**
+ * Plans one reconcile of a Scale operation. Until its work has begun, it can be cancelled or frozen, and it waits for
+ * the cluster to be readable.
+ */
 
 import { plural } from '../../../base/plural.ts'
 import { reasonToYield } from '../limits/rival-operation.ts'

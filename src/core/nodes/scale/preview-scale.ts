@@ -1,4 +1,4 @@
-/** The single batch of a Scale, for a dry run. */
+/** Builds the dry-run plan of a Scale operation, which has a single batch. */
 
 import type { PlannedBatch } from '../state/cluster-insight.ts'
 import { missingData } from '../state/problem.ts'

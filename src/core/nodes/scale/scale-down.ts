@@ -1,11 +1,13 @@
 /**
- * Removes workers, all in one batch:
+ * Removes workers, all in one batch and in two phases:
  *
- *   cordon all -> drain all     a failure, the deadline or a cancellation ends the operation, and the release uncordons them all
- *   terminate -> delete Node    runs to its end; a node whose machine cannot be terminated is uncordoned
+ * 1. All nodes are cordoned, and then drained. A failure, the deadline or a cancellation ends the operation and
+ *    uncordons them all.
+ * 2. The machines are terminated, and their Nodes deleted. This phase runs to its end. A node whose machine cannot be
+ *    terminated is uncordoned.
  *
- * No drain starts before all are cordoned, so that no pod moves to a node that is about to go. No machine is terminated before
- * the evicted pods have a place, because until then giving up costs nothing.
+ * No drain starts before all nodes are cordoned, so that no pod moves to a node that is about to be removed. No machine
+ * is terminated before the evicted pods run elsewhere, because until then giving up costs nothing.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -45,7 +47,7 @@ import { noWorkerRemains, type ScaleTarget } from '../targets/scale-target.ts'
 export const leavingMembers = (facts: RunFacts, { nodes, from, to }: ScaleTarget): ClusterNode[] =>
   to > from ? [] : nodes.flatMap((name) => facts.byName.get(name) ?? [])
 
-/** What keeps the nodes from being drained or removed now. */
+/** Returns the problems that keep the nodes from being drained or removed now. */
 export function removalBlockers(facts: RunFacts, scale: ScaleTarget): Problem[] {
   const leaving = leavingMembers(facts, scale)
   const problems = preflight(facts, leaving)
@@ -77,7 +79,10 @@ export function planScaleDown(facts: RunFacts, scale: ScaleTarget, batch: Batch)
   return cancelled(facts) ?? drainAll(facts, scale, batch)
 }
 
-/** Undefined once the node is cordoned and empty. A scale-down cannot skip a node, so `onTimeout: Skip` fails it. */
+/**
+ * Returns the next step of cordoning and draining the node, or undefined once it is empty. A scale-down cannot skip a
+ * node, so `onTimeout: Skip` fails the node instead.
+ */
 function emptying(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep | undefined {
   if (member?.node === undefined) return undefined
   const next = beforeCordon(facts, member) ?? markAndCordon(entry, member.node) ?? drainStep(facts, member)
@@ -157,7 +162,10 @@ const progress = (facts: RunFacts, reason: NodeReason, views: readonly StepView[
   wakeAt: [facts.now + POLL_MS],
 })
 
-/** The nodes stay in the batch, which is how the release knows that it may uncordon them. */
+/**
+ * Fails the scale-down. The nodes are kept in the batch, because that is how the cleanup in `release.ts` knows that it
+ * may uncordon them.
+ */
 function failBatch(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
   const bystander = { reason: NodeReason.BatchFailed, message: 'kept, because another node could not be drained' }
   const nodes = views.map(({ entry, change }) => ({ ...entry, failed: change?.failed ?? bystander }))
@@ -189,7 +197,8 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
     const lock = { ...facts.lock, batch: { ...batch, nodes }, done: scale.nodes.length - nodes.length }
     return { ...step, actions: [setLock(facts.observed.cluster, lock)] }
   }
-  // A provider's list can be incomplete. Without this, deleting the Node could leave a running machine behind.
+  // A termination is sent along with the deletion of a Node whose machine is not listed. The provider's list can be
+  // incomplete, and a running machine could otherwise be left behind.
   const unlisted = views.flatMap(({ entry: { name, machineId }, action }) =>
     action?.kind === 'DeleteNode' && machineId !== undefined ? terminate(scale, name, machineId) : [],
   )
@@ -208,7 +217,7 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
     return node === undefined
       ? { step, done: true }
       : deleteNode(facts, node, entry.machineId, (id) => confirmTermination(facts, scale, entry.name, id))
-  // A new machine has taken over the name.
+  // The old machine is gone, and a new machine has taken over its name.
   if (machine.id !== entry.machineId) return { step, done: true }
   if (machine.state === 'Terminating') return waitForRemoval(facts, scale, 'its machine is terminating')
   return (
@@ -232,7 +241,10 @@ function confirmTermination(facts: RunFacts, scale: ScaleTarget, name: string, m
   return waiting.change === undefined ? { ...waiting, action: terminate(scale, name, machineId) } : waiting
 }
 
-/** The removal has no deadline. So that a broken provider cannot hold the cluster forever, an overdue one can be cancelled. */
+/**
+ * Returns a step that waits for a node's removal, which has no deadline. After `nodeTimeout`, cancelling the operation
+ * ends the wait, so that a broken provider cannot keep the cluster locked forever.
+ */
 function waitForRemoval(facts: RunFacts, scale: ScaleTarget, waits: string): NextStep {
   if (!isOverdue(facts, scale)) return { step: 'Terminating', waits }
   const overdue = `not removed within ${nodeTimeoutOf(facts.spec)}: ${waits}`

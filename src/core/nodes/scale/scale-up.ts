@@ -79,7 +79,10 @@ const describe = (pending: readonly Pending[]): string =>
 /** The tolerated difference between the provider's clock and the operator's. */
 const CLOCK_SKEW_MS = 30_000
 
-/** New machines whose Node has not been seen Ready. A scaling group names its own, so those are recognized by their age. */
+/**
+ * Returns the new machines whose Node has not been seen Ready yet. A scaling group chooses the names of its machines,
+ * so those are recognized by their age.
+ */
 function notJoined(facts: RunFacts, scale: ScaleTarget): ClusterNode[] {
   const since = momentOf(scale.creatingSince, facts.now)
   const isNew = ({ machine, node }: ClusterNode): boolean =>
@@ -107,7 +110,7 @@ function pendingOf(facts: RunFacts, scale: ScaleTarget): Pending[] {
 
 function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
   const { group: name, to: size, settings = {} } = scale
-  // A node that was dead before still takes its place in the scaling group.
+  // A node that was already dead before the scale-up still counts, because its machine counts towards the size of the scaling group.
   const since = momentOf(scale.creatingSince, facts.now)
   const isThere = (member: ClusterNode): boolean =>
     isServing(member) || (isAlive(member) && momentOf(member.node?.createdAt, since) < since)
@@ -121,7 +124,10 @@ function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
   return [{ name, message: `${ready} of ${size} nodes are Ready${cause}` }, ...notJoined(facts, scale).map(booting)]
 }
 
-/** Settings that the group leaves open are copied from one of its machines. No kubelet may be newer than an API server. */
+/**
+ * Returns the machines that the scale-up creates. Settings that the group does not specify are copied from one of its
+ * machines. The version is that of the oldest control node, because no kubelet may be newer than an API server.
+ */
 export function newMachines(facts: RunFacts, scale: ScaleTarget): NewMachine[] {
   const { group, nodes } = scale
   const { members } = facts.observed
@@ -180,7 +186,10 @@ function endAborted(facts: RunFacts, scale: ScaleTarget, aborted: Abort, remaini
   })
 }
 
-/** After a long operator outage, requests that were never sent are still tried, unless the operation is being deleted. */
+/**
+ * Returns true while the cleanup of an aborted scale-up should continue. Past the deadline, as after a long outage of
+ * the operator, it still sends untried requests and awaits terminations, unless the operation is being deleted.
+ */
 function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly NodeAction[]): boolean {
   const { observed } = facts
   if (!isOverdue(facts, scale)) return true

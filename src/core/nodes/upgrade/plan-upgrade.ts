@@ -1,4 +1,7 @@
-/** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with more gates between batches. */
+/**
+ * Plans one reconcile of an upgrade. An upgrade is a rollout over the nodes that are behind the target version, with
+ * additional checks between batches.
+ */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { workOf } from '../batches/pick-batch.ts'
@@ -29,7 +32,7 @@ export function planUpgrade(facts: RunFacts): Step {
     const message = `an earlier attempt has probably broken ${named(suspects)}, which this upgrade would not change again: repair that, run \`kubectl uncordon\`, and repeat the upgrade`
     return fail(facts, { reason: NodeReason.NodeSuspect, message })
   }
-  // A node at the target version counts as done only if it is Ready.
+  // The cluster's health is checked before the upgrade ends, because a node at the target version counts as done only if it is Ready.
   const problem = queue.length === 0 ? clusterProblem(facts.observed) : undefined
   return problem === undefined ? planNext(facts) : wait(facts, [problem])
 }

@@ -1,11 +1,11 @@
-/** API versions that a Kubernetes release stops serving, and how to tell that an object is still written in one. */
+/** Lists the API versions that Kubernetes releases stop serving, and detects objects that clients still write in such a version. */
 
 import { LAST_APPLIED } from '../../../api/last-applied.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { isRecord } from '../../../base/is-record.ts'
 
 export interface RemovedApi {
-  /** The first minor release that does not serve it. */
+  /** The first minor release of Kubernetes that does not serve this API version. */
   readonly minor: number
   readonly group: string
   readonly version: string
@@ -18,7 +18,10 @@ const removed = (minor: number, group: string, version: string, plurals: readonl
 const FLOW_CONTROL = ['flowschemas', 'prioritylevelconfigurations']
 const DEVICES = ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices']
 
-/** Stored beta kinds, from the lifecycle metadata of k8s.io/api v0.34. Alpha versions can go in any release and are not listed. */
+/**
+ * The beta versions of stored resources that Kubernetes removes, from the lifecycle metadata of k8s.io/api v0.34. Alpha
+ * versions can disappear in any release and are not listed.
+ */
 export const REMOVED_APIS: readonly RemovedApi[] = [
   ...removed(26, 'autoscaling', 'v2beta2', ['horizontalpodautoscalers']),
   ...removed(26, 'flowcontrol.apiserver.k8s.io', 'v1beta1', FLOW_CONTROL),
@@ -41,20 +44,21 @@ export const REMOVED_APIS: readonly RemovedApi[] = [
   ]),
 ]
 
-/** The target releases that the table covers. */
+/** The range of target minor releases that `REMOVED_APIS` covers. */
 export const KNOWN_MINORS = { first: 26, last: 40 } as const
 
-/** These writers are upgraded with the cluster. */
+/** Matches the field managers of Kubernetes' own components. Their writes are ignored, because they are upgraded with the cluster. */
 const CONTROL_PLANE = /^(kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|api-priority-and-fairness-.*)$/
 
 /**
- * Who still writes the object in `apiVersion`; undefined if nobody does. An API server converts every object to the version that
- * is asked for, so only its records of writes can tell. Entries of plain updates outlive a migration, so only the latest counts.
+ * Returns the client that still writes the object in `apiVersion`, or undefined if none does. The API server converts
+ * every object to the version that is asked for, so only `managedFields` and the last-applied annotation can tell. Only
+ * each client's latest entry counts, because the entries of plain updates outlive a migration.
  */
 export function writerUsing({ metadata }: KubeObject, apiVersion: string): string | undefined {
   const lastApplied = lastAppliedVersion(metadata.annotations?.[LAST_APPLIED])
   if (lastApplied === apiVersion) return 'kubectl apply'
-  // Times are whole seconds. Within one second, a write in another version counts as the later one.
+  // The times in `managedFields` are whole seconds. Within one second, a write in another API version counts as the later one.
   const order = (entry: Record<string, unknown>): string =>
     `${entry['time']} ${entry['apiVersion'] === apiVersion ? 0 : 1}`
   const entries = (metadata.managedFields ?? [])
@@ -66,14 +70,17 @@ export function writerUsing({ metadata }: KubeObject, apiVersion: string): strin
   return writer && String(writer['manager'])
 }
 
-/** kubectl has a field manager for each of its commands. */
+/**
+ * Returns the client behind a `managedFields` entry. kubectl uses a field manager for each of its commands, and all
+ * count as one client.
+ */
 const clientOf = ({ manager }: Record<string, unknown>): string => String(manager).replace(/^kubectl-.*/, 'kubectl')
 
 function lastAppliedVersion(annotation = '{}'): unknown {
   try {
     return JSON.parse(annotation)?.apiVersion
   } catch {
-    // Anyone can write the annotation; a broken one says nothing.
+    // Anyone can write the annotation, so invalid JSON is ignored.
     return undefined
   }
 }

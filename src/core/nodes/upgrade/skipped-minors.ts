@@ -1,4 +1,7 @@
-/** Warns of workers that an upgrade takes across several minor versions. A refusal would leave them no way forward. */
+/**
+ * Warns of workers that an upgrade takes across several minor versions. The upgrade is not refused, because such
+ * workers would then have no way to catch up.
+ */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../plan.ts'
 import type { NodesObserved } from '../model.ts'

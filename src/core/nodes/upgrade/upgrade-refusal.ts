@@ -1,4 +1,4 @@
-/** Why an upgrade may not start. The first rule that objects wins. */
+/** Checks whether an upgrade may start, and returns the objection of the first rule that refuses it. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
@@ -14,7 +14,7 @@ interface Question {
   readonly observed: NodesObserved
   readonly upgrade: UpgradeFacts
   readonly target: string
-  /** The nodes of the groups. */
+  /** The versions of the nodes that belong to a node group. */
   readonly nodes: readonly NodeVersion[]
 }
 
@@ -29,7 +29,7 @@ export function upgradeRefusal(observed: NodesObserved): Problem | undefined {
   return RULES.map((rule) => rule({ observed, upgrade, target, nodes })).find((objection) => objection !== undefined)
 }
 
-/** With a leading `v`, it has to fit `status.upgrade.version`. */
+/** The maximum length of a target version, which has to fit into `status.upgrade.version` together with a leading `v`. */
 const MAX_VERSION_LENGTH = 63
 
 const refuse = (reason: NodeReason, message: string): Problem => ({ reason, message })
@@ -51,7 +51,7 @@ function unsupportedRequest({ operation, cluster, capabilities }: NodesObserved,
 
 const minorOf = (version: string | undefined): number => parseVersion(version)?.minor ?? 0
 
-/** Refuses if there are any such nodes. `describe` gets their names and versions. */
+/** Returns a refusal unless `nodes` is empty. `describe` builds its message from a list of the nodes' names and versions. */
 function refuseFor(
   nodes: readonly NodeVersion[],
   reason: NodeReason,
@@ -61,7 +61,7 @@ function refuseFor(
   return nodes.length === 0 ? undefined : refuse(reason, describe(names))
 }
 
-/** How many minor releases a kubelet may be older than its API server. */
+/** Returns by how many minor releases this node's kubelet may be older than the API server. */
 const allowedSkew = ({ version }: NodeVersion): number => (minorOf(version) < 25 ? 2 : 3)
 
 /** Whether the upgrade takes an API server to a new minor release. */

@@ -1,10 +1,10 @@
 /**
- * The next step of one node of an upgrade:
+ * Plans the next step of one node of an upgrade:
  *
  *   mark -> cordon -> drain -> cluster-wide step (first control node only) -> upgrade -> verify -> uncordon
  *
- * An upgrade need not change the machine's state or boot ID, so nothing observable shows that one is in progress. The stage is
- * therefore stored in the batch before the provider is called.
+ * An upgrade need not change the machine's state or boot ID, so nothing observable shows that one is in progress. The
+ * stage is therefore stored in the batch before the provider is called.
  */
 
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -51,7 +51,10 @@ function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }
   }
 }
 
-/** A Ready node returns to service once the provider has finished with it, one way or the other. */
+/**
+ * Returns the step that uncordons a failed node if it is Ready and the provider has finished with it, by either
+ * refusing or completing the upgrade.
+ */
 function releaseAfterFailure(entry: BatchNode, member: ClusterNode, version: string): StepView | undefined {
   const { node } = member
   const isOver = entry.failed?.reason === NodeReason.ProviderRefused || isAtVersion(member, version)
@@ -87,10 +90,16 @@ function begin(
   return { step: 'Upgrading', change: { upgrade: isFirstControlNode ? 'Cluster' : 'Node' } }
 }
 
-/** The provider may be upgrading the node, so it can be neither skipped nor aborted with its batch. */
+/**
+ * Adapts a cordon or drain step for a node whose upgrade has begun. The provider may be working on the node, so it can
+ * be neither skipped nor aborted with its batch.
+ */
 const afterBeginning = ({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep => withoutSkipping(preparation)
 
-/** The batch was sized to the budget, so the budget holds as long as every node outside the batch serves. */
+/**
+ * Returns a waiting step if the preflight checks fail for the batch. `maxUnavailable` needs no check of its own here:
+ * the batch was sized to it, so it is respected while every other node is in service.
+ */
 function paused(facts: RunFacts): NextStep | undefined {
   const batch = [...facts.entries.keys()].flatMap((name) => facts.byName.get(name) ?? [])
   const [problem] = preflight(facts, batch)
