@@ -1,8 +1,9 @@
 /**
- * A backend makes and destroys leasable clusters. Controllers know only this file.
- *
+ * Defines the interface of a backend, which creates and destroys the members of a pool. Controllers use backends only
+ * through this file.
  * Every call returns the observed state quickly: provisioning continues in the background and the controller calls
- * again. All calls are idempotent. `test/contract/backend-contract.ts` is the suite that every backend passes, the fake too.
+ * again. All calls are idempotent. Every backend, including the fake one, passes the suite in
+ * `test/contract/backend-contract.ts`.
  */
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
@@ -15,49 +16,71 @@ import type { Inspection } from '../core/cleanup/inspection.ts'
 /** Identifies a member and holds the spec that it was created with, not the pool's current spec. */
 export interface MemberTarget {
   readonly namespace: string
-  /** Name of the ClusterInstance. */
+  /** The name of the ClusterInstance. */
   readonly name: string
-  /** UID of the ClusterInstance: the same name with another UID is a different member. */
+  /** The UID of the ClusterInstance. The same name with another UID is a different member. */
   readonly uid: string
   readonly backend: BackendSpec
   readonly cluster: ClusterTemplate
-  /** For `ensure`: the member has run before, with this admin kubeconfig. If it is gone it must not be recreated empty. */
+  /**
+   * Tells `ensure` that the member has run before, and with which admin kubeconfig. If such a member has disappeared,
+   * the backend must not create an empty cluster in its place.
+   */
   readonly provisioned?: { readonly kubeconfig: string | undefined } | undefined
   readonly resources?: Resources | undefined
-  /** What `ensure` reported when the member first ran. Backends use it to tell a lost member from a new one. */
+  /**
+   * The parts of the member that `ensure` reported when the member first ran. Backends use this list to distinguish a
+   * lost member from a new one.
+   */
   readonly creationManifest?: readonly ManifestEntry[] | undefined
-  /** A lease holds it, so the backend should protect it from the host. */
+  /** Whether the member is leased. The backend should then protect it from disruptions on the host, such as evictions. */
   readonly leased?: boolean
-  /** For `ensure`: addons or bootstraps will follow, and no snapshot. A backend may let them go ahead of their workloads. */
+  /**
+   * Tells `ensure` that addons or bootstraps will be installed and no snapshot will be restored. A backend may then
+   * delay running workloads until those have been applied.
+   */
   readonly awaitsAddons?: boolean
-  /** `Snapshots.restore` will follow. A backend may load the snapshot before the first start, which saves a restart. */
+  /**
+   * The snapshot that `Snapshots.restore` will be called with. A backend may load it before the member's first start,
+   * which saves a restart.
+   */
   readonly restoreFrom?: SnapshotRef | undefined
 }
 
-/** A snapshot is known by the ClusterInstance of its golden member, which exists for as long as the snapshot does. */
+/**
+ * Identifies a snapshot by the ClusterInstance of its golden member (the member that it is saved from). That
+ * ClusterInstance exists for as long as the snapshot does.
+ */
 export interface SnapshotRef extends Pick<MemberTarget, 'namespace' | 'name' | 'uid'> {
-  /** The pool's settings when the golden member was created. */
+  /** The pool's snapshot settings at the time when the golden member was created. */
   readonly settings: SnapshotSettings
 }
 
-/** `Failed` is final: a partial copy is never repaired. An error that is thrown is retried. */
+/** The progress of a save, restore or fork. `Failed` is final, because a partial copy is never repaired. A call that throws is retried. */
 export interface CopyState {
   readonly state: 'Copying' | 'Done' | 'Failed'
   readonly message: string
 }
 
 /**
- * Like `ensure`, each call starts the work if necessary and reports its state; it may take minutes, and `subscribe` or polling
- * leads to the next call. Only running members are passed. `destroy` must also remove what an unfinished call has started.
+ * Saves members as snapshots and restores them. Like `ensure`, each call starts the work if necessary and reports its
+ * state. The work may take minutes; the controller calls again after a `subscribe` event or when it polls. Only running
+ * members are passed. `destroy` must also remove whatever an unfinished call has started.
  */
 export interface Snapshots {
-  /** Saves the member's objects without its identity, and with only the `secrets` (`namespace/name`) that its manifests declare. */
+  /**
+   * Saves the member's objects, but not its identity. The only Secrets that are saved are `secrets` (`namespace/name`),
+   * which the member's manifests declare.
+   */
   save(golden: MemberTarget, snapshot: SnapshotRef, secrets: readonly string[]): Promise<CopyState>
   /** Loads the snapshot into a new member, which keeps its own CA, tokens and UID of `kube-system`. */
   restore(member: MemberTarget, snapshot: SnapshotRef): Promise<CopyState>
-  /** Also called for a snapshot that is incomplete or was never begun. */
+  /** Deletes the snapshot. It is also called for a snapshot that is incomplete or was never begun. */
   remove(snapshot: SnapshotRef): Promise<DestroyState>
-  /** Describes what restored members lack of an object that a manifest declares, and what to do about it. */
+  /**
+   * Returns a warning if restored members would lack all or part of `object`, which one of the pool's manifests
+   * declares. The warning says what to do about it.
+   */
   readonly lossOf?: (type: ResourceType, object: DraftObject) => string | undefined
   /** Returns why the storage could not take this snapshot now. It writes nothing. */
   whyUnusable?(snapshot: SnapshotRef): Promise<string | undefined>
@@ -65,43 +88,50 @@ export interface Snapshots {
 
 export interface MemberProblem {
   /**
-   * Provisioning: it is starting; call again, or wait for `subscribe`.
-   * Unschedulable: the host cannot take it, nor a replacement; it is held, not failed.
-   * Failed: it cannot come up, or has lost its data; destroy it and make another.
+   * The state of a member that is not running:
+   * - Provisioning: the member is starting. Call again, or wait for a `subscribe` event.
+   * - Unschedulable: the host cannot run the member, and could not run a replacement either, so the member is kept.
+   * - Failed: the member cannot start or has lost its data. Destroy it and create another.
    */
   readonly state: 'Provisioning' | 'Unschedulable' | 'Failed'
-  /** The cause, when one is known. Provisioning without it is normal progress. */
+  /** The cause, if it is known. The state Provisioning without a reason means normal progress. */
   readonly reason?: Reason
   readonly message: string
-  /** Call again after this long instead of the usual interval, because the wait is about to end unannounced. */
+  /**
+   * The delay until the next call, in place of the usual interval. It is set when the wait will end soon and
+   * `subscribe` will not report that.
+   */
   readonly validForMs?: number
 }
 
 export type MemberState =
   | MemberProblem
-  /** The control plane answers. `creationManifest` is stored in the instance before it is offered. */
+  /**
+   * The member's control plane answers. The controller stores `creationManifest` in the ClusterInstance before the
+   * member can be leased.
+   */
   | {
       readonly state: 'Running'
       readonly message: string
       readonly creationManifest?: readonly ManifestEntry[]
-      /** The kubeconfig differs from the one in `MemberTarget.provisioned`, and has to be published again. */
+      /** Whether the kubeconfig differs from the one in `MemberTarget.provisioned` and has to be published again. */
       readonly kubeconfigChanged?: boolean
-      /** Call again after this long, because `subscribe` does not tell of every problem. */
+      /** The delay until the next call. A backend sets it if `subscribe` does not report every problem. */
       readonly validForMs?: number
     }
 
 export interface UnsupportedSetting {
   readonly path: string
-  /** Completes "backend x cannot provide ...". */
+  /** The words that complete the message "backend x cannot provide ...". */
   readonly what: string
 }
 
 export interface DestroyState {
-  /** True only when it was observed that nothing is left. */
+  /** True only if the backend has observed that nothing of the member is left. */
   readonly gone: boolean
-  /** Describes what still exists. */
+  /** A description of each part that still exists. */
   readonly remaining: readonly string[]
-  /** The host node that does not confirm the end of the member's pods. */
+  /** The name of a host node that does not confirm that the member's pods have stopped. */
   readonly lostNode?: string
 }
 
@@ -109,42 +139,58 @@ export type ProbeResult = { readonly healthy: true } | { readonly healthy: false
 
 export interface BackendCapabilities {
   readonly supportsVerifiedDestroy: boolean
-  /** Readiness gate types that this backend can ever satisfy. */
+  /** The types of readiness gate that members of this backend are able to pass. */
   readonly gates: ReadonlySet<string>
   readonly runsBootstrapJobs: boolean
-  /** Hint for how many members may be Creating at once. */
+  /** A hint for how many members may be in the phase Creating at once. */
   readonly maxConcurrentCreates: number
-  /** Members with these settings have neither forks nor snapshots, although the backend does. */
+  /** True if members with this spec cannot be forked or saved as snapshots, although the backend supports that with other settings. */
   readonly cannotBeCopied?: boolean
-  /** Completes "backend x has no snapshots ...", if another setting would give it some. */
+  /** The words that complete the message "backend x has no snapshots ...". They are given if another setting would enable snapshots. */
   readonly whyNoSnapshots?: string
 }
 
 export interface Backend {
   readonly type: string
-  /** Returns the `workload` source of the spec hash: what this backend would create from a template, as plain JSON without names or secrets. */
+  /**
+   * Returns what this backend would create from a template, as plain JSON without names or secrets. The result is the
+   * `workload` input of the spec hash, so a change in it replaces the pool's members.
+   */
   fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
-  /** Returns the gates of a pool that names none. With no gates, a member is ready once its API server responds. */
+  /** Returns the readiness gates for a pool that specifies none. Without gates, a member is ready once its API server responds. */
   defaultGates(cluster: ClusterTemplate, spec?: BackendSpec): readonly ReadinessGate[]
   capabilities(spec: BackendSpec): BackendCapabilities
-  /** Settings that no member can be made from. They stall a pool before anything is created. */
+  /**
+   * Returns the settings with which the backend cannot create a member. A pool with such a setting is stalled before
+   * anything is created.
+   */
   unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]
-  /** One sentence for each setting that is accepted but has no effect with this backend. */
+  /** Returns warnings about the settings that are accepted but have no effect with this backend. */
   ignoredSettings?(template: Pick<MemberTarget, 'backend' | 'cluster' | 'resources'>): readonly string[]
   ensure(target: MemberTarget): Promise<MemberState>
-  /** One health check. A refused connection, a timeout, a TLS failure and a 5xx are all unhealthy; never throws for them. */
+  /**
+   * Runs one health check. A refused connection, a timeout, a TLS failure or a 5xx response gives an unhealthy result
+   * and does not throw.
+   */
   probe(target: MemberTarget): Promise<ProbeResult>
-  /** Admin kubeconfig of a running member (YAML). Throws `BackendError` NotReady or NotFound. */
+  /**
+   * Returns the admin kubeconfig of a running member, as YAML.
+   * @throws BackendError with the code NotReady or NotFound if the member is not running.
+   */
   kubeconfig(target: MemberTarget): Promise<string>
   destroy(target: MemberTarget): Promise<DestroyState>
   /**
-   * Required with `supportsVerifiedDestroy`. Looks up each entry of the manifest and searches for unrecorded parts of the
-   * member. Changes nothing and uses no cache. A lookup that fails throws or is `unknown`, never `absent`.
+   * Looks up each entry of the member's creation manifest, and searches for parts of the member that the manifest does
+   * not list. It changes nothing and uses no cache. A lookup that fails must throw or report `unknown`, never `absent`.
+   * A backend with `supportsVerifiedDestroy` must implement this method.
    */
   inspect?(target: MemberTarget): Promise<Inspection>
-  /** Without it, a pool with `spec.snapshot` makes fresh members and says so. */
+  /** The backend's support for snapshots. If it is absent, a pool with `spec.snapshot` builds each member from scratch and reports that. */
   readonly snapshots?: Snapshots
-  /** Replaces the objects of an unused member with those that `source` has at one moment. Called like `Snapshots.restore`. */
+  /**
+   * Replaces the objects of an unused member with a point-in-time copy of the objects of `source`. It is called
+   * repeatedly until it is done, like `Snapshots.restore`.
+   */
   fork?(member: MemberTarget, source: MemberTarget): Promise<CopyState>
   /** Calls `listener` with the instance name whenever a member may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (instance: string) => void): () => void

@@ -1,4 +1,4 @@
-/** Backend `capi`: each member is a Cluster of Cluster API in the namespace of its pool, or in one of its own. */
+/** Implements the backend `capi`. Each member is a Cluster API Cluster, either in its pool's namespace or in a namespace of its own. */
 import type { CapiCluster } from '../../api/cluster-api.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -22,7 +22,7 @@ const CAPABILITIES = {
   supportsVerifiedDestroy: false,
   gates: gatesFor('containers'),
   runsBootstrapJobs: true,
-  // The work is done by a cloud, which limits the rate of its API.
+  // The limit is low because a cloud creates the members, and clouds limit the rate of API requests.
   maxConcurrentCreates: 8,
 }
 
@@ -31,12 +31,18 @@ const NOT_INSTALLED = held(
   'the host does not serve cluster.x-k8s.io/v1beta2 or v1beta1. Install Cluster API and a provider with `clusterctl init`',
 )
 
-/** Sends no request until it is asked about a member, so an operator without such pools needs no rights for them. */
+/**
+ * Creates the `capi` backend. It sends no request until it is asked about a member, so an operator without `capi` pools
+ * needs no RBAC rights for Cluster API.
+ */
 export function createCapiBackend(deps: HostDeps): Backend {
   const { client, clock } = deps
   const listeners = new Set<(instance: string) => void>()
   const watches = new Map<string, MemberWatch>()
-  /** Discovery is repeated, because Cluster API may be installed or upgraded while the operator runs. */
+  /**
+   * Returns the context for working on a member, or undefined if Cluster API is not installed. API discovery is
+   * repeated on each call, because Cluster API may be installed or upgraded while the operator runs.
+   */
   const memberOf = async (target: MemberTarget): Promise<CapiMember | undefined> => {
     const kinds = await discoverClusterApi(client)
     return kinds && { target, client, kinds, now: clock.now() }
@@ -78,13 +84,16 @@ export function createCapiBackend(deps: HostDeps): Backend {
   }
 }
 
-/** Always in one API version, so that an upgrade of Cluster API rolls no pool. */
+/**
+ * Returns the objects that enter the spec hash. The Cluster is always rendered as v1beta2, so that an upgrade of
+ * Cluster API does not replace any pool's members.
+ */
 const fingerprint: Backend['fingerprint'] = (backend, cluster) => {
   const input = { ...FINGERPRINT_TARGET, backend, cluster }
   return [...renderProviderObjects(input), renderCluster(input, 'v1beta2')]
 }
 
-/** Only workers are counted, because a control plane may have no nodes. */
+/** Returns a gate that waits for the topology's workers. Only workers are counted, because a control plane may have no nodes. */
 const defaultGates: Backend['defaultGates'] = (_cluster, backend) => {
   const count = (backend?.capi?.topology?.workers ?? []).reduce((sum, { replicas }) => sum + replicas, 0)
   return count === 0 ? [] : [{ type: 'WorkersReady', count }]
@@ -95,14 +104,14 @@ async function ensure(
   watch: (member: CapiMember) => Promise<void>,
 ): Promise<MemberState> {
   if (member === undefined) return NOT_INSTALLED
-  // A pool is stalled before it gets here; a standalone instance is not.
+  // A pool with unsupported settings creates no members, but a ClusterInstance without a pool still has to be checked here.
   const [setting] = unsupportedSettings(member.target)
   if (setting !== undefined) return failed(Reason.Unsupported, `capi cannot provide ${setting.what} (${setting.path})`)
   try {
     if (hasOwnNamespace(member.target))
       return (await prepareNamespace(member)) ?? (await advance(member, await findCluster(member)))
     const cluster = await findCluster(member)
-    // Informers retry for ever, so they start only after a read has shown that the operator has the rights.
+    // Informers retry forever, so they start only after `findCluster` has shown that the operator may read Clusters.
     await watch(member)
     return await advance(member, cluster)
   } catch (error) {
@@ -119,7 +128,10 @@ async function advance(member: CapiMember, cluster: CapiCluster | undefined): Pr
   return isOwn(member, cluster) ? await observe(member, cluster) : nameTaken(cluster)
 }
 
-/** Throws if the host cannot be read: that must not count against a healthy cluster. */
+/**
+ * Returns the member's state for a health probe. It throws if the host cannot be read, so that an outage of the host
+ * does not count against a healthy member.
+ */
 async function inspectHealth(member: CapiMember | undefined): Promise<MemberState> {
   if (member === undefined) return NOT_INSTALLED
   const cluster = await findCluster(member)
@@ -135,7 +147,10 @@ async function kubeconfig({ name }: MemberTarget, member: CapiMember | undefined
   throw new BackendError('NotReady', found?.message ?? `${name} has no kubeconfig yet`)
 }
 
-/** Without rights it fails rather than assuming that nothing was created, because a forgotten cluster keeps costing money. */
+/**
+ * Deletes the member and reports what remains. If the operator lacks RBAC rights, this throws rather than assuming that
+ * nothing was created, because a forgotten cluster keeps costing money.
+ */
 async function destroy(onHost: OnHost, member: CapiMember | undefined): Promise<DestroyState> {
   if (unsupportedSettings(onHost.target).length > 0) return { gone: true, remaining: [] }
   const empty = async () => (member === undefined ? [] : await teardown(member))

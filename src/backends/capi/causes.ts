@@ -1,11 +1,14 @@
-/** Turns what Cluster API reports about a Cluster into a cause that a person can act on. Pure. */
+/** Turns what Cluster API reports about a Cluster into a cause that a person can act on. The functions are pure. */
 import { type CapiCluster, capiCondition, isPaused } from '../../api/cluster-api.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { KubeError } from '../../kube/errors.ts'
 import type { MemberProblem } from '../backend.ts'
 import { held, retrying } from '../parts/pods/causes.ts'
 
-/** Cluster API reports progress and trouble alike, so its conditions become a warning only after this time. */
+/**
+ * How long Kobe waits before it shows a Cluster's conditions as a warning. Cluster API uses the same conditions for
+ * normal progress and for problems.
+ */
 const QUIET_MS = 30_000
 const MAX_MESSAGE_LENGTH = 600
 const PAUSED = 'is paused. Remove spec.paused, or the annotation cluster.x-k8s.io/paused, from it'
@@ -18,7 +21,7 @@ export const isInitialized = (cluster: CapiCluster): boolean =>
 
 export const hasControlPlane = ({ spec }: CapiCluster): boolean => (spec.topology ?? spec.controlPlaneRef) !== undefined
 
-/** Why a Cluster has no control plane or no kubeconfig yet. */
+/** Explains why a Cluster has no control plane or no kubeconfig yet. */
 export function creationCause(cluster: CapiCluster, now: number): MemberProblem {
   const { name, creationTimestamp } = cluster.metadata
   if (isPaused(cluster)) return held(Reason.ClusterPaused, `Cluster ${name} ${PAUSED}`)
@@ -34,7 +37,7 @@ export function creationCause(cluster: CapiCluster, now: number): MemberProblem 
 
 function reportedProblem(cluster: CapiCluster): string | undefined {
   const { status } = cluster
-  // `Available` summarises the others. Releases before 1.9 have `Ready` instead.
+  // The condition `Available` summarises the others. Cluster API before 1.9 has `Ready` instead.
   const conditions = ['Available', 'TopologyReconciled', 'Ready']
     .flatMap((type) => capiCondition(cluster, type) ?? [])
     .filter((condition) => condition.status !== 'True')
@@ -47,10 +50,10 @@ function reportedProblem(cluster: CapiCluster): string | undefined {
   return oneLine(messages.find(Boolean))
 }
 
-/** Names a Cluster that is being deleted, and what it waits for. */
+/** Describes a Cluster that is being deleted, and what its deletion waits for. */
 export function describeDeletion(cluster: CapiCluster): string {
   const { name, finalizers = [] } = cluster.metadata
-  // A paused Cluster keeps `Deleting=False`.
+  // A paused Cluster keeps the condition `Deleting=False`, so the pause has to be checked separately.
   if (isPaused(cluster)) return `Cluster ${name} (it ${PAUSED})`
   const deleting = capiCondition(cluster, 'Deleting')
   const reported = deleting?.status === 'True' ? oneLine(deleting.message || deleting.reason) : undefined
@@ -58,7 +61,7 @@ export function describeDeletion(cluster: CapiCluster): string {
   return parts.length === 0 ? `Cluster ${name}` : `Cluster ${name} (${parts.join('; ')})`
 }
 
-/** Cluster API writes nested lists with one item on each line. */
+/** Joins a condition's message into one line of limited length. Cluster API writes messages as nested lists with one item on each line. */
 function oneLine(message: string | undefined): string | undefined {
   const line = message
     ?.trim()
@@ -67,15 +70,15 @@ function oneLine(message: string | undefined): string | undefined {
   return line !== undefined && line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}...` : line
 }
 
-/** Returns undefined for an error that does not come from a refusal by the host. */
+/** Explains why the host refused a request, or returns undefined if the error is not a refusal. */
 export function refusalCause(error: KubeError): MemberProblem | undefined {
   if (error.code === 'ServerError') {
-    // Every write to a Cluster passes a webhook that the manager serves.
+    // Every write to a Cluster passes through a webhook of Cluster API's manager, so a server error suggests that the manager is down.
     const message = `Cluster API does not answer. Check that its manager and its providers run: ${error.message}`
     return held(Reason.ClusterApiUnavailable, message)
   }
   if (!['Forbidden', 'Invalid', 'BadRequest'].includes(error.code)) return undefined
-  // A webhook may also answer Forbidden, but it does not name the resource.
+  // An RBAC denial names the resource in `details.kind`. A webhook may also answer Forbidden, but does not name it.
   const lacksRights = error.code === 'Forbidden' && error.details.kind !== undefined
   const grant = ['namespaces', 'rolebindings'].includes(error.details.kind ?? '')
     ? 'Set the chart value rbac.clusterApi.namespaces, or apply deploy/rbac/cluster-api-namespaces.yaml'

@@ -1,4 +1,7 @@
-/** Reports changes of the members' Clusters and kubeconfigs. No state is read from these caches. */
+/**
+ * Watches the members' Clusters and kubeconfig Secrets, and notifies the backend's listeners of changes. No state is
+ * read from the informers' caches.
+ */
 import { SECRETS } from '../../api/builtin/core.ts'
 import { CLUSTER_NAME_LABEL, type ClusterApiKinds } from '../../api/cluster-api.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'

@@ -1,4 +1,4 @@
-/** One Cluster API member, as every step of the backend sees it. */
+/** Defines the context that every step of the `capi` backend gets for a member, and looks up the member's objects. */
 import { NAMESPACES, type Namespace } from '../../api/builtin/core.ts'
 import type { CapiCluster, ClusterApiKinds } from '../../api/cluster-api.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
@@ -17,7 +17,7 @@ export interface OnHost {
 
 export interface CapiMember extends OnHost {
   readonly kinds: ClusterApiKinds
-  /** Epoch milliseconds. */
+  /** The current time, in epoch milliseconds. */
   readonly now: number
 }
 
@@ -26,34 +26,37 @@ export const hasRun = ({ creationManifest, provisioned }: MemberTarget): boolean
 
 export const isOwn = ({ target }: OnHost, object: KubeObject): boolean => instanceUidOf(object) === target.uid
 
-/** The Cluster and the objects of its providers share one name. */
+/** Returns the namespace and name of the member's Cluster. Its infrastructure and control plane objects have the same name. */
 export const refOfMember = ({ target }: CapiMember) => ({
   namespace: namespaceOf(target),
   name: clusterNameOf(target.name),
 })
 
-/** Returns the namespace that has the name of the member's own, whoever owns it. */
+/** Looks up the member's namespace by name, without checking that it belongs to the member. */
 export const findNamespace = ({ client, target }: OnHost): Promise<Namespace | undefined> =>
   getIfPresent(client, NAMESPACES, { name: namespaceOf(target) })
 
-/** Returns the Cluster of the member's name, whoever owns it. */
+/** Looks up the member's Cluster by name, without checking that it belongs to the member. */
 export async function findCluster(member: CapiMember): Promise<CapiCluster | undefined> {
   if (hasOwnNamespace(member.target)) {
-    // Without its binding, the operator would be told Forbidden instead of NotFound.
+    // The namespace is checked first. Without the RoleBinding in it, a request for the Cluster would return Forbidden instead of NotFound.
     const namespace = await findNamespace(member)
     if (namespace === undefined || isDeleting(namespace) || !isOwn(member, namespace)) return undefined
   }
   return await getIfPresent(member.client, member.kinds.clusters, refOfMember(member))
 }
 
-/** A manager that is down leaves its last conditions in place. A dry run shows it, because that calls the manager's webhook. */
+/**
+ * Returns a problem if Cluster API's manager is down. The Cluster's conditions cannot show that, because they keep
+ * their last values. A dry-run create does show it, because it calls the manager's webhook.
+ */
 export async function findManagerOutage({ client, kinds, target }: CapiMember): Promise<MemberProblem | undefined> {
   try {
     await client.create(kinds.clusters, renderCluster(target, kinds.version), { dryRun: true })
     return undefined
   } catch (error) {
     if (!isKubeError(error)) throw error
-    // Any other answer, usually AlreadyExists, says nothing against the manager.
+    // Only a server error indicates an outage. The usual answer of a working manager is AlreadyExists.
     return error.code === 'ServerError' ? refusalCause(error) : undefined
   }
 }

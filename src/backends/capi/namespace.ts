@@ -1,6 +1,8 @@
 /**
- * The namespace of a member with `namespacePerMember`. The operator has rights in it only through the binding that it creates there.
- * IMPORTANT: it is deleted last, and never while it holds a Cluster. Its deletion would remove machines and their network at the same time.
+ * Creates and deletes the namespace of a member with `namespacePerMember`. The operator has rights in that namespace
+ * only through the RoleBinding that it creates there.
+ * IMPORTANT: the namespace is deleted last, and never while it contains a Cluster. Deleting it earlier would remove the
+ * machines and their network at the same time.
  */
 import { NAMESPACES } from '../../api/builtin/core.ts'
 import { ROLE_BINDINGS } from '../../api/builtin/rbac.ts'
@@ -18,7 +20,7 @@ import { type CapiMember, findNamespace, hasRun, isOwn, type OnHost } from './me
 import { nameTaken } from './provision.ts'
 import { renderBinding, renderNamespace } from './render.ts'
 
-/** Creates what is missing. Returns undefined once the operator can work in the namespace. */
+/** Creates the namespace and its RoleBinding if they are missing. Returns undefined once the operator can work in the namespace. */
 export async function prepareNamespace(member: CapiMember): Promise<MemberProblem | undefined> {
   const { client, target } = member
   const wanted = renderNamespace(target)
@@ -38,7 +40,10 @@ export async function prepareNamespace(member: CapiMember): Promise<MemberProble
   )
 }
 
-/** Returns whether the binding is new. The host's authorizer learns of it a moment later. */
+/**
+ * Creates the operator's RoleBinding if it is missing, and returns true if it did. The host's authorizer learns of a
+ * new binding only a moment later.
+ */
 async function bind({ client, target }: OnHost): Promise<boolean> {
   const binding = renderBinding(target)
   if ((await getIfPresent(client, ROLE_BINDINGS, binding.metadata)) !== undefined) return false
@@ -46,7 +51,10 @@ async function bind({ client, target }: OnHost): Promise<boolean> {
   return true
 }
 
-/** `empty` removes the objects of Cluster API. Both functions describe what remains. */
+/**
+ * Deletes the member's namespace once `empty` has removed the Cluster API objects in it. Both this function and `empty`
+ * return descriptions of what remains.
+ */
 export async function removeNamespace(
   member: OnHost,
   empty: () => Promise<readonly string[]>,

@@ -1,6 +1,7 @@
 /**
- * The state of a member whose Cluster exists. It runs once its control plane answers. Cluster API's `Available` would come too late,
- * because it waits for the nodes, which wait for a network plugin, which is often an addon.
+ * Determines the state of a member whose Cluster exists. The member counts as running once its control plane answers.
+ * Cluster API's condition `Available` would come too late: it waits for the nodes, which wait for a network plugin,
+ * which is often an addon.
  */
 import { SECRETS } from '../../api/builtin/core.ts'
 import type { CapiCluster } from '../../api/cluster-api.ts'
@@ -21,13 +22,19 @@ import { type CapiMember, findManagerOutage, hasRun, isOwn, refOfMember } from '
 import { hasOwnNamespace, kubeconfigNameOf, namespaceOf } from './render.ts'
 
 const REQUEST_TIMEOUT_MS = 5000
-/** Namespaces of members are polled: one watch for all of them would need the right to read every Secret of the host. */
+/**
+ * The polling interval for members with their own namespace. They are not watched, because one watch across namespaces
+ * would need the right to read every Secret of the host.
+ */
 const POLL_MS = 15_000
 
-/** A member that has run is never created again: it would be an empty cluster under the same lease. */
+/**
+ * Returns a DataLost failure if the member's Cluster was deleted or has lost the member's label. A member that has run
+ * is never created again, because its lease would then point to an empty cluster.
+ */
 export function findLoss(member: CapiMember, cluster: CapiCluster | undefined): MemberProblem | undefined {
   const isDeleted = cluster !== undefined && isOwn(member, cluster) && cluster.metadata.deletionTimestamp !== undefined
-  // The label identifies it rather than the UID, so that a Cluster that was restored from a backup is still the member.
+  // Ownership is checked by label rather than by the Cluster's UID, so that a Cluster that was restored from a backup is still the member.
   const isGone = hasRun(member.target) && (cluster === undefined || !isOwn(member, cluster))
   if (!isDeleted && !isGone) return undefined
   const what =
@@ -51,7 +58,7 @@ export async function observe(member: CapiMember, cluster: CapiCluster): Promise
 async function reach(target: MemberTarget, cluster: CapiCluster, kubeconfig: string): Promise<MemberState> {
   const client = createGuestClient(kubeconfig, REQUEST_TIMEOUT_MS)
   try {
-    // Unlike /readyz, this path needs the credential, and every provider serves it.
+    // The check requests /api because, unlike /readyz, it needs a valid credential, and every provider serves it.
     await client.raw('GET', '/api')
   } catch (error) {
     if (!isKubeError(error)) throw error
@@ -69,7 +76,10 @@ async function reach(target: MemberTarget, cluster: CapiCluster, kubeconfig: str
   }
 }
 
-/** Reads the Secret anew, because providers renew its credential. Returns undefined if there is none yet. */
+/**
+ * Returns the member's kubeconfig, or undefined if there is none yet. The Secret is read on every call, because
+ * providers renew the credential in it.
+ */
 export async function readKubeconfig({ client, target }: CapiMember): Promise<string | MemberProblem | undefined> {
   const name = kubeconfigNameOf(target.name)
   const text = secretText(await getIfPresent(client, SECRETS, { namespace: namespaceOf(target), name }), 'value')
@@ -78,7 +88,10 @@ export async function readKubeconfig({ client, target }: CapiMember): Promise<st
   return why === undefined ? text : held(Reason.KubeconfigUnusable, `cannot use Secret ${name}: ${why}`)
 }
 
-/** The connect proxy trusts nothing else. */
+/**
+ * Returns a message if the kubeconfig has no CA certificate. Kobe's connect proxy needs that certificate, because it
+ * trusts no other CA.
+ */
 const lacksAuthority = (text: string): string | undefined =>
   kubeconfigConnection({ text }, systemClock).trust.ca === undefined
     ? 'clusters[].cluster.certificate-authority-data is missing'

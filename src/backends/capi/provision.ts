@@ -1,6 +1,7 @@
 /**
- * Creates the objects of a member, the Cluster last. IMPORTANT: everything is checked first. Cluster API accepts a Cluster that refers to
- * an unknown kind, and then can neither delete it nor list any Cluster in an older API version.
+ * Creates the objects of a member, with the Cluster last.
+ * IMPORTANT: all objects are checked before any is created. Cluster API accepts a Cluster that refers to an unknown
+ * kind, and can then neither delete it nor list any Cluster in an older API version.
  */
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/builtin/extensions.ts'
 import { CLUSTER_API_GROUP } from '../../api/cluster-api.ts'
@@ -58,7 +59,8 @@ async function resolveKind(
   if (kind === infrastructureKind && infrastructurePlural !== type.plural) {
     return missing(`the plural of ${kind} is ${type.plural}, not ${infrastructurePlural}. Remove infrastructurePlural`)
   }
-  // Cluster API finds the version of a kind through this label, so without it the kind is as good as unknown.
+  // Cluster API finds a kind's API version through a `cluster.x-k8s.io/<version>` label on its CRD, and cannot use a
+  // kind that lacks the label.
   const { metadata } = await client.get(CUSTOM_RESOURCE_DEFINITIONS, { name: `${type.plural}.${type.group}` })
   if (Object.keys(metadata.labels ?? {}).some((label) => label.startsWith(`${CLUSTER_API_GROUP}/v1`))) return type
   return missing(
@@ -75,7 +77,10 @@ async function findMissingClass({ client, kinds, target }: CapiMember): Promise<
   return held(Reason.ClassOrKindMissing, message)
 }
 
-/** An object that exists is never changed: its provider owns it by then, and a changed template reaches a pool as drift. */
+/**
+ * Creates one object of the member. An existing object is never updated: its provider manages it by then, and a pool
+ * applies a changed template by replacing members.
+ */
 async function create(
   member: CapiMember,
   { type, object }: Creation,
@@ -89,7 +94,8 @@ async function create(
     const present = await member.client.get(type, refOfMember(member))
     return isOwn(member, present) ? undefined : nameTaken(present)
   }
-  // A misspelt field would be dropped. Kobe itself adds `version`, which not every control plane has.
+  // The API server drops a misspelt field with only a warning, so that warning is reported as a problem. `spec.version`
+  // is exempt, because Kobe itself adds it and not every control plane kind has it.
   const dropped = warnings.filter((text) => text.startsWith('unknown field') && !text.endsWith('"spec.version"'))
   if (dropped.length === 0) return undefined
   return held(Reason.HostRefused, `${type.kind} has ${dropped.join(', ')}. Check spec.backend.capi`)

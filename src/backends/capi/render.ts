@@ -1,4 +1,4 @@
-/** The objects that Kobe creates for a member. Cluster API and its providers create all others. Pure. */
+/** Renders the objects that Kobe creates for a `capi` member. Cluster API and its providers create all others. The functions are pure. */
 import type { Namespace } from '../../api/builtin/core.ts'
 import {
   type CapiCluster,
@@ -17,7 +17,10 @@ import { labelsOf, type Manifest, metadataOf, type RenderTarget } from '../parts
 export type CapiTemplate = Pick<MemberTarget, 'backend' | 'cluster'>
 type CapiInput = RenderTarget & CapiTemplate
 
-/** Under the instance's own name, Cluster API's Secret `<cluster>-kubeconfig` would be the one that Kobe publishes. */
+/**
+ * The suffix of a Cluster's name. Without it, Cluster API's Secret `<cluster>-kubeconfig` would have the same name as
+ * the Secret that Kobe publishes for the member.
+ */
 const SUFFIX = 'capi'
 
 export const clusterNameOf = (instance: string): string => `${instance}-${SUFFIX}`
@@ -27,7 +30,10 @@ export const instanceOfKubeconfig = (secret: string): string | undefined =>
 
 export const hasOwnNamespace = ({ backend }: CapiTemplate): boolean => backend.capi?.namespacePerMember === true
 
-/** Where the member's Cluster is. The UID keeps apart members of one name, and the name of a namespace has at most 63 characters. */
+/**
+ * Returns the namespace of the member's Cluster. A member's own namespace ends in a hash of its UID, which separates
+ * members with the same name, and is shortened to fit the limit of 63 characters.
+ */
 export function namespaceOf(input: CapiInput): string {
   const { name, namespace, uid = '' } = input
   if (!hasOwnNamespace(input)) return namespace
@@ -36,7 +42,10 @@ export function namespaceOf(input: CapiInput): string {
 
 const metadataFor = (input: CapiInput) => ({ ...metadataOf(input, SUFFIX), namespace: namespaceOf(input) })
 
-/** Hosted control planes, such as those of vcluster and k0smotron, run pods that the level `restricted` refuses. */
+/**
+ * Renders a member's own namespace. Its Pod Security level is `baseline`, because hosted control planes, such as those
+ * of vcluster and k0smotron, run pods that `restricted` refuses.
+ */
 export function renderNamespace(input: CapiInput) {
   const labels = { [Label.poolNamespace]: input.namespace, 'pod-security.kubernetes.io/enforce': 'baseline' }
   return {
@@ -44,7 +53,10 @@ export function renderNamespace(input: CapiInput) {
   } satisfies Draft<Namespace>
 }
 
-/** The ClusterRole is that of deploy/rbac/cluster-api-namespaces.yaml. */
+/**
+ * Renders the RoleBinding that gives the operator rights in a member's namespace. Its ClusterRole is defined in
+ * deploy/rbac/cluster-api-namespaces.yaml.
+ */
 export function renderBinding(input: CapiInput) {
   const name = 'kobe-cluster-api-member'
   return {
@@ -56,7 +68,10 @@ export function renderBinding(input: CapiInput) {
 
 export const groupOf = (apiVersion: string): string => apiVersion.split('/')[0] ?? ''
 
-/** Returns the infrastructure object and then the control plane object. They may be one object, and a topology has neither. */
+/**
+ * Returns the infrastructure object, followed by the control plane object. If both have the same kind, they are merged
+ * into one object. A member with a `topology` has neither.
+ */
 export function renderProviderObjects(input: CapiInput): Manifest[] {
   const { capi = {} } = input.backend
   const { labels, ...identity } = metadataFor(input)
@@ -75,12 +90,17 @@ export function renderProviderObjects(input: CapiInput): Manifest[] {
   return [{ ...infrastructure, spec: { ...defaults, ...infrastructure.spec, ...capi.controlPlaneSpec } }]
 }
 
-/** One server is every provider's default, and managed control planes have no such field. */
+/**
+ * Returns the `replicas` field only for more than one server. One server is every provider's default, and managed
+ * control planes have no such field.
+ */
 const replicasOf = ({ cluster: { servers } }: CapiTemplate) => (servers > 1 ? { replicas: servers } : undefined)
 
 /**
- * IMPORTANT: the Cluster has no owner. A foreground deletion of an owner would delete the machines and their network at the same time,
- * which leaves cloud resources behind. The finalizer of the instance removes the Cluster instead.
+ * Renders the member's Cluster.
+ * IMPORTANT: the Cluster has no owner reference. A foreground deletion of an owner would delete the machines and their
+ * network at the same time, which leaves cloud resources behind. The finalizer of the ClusterInstance removes the
+ * Cluster instead.
  */
 export function renderCluster(input: CapiInput, version: ClusterApiVersion): Draft<CapiCluster> {
   const { capi = {} } = input.backend
@@ -105,7 +125,8 @@ function renderTopology(
   version: ClusterApiVersion,
 ): NonNullable<CapiCluster['spec']['topology']> {
   const { class: name, workers = [] } = topology
-  // Cluster API would look for the class beside the Cluster.
+  // A member with its own namespace must name the pool's namespace, because by default Cluster API looks for the
+  // ClusterClass in the Cluster's namespace.
   const namespace = topology.classNamespace ?? (hasOwnNamespace(input) ? input.namespace : undefined)
   const variables = Object.entries(topology.variables ?? {})
     .map(([key, value]) => ({ name: key, value }))
@@ -116,7 +137,7 @@ function renderTopology(
     classNamespace: isOld ? namespace : undefined,
     classRef: isOld ? undefined : { name, ...(namespace !== undefined && { namespace }) },
     version: input.cluster.version,
-    // v1beta2 rejects empty lists and objects.
+    // These fields are omitted when they are empty, because v1beta2 rejects empty lists and objects.
     controlPlane: replicasOf(input),
     workers: workers.length === 0 ? undefined : { machineDeployments: workers },
     variables: variables.length === 0 ? undefined : variables,

@@ -1,6 +1,8 @@
 /**
- * Deletes a member. IMPORTANT: only the Cluster is deleted while it exists, because Cluster API removes workers, control plane and
- * infrastructure in that order. Then follows what it has never adopted, and the Secrets.
+ * Deletes the objects of a `capi` member.
+ * IMPORTANT: while the Cluster exists, nothing else is deleted, because Cluster API removes workers, control plane and
+ * infrastructure in that order. Afterwards Kobe deletes the provider objects that Cluster API never adopted, and then
+ * the Secrets.
  */
 import { SECRETS } from '../../api/builtin/core.ts'
 import { type CapiCluster, CLUSTER_NAME_LABEL } from '../../api/cluster-api.ts'
@@ -13,16 +15,17 @@ import { describeDeletion, isSlow, LEFT_ALONE } from './causes.ts'
 import { type CapiMember, findCluster, findManagerOutage, isOwn, refOfMember } from './member.ts'
 import { hasOwnNamespace, namespaceOf, renderProviderObjects } from './render.ts'
 
-/** Describes what remains. */
+/** Deletes the member's next objects, and returns descriptions of what remains. */
 export async function teardown(member: CapiMember): Promise<string[]> {
   const cluster = await findCluster(member)
   if (cluster !== undefined && isOwn(member, cluster)) return [await deleteCluster(member, cluster)]
-  // A Cluster that has lost the member's label still runs on the objects that it has adopted.
+  // A Cluster that has lost the member's label is left running, so the provider objects that it has adopted must not be deleted.
   const isAdopted = ({ object }: Found): boolean =>
     object.metadata.ownerReferences?.some(({ uid }) => uid === cluster?.metadata.uid) === true
   const objects = (await providerObjects(member)).filter((found) => !isAdopted(found))
   if (objects.length === 0 && hasOwnNamespace(member.target)) return await otherClusters(member)
-  // Providers may need the Secrets to clean up. While another Cluster has the name, they are not this member's.
+  // The Secrets are deleted last, because providers may need them to clean up. They are kept while a Cluster that is
+  // not this member's has the same name, because they belong to that Cluster.
   const due = objects.length > 0 || cluster !== undefined ? objects : await secrets(member)
   return await deleteAll(member, due)
 }
@@ -39,7 +42,7 @@ async function deleteAll({ client }: CapiMember, due: readonly Found[]): Promise
   return remaining
 }
 
-/** They would be deleted with the member's namespace. */
+/** Describes the other Clusters in the member's namespace. They block the deletion of the namespace, because it would delete them too. */
 async function otherClusters({ client, kinds, target }: CapiMember): Promise<string[]> {
   const namespace = namespaceOf(target)
   const { items } = await client.list(kinds.clusters, { namespace })

@@ -1,10 +1,13 @@
-/** Settings that the schema accepts and the capi backend refuses or ignores. */
+/** Finds the settings that the schema accepts but the `capi` backend refuses or ignores. */
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { type CapiTemplate, clusterNameOf, groupOf } from './render.ts'
 
-/** The name of a Cluster is a label value. */
+/** The maximum length of a Cluster's name, which Cluster API uses as a label value. */
 const MAX_NAME_LENGTH = 63
-/** With any other group, the author of a pool could create objects such as an AccessPolicy with the operator's rights. */
+/**
+ * The only API groups in which Kobe creates provider objects. If any group were allowed, the author of a pool could
+ * create objects such as an AccessPolicy with the operator's rights.
+ */
 const PROVIDER_GROUPS = ['infrastructure.cluster.x-k8s.io', 'controlplane.cluster.x-k8s.io']
 
 export function unsupportedSettings({ name, backend }: Pick<MemberTarget, 'name' | 'backend'>): UnsupportedSetting[] {

@@ -1,6 +1,7 @@
 /**
- * Snapshots and forks of embedded members. A snapshot is one file beside the members' folders, named after the UID of its golden
- * member. A fork is written straight into the folder of its new member, so no other copy of a lease's data ever exists.
+ * Implements snapshots and forks of embedded members. A snapshot is one file beside the members' folders, named after
+ * the golden member that it was saved from. A fork is written directly into the folder of its new member, so no other
+ * copy of a lease's data ever exists.
  */
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
@@ -23,7 +24,10 @@ const SNAPSHOT_FILE = /^(?<name>[^_]+)_(?<uid>[^_]+)\.snapshot(?:\.tmp)?$/
 
 type Named = Pick<SnapshotRef, 'name' | 'uid'>
 
-/** Encoded, because a member's status names its snapshot, and must not be able to name any other file. */
+/**
+ * Returns the path of a snapshot's file. The name is URL-encoded, because it comes from a member's status and must not
+ * be able to point to any other file.
+ */
 export const snapshotPath = (membersDir: string, { name, uid }: Named): string =>
   join(membersDir, `${encodeURIComponent(`${name}_${uid}`)}.snapshot`)
 
@@ -55,7 +59,7 @@ export function createCopies(launcher: Launcher, membersDir: string): Required<P
   }
 }
 
-/** Everything is on this machine, so a second attempt would fail in the same way. */
+/** Turns an error into the final state Failed. A retry would fail in the same way, because the whole copy happens on this machine. */
 const orFailure = (work: () => Promise<CopyState>): Promise<CopyState> =>
   work().catch((error: unknown) => ({ state: 'Failed', message: errorMessage(error) }))
 
@@ -71,7 +75,7 @@ async function download(
   const sent = request(new URL('/copy', credentials.url), { method: 'POST', agent: false, ca, cert, key, signal })
   sent.end(JSON.stringify({ secrets }))
   const [response] = (await once(sent, 'response')) as [IncomingMessage]
-  // A later error of the request also ends the response, which reports it.
+  // A later error of the request is passed to the response stream, so that the code that reads the response reports it.
   sent.on('error', (error) => response.destroy(error))
   if (response.statusCode !== 200) throw new Error(`${name} cannot be copied: ${await refusalOf(response)}`)
   await pipeline(response, createWriteStream(path, { mode: 0o600, flush: true }))
@@ -88,7 +92,7 @@ export async function removeSnapshot(membersDir: string, snapshot: Named): Promi
   await Promise.all([path, `${path}.tmp`].map((file) => rm(file, { force: true })))
 }
 
-/** The golden members that have a complete or partial snapshot. */
+/** Returns the name and UID of each golden member that has a complete or partial snapshot file. */
 export async function listSnapshots(membersDir: string): Promise<Named[]> {
   const files = await readdir(membersDir).catch((error: unknown) => {
     if (codeOf(error) === 'ENOENT') return []

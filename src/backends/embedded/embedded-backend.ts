@@ -1,6 +1,7 @@
 /**
- * Backend `embedded`: each member is an API server of our own beside the operator: in a process of its own, many in one
- * (`isolation`), or in a container with a real node. Members outlive the operator and are found again.
+ * Implements the backend `embedded`, whose members run next to the operator. A member is Kobe's own API server in its
+ * own process or in a shared one (see `isolation`), or a container with real nodes. Members outlive the operator, which
+ * finds them again after a restart.
  */
 
 import { realpathSync } from 'node:fs'
@@ -52,44 +53,47 @@ import type { NodeRuntime } from './records/member-record.ts'
 interface EmbeddedBackendOptions {
   /** Members are stored in `<stateDir>/members/<instance>/`, and the shared process in `<stateDir>/shared/`. */
   readonly stateDir: string
-  /** Address that members listen on. Default `127.0.0.1`. */
+  /** The address that members listen on. The default is `127.0.0.1`. */
   readonly host?: string
-  /** Defaults to 500. Further members are `Unschedulable`. */
+  /** The maximum number of members, 500 by default. Further members are reported as `Unschedulable`. */
   readonly maxMembers?: number
-  /** Part of the spec hash, so a new build rolls the pools. */
+  /** The version of this build of Kobe. It is part of the spec hash, so a new build replaces the pools' members. */
   readonly buildVersion?: string
   /** The Node.js executable for members. Defaults to the current one. */
   readonly nodePath?: string
-  /** Where members keep compiled code. Default `<stateDir>/compile-cache`. */
+  /** The folder in which members cache compiled code. The default is `<stateDir>/compile-cache`. */
   readonly compileCacheDir?: string
-  /** For pools that leave out `spec.backend.embedded.workloads`. Default false. */
+  /** Whether members simulate workloads if their pool does not set `spec.backend.embedded.workloads`. The default is false. */
   readonly simulateWorkloads?: boolean
   /** The addresses and CIDR ranges at which members may call webhooks. */
   readonly webhookAllow?: readonly string[]
-  /** Runs members inside this process, so that they end with it. Default false. */
+  /** Whether members run inside this process, so that they stop with it. The default is false. */
   readonly inProcess?: boolean
-  /** Members keep running while Kobe is upgraded, so they need their own copy of its code. Default false. */
+  /** Whether members keep running while Kobe is upgraded, and therefore need their own copy of its code. The default is false. */
   readonly outlivesUpgrades?: boolean
-  /** Allows members with `workloads: containers`. */
+  /** The container engine and node image. Members with `workloads: containers` are allowed only if this is set. */
   readonly containers?: NodeRuntime | undefined
   readonly clock: Clock
   readonly log: Log
 }
 
 export interface EmbeddedBackend extends Backend {
-  /** All members and snapshots in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
+  /** Lists all members and snapshots in the state folder, whoever created them. An entry without a ClusterInstance is an orphan. */
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Reports the state of a member's process, and changes nothing. */
   readonly peek: Launcher['peek']
-  /** Hands a member that was started without a ClusterInstance to the one with this UID. */
+  /** Assigns a member that was started without a ClusterInstance to the ClusterInstance with the given UID. */
   readonly reassign: Launcher['reassign']
   /** Stops every member and keeps its data, so the next `ensure` resumes it. */
   stopAll(): Promise<StopReport>
-  /** Removes an orphan: as `destroy`, without a ClusterInstance. */
+  /** Removes an orphaned member or snapshot. It works like `destroy`, but needs no ClusterInstance. */
   destroyMember(member: { readonly name: string; readonly uid: string }): ReturnType<Backend['destroy']>
 }
 
-/** A start is CPU-bound, so starting more members than there are cores delays all of them. */
+/**
+ * The number of members that may start at once for each CPU core. A start is CPU-bound, so many more concurrent starts
+ * would only delay all of them.
+ */
 const startsPerCore = 2
 const maxConcurrentSharedCreates = 16
 
@@ -145,7 +149,10 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
 
 const membersDirOf = ({ stateDir }: EmbeddedBackendOptions): string => resolve(stateDir, 'members')
 
-/** A start without `--containers` hands out no more of them, but takes no cluster from its holder. */
+/**
+ * Reports whether a member needs containers although Kobe was started without `--containers`. A leased member is
+ * exempt, so that its holder keeps the cluster.
+ */
 const isForbidden = ({ backend, leased }: MemberTarget, { containers }: EmbeddedBackendOptions): boolean =>
   runsContainers(backend) && containers === undefined && !leased
 
@@ -181,8 +188,8 @@ function fingerprint(
 ): unknown {
   const version = versionOf(spec, cluster) ?? cluster.version
   const nodes = simulatedNodesOf(spec, options)
-  // The default is left out: pools that were stored without the setting keep their hash, and so their members.
-  // A migrated pool was stored when the default was no nodes.
+  // The default number of nodes is left out of the spec hash, so that pools which were stored without the setting keep
+  // their hash and their members. For a migrated pool the default is 0, as it was when that pool was stored.
   const defaultNodes = migrated ? 0 : simulatedNodesOf({ type: 'embedded' }, options)
   const simulatedNodes = nodes === defaultNodes ? undefined : nodes
   return omitUndefined({
@@ -211,7 +218,7 @@ async function ensure(
     return { state: 'Failed', message }
   }
   if (isForbidden(target, options)) return { state: 'Failed', reason: Reason.Unsupported, message: NOT_ALLOWED }
-  // A member that has run needs no image any more, and must not be lost for lack of one.
+  // Only a new member waits for its image. A member that has already run must not fail because the image has since disappeared.
   const needsImage = runsUpstream(target.backend) && target.provisioned === undefined
   const obstacle = needsImage && options.containers && images.obstacle(target, options.containers, version)
   if (obstacle) return obstacle
@@ -255,7 +262,10 @@ function memberState({ state, code, lastCrash, message }: LaunchState): MemberSt
   return { state, message }
 }
 
-/** Inspects the process first, which restarts a dead member even after an operator restart. */
+/**
+ * Runs a member's health probe. The process is inspected first, because that restarts a dead member, even after the
+ * operator itself has restarted.
+ */
 async function check(launcher: Launcher, probe: HealthProbe, { name, uid, backend, leased }: MemberTarget) {
   const state = await launcher.inspect(name, uid)
   if (state === undefined) return { healthy: false, message: `there is no member ${name}` } as const
@@ -263,7 +273,8 @@ async function check(launcher: Launcher, probe: HealthProbe, { name, uid, backen
   const credentials = await launcher.credentials(name, uid)
   if (credentials === undefined) return { healthy: false, message: `there is no member ${name}` } as const
   const result = await probe.check(credentials)
-  // The holder of a lease may stop workers, and keeps the cluster if one crashes.
+  // Workers are checked only while the member is not leased. The holder of a lease may stop workers on purpose, and
+  // keeps the cluster if one crashes.
   const needsWorkers = result.healthy && !leased && upstreamOf(backend)?.workers
   return needsWorkers ? await probe.check(credentials, NODE_API.health) : result
 }

@@ -1,13 +1,13 @@
-/** Derives the version that a member reports from the one that its pool requests. */
+/** Derives the version that a member reports at `/version` from the version that its pool requests. */
 
 /** The Kubernetes version whose API embedded members serve, whichever version they report. */
 export const EMBEDDED_VERSION = 'v1.36.3'
 
-/** Without backslashes, because the CRD uses it in a CEL string too. */
+/** The regular expression for a valid Kubernetes version. It has no backslashes, because the CRD also embeds it in a CEL string. */
 export const VERSION_PATTERN = '^ *v?([0-9]+)[.]([0-9]+)(?:[.]([0-9]+))?([-+][0-9A-Za-z.+-]+)? *$'
 const pattern = new RegExp(VERSION_PATTERN)
 
-/** Turns `1.35` into `v1.35.0` and keeps `v1.31.3+k3s1`. Returns undefined for an invalid version. */
+/** Normalizes a version: `1.35` becomes `v1.35.0`, and `v1.31.3+k3s1` is kept. Returns undefined for an invalid version. */
 export function gitVersion(version: string): string | undefined {
   const match = pattern.exec(version.trim())
   if (match === null) return undefined
@@ -15,7 +15,10 @@ export function gitVersion(version: string): string | undefined {
   return `v${major}.${minor}.${patch}${suffix}`
 }
 
-/** Kubernetes supports three minor versions at a time. Their APIs are too close for a warning to help. */
+/**
+ * How many minor versions a pool may be behind `EMBEDDED_VERSION` without a warning. Kubernetes supports three minor
+ * versions at a time, and their APIs are too similar for a warning to help.
+ */
 const OLDER_SUPPORTED_RELEASES = 2
 
 export function versionNotice(version: string, toleratedReleases = OLDER_SUPPORTED_RELEASES): string | undefined {
@@ -24,7 +27,10 @@ export function versionNotice(version: string, toleratedReleases = OLDER_SUPPORT
   return `spec.cluster.version ${version} only sets what /version reports: embedded members serve the API of ${EMBEDDED_VERSION}`
 }
 
-/** Major and minor version as one comparable number. An invalid version is reported by `unsupportedSettings`. */
+/**
+ * Returns the major and minor version as one comparable number. An invalid version counts as `EMBEDDED_VERSION` here,
+ * because `unsupportedSettings` reports it.
+ */
 function releaseOf(version: string): number {
   const [major, minor] = (gitVersion(version) ?? EMBEDDED_VERSION).slice(1).split('.')
   return Number(major) * 1000 + Number(minor)

@@ -1,4 +1,7 @@
-/** Starts the host API of `kobe up`. It runs in a detached process, which the next start adopts. */
+/**
+ * Starts the host API server of `kobe up`, which stores Kobe's own objects. It runs in a detached process, which the
+ * next `kobe up` adopts.
+ */
 import { X509Certificate } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CodedError } from '../../base/error-code.ts'
@@ -23,60 +26,63 @@ import type { Storage } from './records/member-record.ts'
 export interface StartHostOptions {
   /** The host's folder for keys, data and log. */
   readonly stateDir: string
-  /** Default 0: the system picks one, and the host keeps it. */
+  /** The port to listen on. With the default of 0, the system picks a port, and the host keeps it across restarts. */
   readonly port?: number
   readonly storage: Storage
-  /** What `/version` reports, such as `v1.36.3`. */
+  /** The version that `/version` reports, such as `v1.36.3`. */
   readonly version?: string
-  /** Default `127.0.0.1`. */
+  /** The address to listen on. The default is `127.0.0.1`. */
   readonly host?: string
   readonly tokens?: readonly TokenRecord[]
   readonly extraSans?: readonly string[]
   /** The addresses and CIDR ranges at which the host may call webhooks. */
   readonly webhookAllow?: readonly string[]
   readonly nodePath?: string
-  /** Where Node keeps compiled code. Default: `compile-cache` beside `stateDir`, as for members. */
+  /** The folder in which Node.js caches compiled code. The default is `compile-cache` beside `stateDir`, which the members use too. */
   readonly compileCacheDir?: string
-  /** How long to wait for the first answer. Default 20 s. */
+  /** How long to wait for the host's first answer. The default is 20 s. */
   readonly timeoutMs?: number
   readonly clock?: Clock
   readonly log?: Log
 }
 
 export interface HostHandle {
-  /** Admin kubeconfig, YAML. */
+  /** The admin kubeconfig, as YAML. */
   readonly kubeconfig: string
   readonly url: string
-  /** PEM. */
+  /** The CA certificate, in PEM format. */
   readonly caCert: string
   readonly pid: number
   /** True if the host was already running. */
   readonly adopted: boolean
-  /** Describes each damaged object. It stays set aside until it is recreated or deleted. */
+  /** A description of each stored object that is corrupt. Such an object stays set aside until it is recreated or deleted. */
   readonly damaged: readonly string[]
   /** The message for the user if the storage has lost acknowledged writes. */
   readonly lostWrites?: string | undefined
-  /** Stops the host. With storage `memory`, also removes its folder. */
+  /** Stops the host. If its storage is `memory`, this also removes its folder. */
   stop(): Promise<void>
   /** Stops the host and removes its folder. */
   destroy(): Promise<void>
-  /** Leaves the host running, but no longer restarts it if it dies. */
+  /** Leaves the host running, but stops restarting it when it dies. */
   close(): Promise<void>
 }
 
-/** `code` as in `LaunchState`, or `Timeout`. The message says what to do. */
+/**
+ * A failure to start the host. Its `code` is one of the codes of `LaunchState`, or another such as `Timeout`, and its
+ * message says what to do.
+ */
 export class HostStartError extends CodedError<string> {
   override readonly name = 'HostStartError'
 }
 
-/** A state directory has only one host, so its UID is a constant. */
+/** The UID under which the launcher runs the host. It is a constant, because a state directory has only one host. */
 const uid = 'host'
 const defaultTimeoutMs = 20_000
 const endTimeoutMs = 15_000
-/** Retrying does not fix these errors. */
+/** The start errors that a retry does not fix. */
 const fatalCodes: ReadonlySet<string> = new Set(['PortTaken', 'NoSpace', 'NoPermission'])
 
-/** Starts the host, or finds the one that runs. While the handle is open, a host that dies is started again. */
+/** Starts the host, or adopts the one that is already running. While the returned handle is open, the host is restarted if it dies. */
 export async function startHost(options: StartHostOptions): Promise<HostHandle> {
   const folder = resolve(options.stateDir)
   const clock = options.clock ?? systemClock
@@ -133,13 +139,16 @@ async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {
   return hostHandle(host, state, adopted)
 }
 
-/** Its serving and admin certificates end with its CA, after ten years. */
+/**
+ * Reports whether the host's certificates expire soon. Only the CA is checked, because the serving and admin
+ * certificates expire with it, after ten years.
+ */
 async function certificatesEndSoon({ launcher, clock, spec }: Host): Promise<boolean> {
   const caCert = (await launcher.credentials(spec.name, uid))?.pki.caCert
   return caCert !== undefined && isEndingSoon(new X509Certificate(caCert).validToDate.getTime(), clock.now())
 }
 
-/** Probes the host, because a running process may hang. */
+/** Reports whether the host passes a health probe. A running process is not enough, because it may hang. */
 async function answers({ launcher, spec }: Host): Promise<boolean> {
   const credentials = await launcher.credentials(spec.name, uid)
   if (credentials === undefined) return false
@@ -150,8 +159,9 @@ async function answers({ launcher, spec }: Host): Promise<boolean> {
 }
 
 /**
- * An in-memory host loses its state with its process and starts afresh. Any other is stopped deliberately, so it starts
- * with the currently requested port and version, and earlier crashes do not count.
+ * Stops a host that cannot be adopted. An in-memory host whose process has died has lost its data, so it is destroyed
+ * and created anew. Any other host is stopped deliberately, so that it restarts with the currently requested port and
+ * version, and its earlier crashes do not count.
  */
 async function stopExisting(host: Host, { code }: LaunchState): Promise<void> {
   const { launcher, spec } = host
@@ -159,7 +169,10 @@ async function stopExisting(host: Host, { code }: LaunchState): Promise<void> {
   await untilGone(host, () => end(spec.name, uid))
 }
 
-/** Changing the storage type would lose stored data, or suggest that data in memory is kept. */
+/**
+ * Throws if the state folder has a host with another storage type. Changing the type would lose stored data, or wrongly
+ * suggest that data in memory is kept.
+ */
 function refuseOtherStorage(spec: LaunchSpec, before: LaunchState | undefined): void {
   const found = before?.code === 'DataLost' ? undefined : before?.storage
   if (found === undefined || found === spec.storage) return

@@ -1,4 +1,4 @@
-/** Settings that the schema accepts and the embedded backend refuses or ignores. */
+/** Finds the settings that the schema accepts but the `embedded` backend refuses or ignores. */
 
 import { KUBERNETES_FORMS, MAX_REAL_NODES, untestedNotice } from '../../api/kubernetes-versions.ts'
 import { quantityOf } from '../../api/quantity.ts'

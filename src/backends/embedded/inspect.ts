@@ -23,7 +23,8 @@ const HANDSHAKE_TIMEOUT_MS = 3_000
 export async function inspect(membersDir: string, target: MemberTarget): Promise<Inspection> {
   const manifest = target.creationManifest ?? []
   const { ino } = await stat(membersDir, { bigint: true })
-  // From another machine or state folder, everything would look gone.
+  // The member must have been created in this very state folder. Seen from another machine or folder, all of its parts
+  // would wrongly appear to be gone.
   const foreign = manifest.find(
     ({ kind, uid }) => kind === 'Directory' && !(uid.startsWith(membersDir) && uid.endsWith(`@${ino}`)),
   )
@@ -46,13 +47,14 @@ export async function inspect(membersDir: string, target: MemberTarget): Promise
   return unrecorded.length > 0 ? parts : [...parts, { subject: 'survivors', state: 'absent', how }]
 }
 
-/** By path. Includes copies and renamed folders. */
+/** Returns the records of all folders that belong to the member with this UID, keyed by path. They include copied and renamed folders. */
 async function foldersOf(membersDir: string, uid: string): Promise<Map<string, MemberRecord>> {
   const folders = new Map<string, MemberRecord>()
   for (const name of await folderNames(membersDir)) {
     const folder = openMemberFolder(join(membersDir, name))
     const record = await folder.readRecord().catch((error: unknown) => {
-      // The member's own folder is in the manifest and looked up there; a neighbour's damage must not block it.
+      // A corrupt record is skipped, so that another member's folder cannot block this inspection. The member's own
+      // folder is still checked through its creation manifest.
       if (!(error instanceof CorruptRecordError)) throw error
     })
     if (record?.uid === uid) folders.set(folder.path, record)
@@ -61,7 +63,7 @@ async function foldersOf(membersDir: string, uid: string): Promise<Map<string, M
 }
 
 async function runningParts(path: string, record: MemberRecord): Promise<ManifestEntry[]> {
-  // Its keys may be gone already.
+  // The certificate of a member that is being destroyed cannot be read reliably, because its key files may already be deleted.
   if (record.desired === 'Destroyed') return []
   const { fingerprint256 } = new X509Certificate((await openMemberFolder(path).readPki()).servingCert)
   const port = { kind: 'Port', name: new URL(memberUrl(record)).host, uid: fingerprint256.replaceAll(':', '') }
@@ -103,7 +105,10 @@ async function directoryPresence({ name }: ManifestEntry, member: string): Promi
     : { state: 'absent', how: `the name now belongs to UID ${owner}` }
 }
 
-/** Ports are reused, so a listener is identified by its certificate. Nothing is sent after the handshake. */
+/**
+ * Reports whether the member still listens on its port. Ports are reused, so the listener is identified by its
+ * certificate. Nothing is sent after the TLS handshake.
+ */
 async function portPresence({ name, uid }: ManifestEntry): Promise<Presence> {
   const gone: Presence = { state: 'absent', how: "nothing on this port presents the cluster's certificate" }
   const { hostname, port } = new URL(`https://${name}`)
@@ -113,7 +118,7 @@ async function portPresence({ name, uid }: ManifestEntry): Promise<Presence> {
     const fingerprint = socket.getPeerX509Certificate()?.fingerprint256.replaceAll(':', '')
     return fingerprint === uid ? { state: 'present', how: 'still listening' } : gone
   } catch (error) {
-    // ERR_SSL: the listener speaks another protocol.
+    // An ERR_SSL error means that the listener speaks another protocol, so it is not the member.
     if (/^(ECONNREFUSED|ERR_SSL_)/.test(codeOf(error))) return gone
     throw error
   } finally {

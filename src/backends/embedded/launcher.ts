@@ -38,17 +38,23 @@ export type { LaunchSpec } from './lifecycle/launch-spec.ts'
 export type { LaunchState, RemovalState } from './lifecycle/launch-state.ts'
 
 export interface LauncherOptions extends DetachedProcessOptions {
-  /** Holds one folder per member. Created on demand. */
+  /** The directory with one folder for each member. It is created on demand. */
   readonly stateDir: string
-  /** Folder of the process that hosts the members with isolation `shared`. Default: `<stateDir>.shared`. */
+  /** The folder of the process that hosts the members with isolation `shared`. The default is `<stateDir>.shared`. */
   readonly sharedDir?: string
   /** A shared process that does not respond within this time counts as hung. Defaults to 10 s. */
   readonly sharedRequestTimeoutMs?: number
-  /** Members with isolation `process` run inside this process instead. They, and containers, end with it or at `close`. Default false. */
+  /**
+   * Whether members with isolation `process` run inside this process instead. Those members, and all containers, then
+   * stop when this process exits or `close` is called. The default is false.
+   */
   readonly inProcess?: boolean
-  /** Written into the record of each member that is looked after. If unset, records keep what they have. */
+  /**
+   * The addresses and CIDR ranges at which members may call webhooks. The list is written into the record of each
+   * member that the launcher supervises. If it is unset, the records keep their lists.
+   */
   readonly webhookAllow?: readonly string[]
-  /** Default 500. */
+  /** The maximum number of members. The default is 500. */
   readonly maxMembers?: number
   readonly clock: Clock
   readonly log: Log
@@ -62,13 +68,16 @@ export interface Credentials {
 export interface Launcher {
   /** Creates the member if it is missing. An existing member is not compared with the spec. */
   ensure(spec: LaunchSpec): Promise<LaunchState>
-  /** Like `ensure`, but returns undefined instead of creating a missing member. */
+  /** Works like `ensure`, but returns undefined instead of creating a missing member. */
   inspect(name: string, uid: string): Promise<LaunchState | undefined>
-  /** A read-only `inspect`: reports what would happen to a dead member, without restarting it. */
+  /**
+   * Reports a member's state like `inspect`, but changes nothing. For a dead member it reports what would happen,
+   * without restarting it.
+   */
   peek(name: string, uid: string): Promise<LaunchState | undefined>
   /** Returns the address and keys of a member, or undefined if it has never been ready. */
   credentials(name: string, uid: string): Promise<Credentials | undefined>
-  /** Restarts a member with a copy in place of its objects. Call it until the member is `Running`. */
+  /** Restarts a member with the objects of a snapshot or fork in place of its own. Call it until the member is `Running`. */
   load(load: Load): Promise<LaunchState | undefined>
   /** Gives a member another UID. */
   reassign(name: string, uid: string): Promise<void>
@@ -76,20 +85,20 @@ export interface Launcher {
   stop(name: string, uid: string): Promise<RemovalState>
   /** Sends SIGTERM, then SIGKILL after 5 s, then removes the files. Call it until `gone` is true. */
   destroy(name: string, uid: string): Promise<RemovalState>
-  /** All members in the state folder, regardless of creator, except partially created ones. */
+  /** Lists all members in the state folder, whoever created them, except those that are only partly created. */
   list(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Calls `listener` with the name of a member that may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (name: string) => void): () => void
   /** Checks a member again and calls the listeners, because something that it waits for has changed. */
   wake(name: string): void
-  /** Stops supervising the members and leaves them running. */
+  /** Stops supervising the members, and leaves those in detached processes running. */
   close(): Promise<void>
 }
 
 const safeName = /^[a-zA-Z0-9][-a-zA-Z0-9.]*$/
 
 export function createLauncher(given: LauncherOptions): Launcher {
-  // Members have other working directories, so paths must be absolute.
+  // The path is made absolute, because the members' processes have other working directories.
   const options = { ...given, stateDir: resolve(given.stateDir) }
   const queue = createKeyedQueue()
   const listeners = new Set<(name: string) => void>()
@@ -204,11 +213,11 @@ export async function folderNames(path: string): Promise<string[]> {
   }
 }
 
-/** The kubeconfig of a member's administrator, with its certificates inline. */
+/** Returns the kubeconfig of a member's administrator, with its certificates inline. */
 export function renderAdminKubeconfig(name: string, { url, pki }: Credentials): string {
   const { caCert, adminCert, adminKey } = pki
   return renderKubeconfig({ name, server: url, caCert, clientCert: adminCert, clientKey: adminKey })
 }
 
-/** Flags of the Node processes that members run in. `bench/member.ts` measures what they bring. */
+/** The Node.js flags of the processes that members run in. `bench/member.ts` measures their effect. */
 export const memberNodeFlags: readonly string[] = ['--disable-warning=ExperimentalWarning']

@@ -1,4 +1,7 @@
-/** What a pool's spec means for an embedded member. Defaults are left out, so that they do not change the spec hash. */
+/**
+ * Derives an embedded member's settings from its pool's spec. Optional settings are left undefined at their defaults,
+ * so that they do not change the spec hash.
+ */
 
 import { exactKubernetes } from '../../api/kubernetes-versions.ts'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
@@ -39,14 +42,17 @@ function sortedTexts(map: Readonly<Record<string, unknown>> = {}): Record<string
 export const strictWebhooks = ({ embedded }: BackendSpec): true | undefined =>
   embedded?.unservedWebhooks === 'fail' || undefined
 
-/** Returns undefined for an invalid version. */
+/** Returns the member's full Kubernetes version, or undefined if the pool's version is invalid. */
 export const versionOf = (spec: BackendSpec | undefined, { version }: ClusterTemplate): string | undefined =>
   runsUpstream(spec) ? exactKubernetes(version) : gitVersion(version)
 
 export const upstreamOf = (spec: BackendSpec): NodeSettings['upstream'] =>
   runsUpstream(spec) ? { workers: (spec.embedded?.nodes ?? 1) - 1 } : undefined
 
-/** Returns undefined unless the control plane is upstream's, of a valid version. */
+/**
+ * Returns the pool's `serverArgs`, split into passed and ignored ones. Returns undefined unless the member runs the
+ * upstream control plane in a valid version.
+ */
 export function serverArgsOf(spec: BackendSpec, cluster: ClusterTemplate): SortedArgs | undefined {
   const version = runsUpstream(spec) ? versionOf(spec, cluster) : undefined
   return version === undefined ? undefined : sortServerArgs(cluster.serverArgs, version)

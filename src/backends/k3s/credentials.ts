@@ -1,4 +1,7 @@
-/** The operator creates a member's certificate authorities, so nothing in the pod has to hand out a kubeconfig. */
+/**
+ * Generates the passwords and certificate authorities of a k3s member. Because the operator creates the CAs itself,
+ * nothing in the pod has to hand out a kubeconfig.
+ */
 
 import { randomBytes } from 'node:crypto'
 import { createPki } from '../../pki/index.ts'
@@ -7,7 +10,10 @@ export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('
 
 export const newTokens = (): Record<string, string> => ({ token: newPassword(), 'node-password': newPassword(16) })
 
-/** The keys are the file names that k3s expects. The admin pair is never mounted. */
+/**
+ * Returns the content of a member's `authorities` Secret. The CA keys are the file names that k3s expects. The admin
+ * certificate and key are never mounted into a pod.
+ */
 export async function newAuthorities(): Promise<Record<string, string>> {
   const server = await createPki({ commonName: 'k3s-server-ca', hosts: [] })
   const client = await createPki({ commonName: 'k3s-client-ca', hosts: [] })

@@ -1,10 +1,13 @@
-/** Derives the URL of a member's database from the administrator's. Pure. */
+/** Derives the URL of a member's database from the administrator's URL. The functions are pure. */
 import { DATASTORE_CA } from './render/volumes.ts'
 
-/** These name files of the operator, and credentials of the administrator. */
+/** URL parameters that members cannot use, because they name files in the operator's container, such as the administrator's credentials. */
 const FILE_PARAMETERS = ['sslcert', 'sslkey', 'sslcrl', 'passfile']
 
-/** Returns why a member could not connect with what this URL says. `serviceNamespace` is set if members run in another one. */
+/**
+ * Returns why a member could not connect with the settings in the administrator's URL, or undefined if it could.
+ * `serviceNamespace` is the pool's namespace, and is given only if members run in a different one.
+ */
 export function whyNotForMembers(admin: URL, serviceNamespace: string | undefined): string | undefined {
   const file = FILE_PARAMETERS.find((key) => admin.searchParams.has(key))
   if (file !== undefined) return `the URL has ${file}, but members get no files except a CA, and log in by password`
@@ -13,7 +16,10 @@ export function whyNotForMembers(admin: URL, serviceNamespace: string | undefine
   return `members run in another namespace, where the host name ${hostname} is unknown. Write it in full, such as ${hostname}.${serviceNamespace}.svc`
 }
 
-/** With a CA, the server is verified unless the URL says how much. Without one, TLS is used where the server offers it. */
+/**
+ * Returns the `sslmode` for the datastore. With a CA, it is `verify-full` unless the URL sets a mode. If the result is
+ * undefined, TLS is used where the server offers it.
+ */
 export function sslModeOf({ searchParams }: URL, hasOwnCa: boolean): string | undefined {
   if (searchParams.get('sslrootcert') === 'system') return 'verify-full'
   return searchParams.get('sslmode') ?? (hasOwnCa ? 'verify-full' : undefined)

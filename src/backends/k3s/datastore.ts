@@ -1,4 +1,4 @@
-/** A PostgreSQL database and login role for each member of a pool with `backend.datastore`. */
+/** Creates and drops a PostgreSQL database and login role for each member of a pool with `backend.datastore`. */
 
 import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -18,10 +18,16 @@ import { memberUrl, sslModeOf, whyNotForMembers } from './datastore-url.ts'
 const TIMEOUT_SECONDS = 10
 /** The SQLSTATE of a refusal by pg_hba.conf. */
 const NOT_ADMITTED = '28000'
-/** The others are those of a connection pooler's refusal, and of a missing privilege. */
+/**
+ * The SQLSTATEs which mean that the administrator may not use a database: a refusal by pg_hba.conf, a refusal by a
+ * connection pooler (08P01), and a missing privilege (42501).
+ */
 const KEPT_OUT = [NOT_ADMITTED, '08P01', '42501']
 
-/** At most 63 bytes. The UID keeps apart members of the same name whose operators share a server. */
+/**
+ * Returns the name of a member's database and role, which fits PostgreSQL's limit of 63 bytes. A hash of the UID
+ * separates members with the same name whose operators share a server.
+ */
 export function databaseName({ name, uid }: Pick<MemberTarget, 'name' | 'uid'>): string {
   const suffix = hash('sha256', uid).slice(0, 12)
   return `k3s_${name.replace(/[^a-z0-9]/g, '_').slice(0, 46)}_${suffix}`
@@ -35,8 +41,8 @@ interface Admin {
 }
 
 /**
- * The contents of the member's Secret: a URL with a new password, and the CA. It connects first, so that a wrong address is never
- * stored with a member.
+ * Returns the content of the member's datastore Secret: a URL with a new password, and the CA. It tests the
+ * administrator's connection first, so that a wrong address is never stored with a member.
  */
 export async function newConnection(member: HostMember): Promise<Record<string, string>> {
   const { target, host, inCluster } = member
@@ -54,19 +60,19 @@ export async function newConnection(member: HostMember): Promise<Record<string, 
   return omitUndefined({ endpoint, 'ca.crt': ca })
 }
 
-/** Each statement can be repeated after a crash. */
+/** Creates the member's role and database. It is idempotent, so it can be repeated after a crash. */
 export async function createDatabase(member: HostMember, endpoint: string): Promise<void> {
   const name = databaseName(member.target)
   const admin = await adminOf(member)
   await connected(member, admin, async (sql) => {
     if ((await sql`select from pg_roles where rolname = ${name}`).length === 0) {
-      // DDL takes no parameters, so the server does the quoting.
+      // DDL statements take no bind parameters, so the server's `format` function quotes the name and the password.
       const { password } = new URL(endpoint)
       const [{ ddl }] = await sql<[{ ddl: string }]>`
         select format('create role %I login password %L', ${name}::text, ${password}::text) as ddl`
       await sql.unsafe(ddl)
     }
-    // An admin who is no superuser can only give a database to a role of which it is a member.
+    // An administrator who is not a superuser can create a database for a role only after becoming a member of that role.
     await sql`grant ${sql(name)} to current_user`
     if ((await sql`select from pg_database where datname = ${name}`).length === 0) {
       await sql`create database ${sql(name)} owner ${sql(name)}`
@@ -76,12 +82,15 @@ export async function createDatabase(member: HostMember, endpoint: string): Prom
   await connected(member, admin, (sql) => grantSchema(sql, name), name)
 }
 
-/** On Azure, an administrative role owns the schema `public` of every database, so the database's owner cannot create tables. */
+/**
+ * Lets the member's role create tables in the schema `public`. On Azure, an administrative role owns that schema in
+ * every database, so even the database's owner needs this grant.
+ */
 async function grantSchema(sql: Sql, role: string): Promise<void> {
   try {
     await sql`grant usage, create on schema public to ${sql(role)}`
   } catch (error) {
-    // Other servers need no grant, and may well keep the administrator out of the new database.
+    // A refusal is ignored. Servers other than Azure's do not need the grant, and may deny the administrator access to the new database.
     if (!KEPT_OUT.includes(codeOf(error))) throw error
   }
 }
@@ -91,7 +100,7 @@ export async function removeDatabase(member: HostMember, objects: readonly KubeO
   try {
     await dropDatabase(member)
   } catch (error) {
-    // A member that never reached its datastore must not be stuck on it.
+    // The error is ignored for a member that never reached its datastore, so that an unreachable datastore cannot block its deletion.
     const reached =
       creationManifest !== undefined || objects.some(({ metadata }) => metadata.name === `${name}-datastore`)
     if (reached) throw error
@@ -147,7 +156,10 @@ async function rootCertificateOf({ searchParams }: URL): Promise<string | undefi
   return file && file !== 'system' ? certificatesIn(await readFile(file, 'utf8')) : undefined
 }
 
-/** Lease holders can read the result, so a private key in the same text is left out. */
+/**
+ * Extracts the PEM certificates from a text. Anything else, such as a private key, is dropped, because lease holders
+ * can read the result.
+ */
 function certificatesIn(text: string): string {
   const certificates = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   if (certificates === null) throw new Error('the CA holds no PEM certificate')
@@ -176,12 +188,15 @@ async function connect(admin: Admin, database: string | undefined): Promise<Sql>
     fetch_types: false,
     connect_timeout: TIMEOUT_SECONDS,
     connection: { application_name: 'kobe', lock_timeout: TIMEOUT_SECONDS * 1000 },
-    // Notices such as "does not exist, skipping" would go to stdout.
+    // Notices such as "does not exist, skipping" are dropped, because the driver would print them to stdout.
     onnotice: () => undefined,
   })
 }
 
-/** Undefined leaves it to the URL. Unlike libpq and k3s, the driver never tries TLS unless it is told to. */
+/**
+ * Returns the driver's `ssl` option, or undefined to let the URL decide. Without any TLS setting it returns `prefer`,
+ * because the driver, unlike libpq and k3s, never tries TLS unless told to.
+ */
 function sslOf({ url, sslMode, ca }: Admin): object | 'prefer' | undefined {
   if (ca === undefined) return sslMode === undefined && !url.searchParams.has('ssl') ? 'prefer' : undefined
   if (sslMode === 'disable') return undefined

@@ -1,4 +1,4 @@
-/** Backend `k3s`: each member is a set of privileged pods on the host cluster, with a kubelet and containerd of its own. */
+/** Implements the backend `k3s`. Each member is a set of privileged pods on the host cluster, each with its own kubelet and containerd. */
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import type { Backend } from '../backend.ts'
 import { createHostBackend, type HostBackendOptions } from '../parts/pods/host-backend.ts'
@@ -14,7 +14,7 @@ const CAPABILITIES = {
   supportsVerifiedDestroy: true,
   gates: gatesFor('containers'),
   runsBootstrapJobs: true,
-  // A starting control plane keeps a core busy.
+  // The limit is low because each starting control plane keeps a CPU core busy.
   maxConcurrentCreates: 4,
 }
 

@@ -39,7 +39,7 @@ export async function provision(member: HostMember): Promise<void> {
 async function ensureDatastore(member: HostMember, input: K3sInput): Promise<string> {
   const secret = await ensureSecret(member, input, 'datastore', () => newConnection(member))
   const endpoint = secretValue(secret, 'endpoint')
-  // The servers are created after the database, so they prove that it is complete.
+  // The server StatefulSet is created after the database, so if it exists, the database is already complete.
   if ((await findOwn(member, STATEFUL_SETS, 'server')) === undefined) await createDatabase(member, endpoint)
   return endpoint
 }

@@ -1,4 +1,4 @@
-/** A member's `registries.yaml` with the logins and CAs of `backend.k3s.registries`. */
+/** Builds a member's `registries.yaml` with the logins and CAs of `backend.k3s.registries`. */
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { canonicalHost, dockerLogin } from '../../kube/docker-login.ts'
@@ -9,7 +9,10 @@ import { type HostMember, MemberProblemError } from '../parts/pods/member.ts'
 import { type K3sInput, mirrorsOf, settingsOf } from './render/input.ts'
 import { REGISTRIES_DIR } from './render/volumes.ts'
 
-/** Returns the files by name. @throws MemberProblemError if a Secret is missing or has nothing to offer */
+/**
+ * Returns `registries.yaml` and the CA files that it refers to, keyed by file name.
+ * @throws MemberProblemError if a registry's Secret is missing, or has neither a login nor a CA.
+ */
 export async function registryFiles(member: HostMember, input: K3sInput): Promise<Record<string, string>> {
   const files: Record<string, string> = {}
   const configs: Record<string, object> = {}
@@ -18,7 +21,7 @@ export async function registryFiles(member: HostMember, input: K3sInput): Promis
     if (ca !== undefined) files[`ca-${index}.crt`] = ca
     configs[canonicalHost(host)] = { auth, tls: ca && { ca_file: `${REGISTRIES_DIR}/ca-${index}.crt` } }
   }
-  // JSON is YAML, and leaves no doubt about how a password is quoted.
+  // The file is written as JSON, which is valid YAML and quotes passwords unambiguously.
   return { ...files, 'registries.yaml': JSON.stringify({ mirrors: mirrorsOf(input), configs }) }
 }
 

@@ -1,4 +1,4 @@
-/** Settings that the schema accepts and the k3s backend refuses or ignores. */
+/** Finds the settings that the schema accepts but the `k3s` backend refuses or ignores. */
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
 import { plural } from '../../base/plural.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
@@ -24,7 +24,10 @@ function minorVersion(template: Template): UnsupportedSetting[] {
   return [{ path: 'spec.cluster.version', what: `version ${version}, only a release such as v1.34.3+k3s1` }]
 }
 
-/** The controller manager gives each node a /24, unless the user tells it otherwise. */
+/**
+ * Refuses a `clusterCidr` that is too small for the number of nodes. The controller manager gives each node a /24,
+ * unless the pool's `serverArgs` change that.
+ */
 function tooManyNodes({ backend, cluster: { servers, agents = 0, serverArgs } }: Template): UnsupportedSetting[] {
   const range = backend.k3s?.clusterCidr ?? K3S_DEFAULTS.clusterCidr
   const room = Math.floor(2 ** (24 - Number(range.split('/')[1])))
@@ -34,7 +37,7 @@ function tooManyNodes({ backend, cluster: { servers, agents = 0, serverArgs } }:
   return [{ path: 'spec.backend.k3s.clusterCidr', what }]
 }
 
-/** The URL would be copied into a ConfigMap, and shown with the pool. */
+/** Refuses mirror URLs that contain a login, because the URL would be copied into a ConfigMap and shown with the pool. */
 const loginsInMirrors = ({ cluster }: Template): UnsupportedSetting[] =>
   Object.entries(cluster.registryMirrors ?? {})
     .filter(([, urls]) => urls.some((url) => /^(\w+:\/\/)?[^/]*@/.test(url)))

@@ -1,4 +1,7 @@
-/** The keys and certificates of a member, by file name. They last as long as their authority: ten years. */
+/**
+ * Generates the keys and certificates of a vkobe member, keyed by file name. The certificates are valid for as long as
+ * their CA, which is ten years.
+ */
 import { generateKeyPair } from 'node:crypto'
 import { promisify } from 'node:util'
 import { FRONT_PROXY_USER, METRICS_SERVICE } from '../../core/sync/server-settings.ts'
@@ -17,7 +20,7 @@ export async function newAuthorities(input: VkobeInput): Promise<Record<string, 
     createPki({ hosts: apiHosts(input) }),
     createPki({ commonName: 'front-proxy-ca', hosts: [] }),
     createPki({ commonName: 'etcd-ca', hosts: [] }),
-    // Services that verify the tokens of a cluster often know only RS256.
+    // The ServiceAccount signing key is RSA, because services that verify a cluster's tokens often support only RS256.
     promisify(generateKeyPair)('rsa', {
       modulusLength: 2048,
       privateKeyEncoding: { type: 'pkcs1', format: 'pem' },
@@ -44,7 +47,7 @@ export async function newAuthorities(input: VkobeInput): Promise<Record<string, 
     'sa.key': signing.privateKey,
     'sa.pub': signing.publicKey,
     'controller-manager.conf': await kubeconfig('system:kube-controller-manager'),
-    // A guest's admin cannot take the rights of this group away.
+    // The syncer is in `system:masters`, because the guest cluster's administrator cannot revoke that group's rights.
     'syncer.conf': await kubeconfig('kobe-syncer', ['system:masters']),
     'front-proxy-ca.crt': frontProxy.caCert,
     ...files('front-proxy-client', await client(frontProxy, FRONT_PROXY_USER)),

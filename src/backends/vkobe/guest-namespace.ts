@@ -1,6 +1,7 @@
 /**
- * What a member has outside the namespace of its pod: the namespace of its guest's pods, the syncer's ClusterRoleBinding of the
- * same name, and the volumes of the guest's claims. None of them can have the member as its owner.
+ * Manages the parts of a vkobe member outside the namespace of its own pod: the guest namespace, in which the guest's
+ * pods run on the host, the syncer's ClusterRoleBinding with the same name, and the volumes of the guest's claims. None
+ * of these can have an owner reference to the member.
  */
 
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
@@ -28,9 +29,15 @@ import { guestNamespaceOf, settingsOf, type VkobeInput } from './render/input.ts
 import { guestIsolation } from './render/isolation.ts'
 import { guestAccess } from './render/manifests.ts'
 
-/** The host's authorizer learns of a new RoleBinding a moment after it is stored. */
+/**
+ * How long after the guest namespace's creation a Forbidden error is treated as temporary. The host's authorizer learns
+ * of a new RoleBinding only a moment after it is stored.
+ */
 const BINDING_DELAY_MS = 30_000
-/** A guest's own grace periods could hold its namespace for any length of time. */
+/**
+ * The grace period for deleting the guest's pods. Their own grace periods could delay the deletion of the namespace for
+ * any length of time.
+ */
 const GRACE_SECONDS = 2
 
 export async function createGuestNamespace({ host, clock }: HostMember, input: VkobeInput): Promise<void> {
@@ -65,7 +72,10 @@ function explainBinding({ metadata: { name } }: Manifest, error: unknown): unkno
   return new MemberProblemError(held(Reason.HostRefused, message))
 }
 
-/** The namespace is deleted only after the member's pod, which may wait for a lost node. Its URL must not. */
+/**
+ * Deletes the member's Ingresses or HTTPRoutes right away, so that its URL stops working. The guest namespace is
+ * deleted only after the member's pod, which may be stuck on a lost node.
+ */
 export async function removeIngresses(client: KubeClient, target: MemberTarget): Promise<void> {
   const { ingress } = settingsOf(target)
   if (ingress === undefined) return
@@ -73,7 +83,10 @@ export async function removeIngresses(client: KubeClient, target: MemberTarget):
   await removeAll(client, `/apis/${group}/${version}/namespaces/${guestNamespaceOf(target)}/${plural}`)
 }
 
-/** Without its RoleBinding, the operator waits for the namespace to take them along. */
+/**
+ * Deletes a collection in the guest namespace. Forbidden is ignored: if the operator's RoleBinding there is gone, the
+ * objects are deleted with the namespace.
+ */
 async function removeAll(client: KubeClient, path: string): Promise<void> {
   await client.raw('DELETE', path).catch((error: unknown) => {
     if (!isKubeError(error, 'Forbidden')) throw error
@@ -106,13 +119,19 @@ async function findVolumes({ host, target }: HostMember): Promise<PersistentVolu
   return items.filter(({ spec }) => spec.claimRef?.namespace === guestNamespaceOf(target))
 }
 
-/** Kubernetes removes a namespace only after everything in it, so it stands for the guest's pods and claims. */
+/**
+ * Returns the member's guest namespace, ClusterRoleBindings and volumes. The guest's pods and claims are not listed,
+ * because Kubernetes removes a namespace only after everything in it.
+ */
 export const findGuestObjects = async (member: HostMember): Promise<KubeObject[]> => [
   ...(await findScope(member)),
   ...(await findVolumes(member)),
 ]
 
-/** Describes what remains. A volume with reclaim policy Retain is meant to stay. */
+/**
+ * Deletes the guest namespace and the ClusterRoleBindings, and describes what remains. A volume with the reclaim policy
+ * Retain is meant to stay, and is not listed.
+ */
 export async function removeGuestNamespace(member: HostMember): Promise<string[]> {
   const scope = await findScope(member)
   for (const object of scope) await remove(member.host.client, object)
@@ -131,8 +150,8 @@ async function remove(client: KubeClient, object: KubeObject): Promise<void> {
 }
 
 /**
- * Deletes the guest namespaces of members that were removed without their finalizer. A member's anchor is created before its
- * guest namespace and deleted after it.
+ * Deletes the guest namespaces of members that were removed without running their finalizer. A namespace is orphaned if
+ * its member's anchor ConfigMap is missing, because the anchor is created before the namespace and deleted after it.
  */
 export async function sweepGuestNamespaces(client: KubeClient, namespace: string): Promise<void> {
   const guests = await client.list(NAMESPACES, { labelSelector: `${Label.memberNamespace}=${namespace}` })

@@ -1,4 +1,4 @@
-/** What the network policies of vkobe members need to know about the host, and the policy that only Cilium needs. */
+/** Reads what the network policies of vkobe members need to know about the host, and removes the extra policy that only Cilium needs. */
 import { SERVICES } from '../../api/builtin/core.ts'
 import { CILIUM_POLICIES, ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -11,11 +11,14 @@ import type { HostFacts } from './render/input.ts'
 
 type HostNetwork = Pick<HostFacts, 'hostApi' | 'hostApiService' | 'hasCilium'>
 
-/** Answers from one reading for all members, unless that is older than `maxAgeMs`. */
+/** Returns the host's network facts. One cached result serves all members, and is read again once it is `maxAgeMs` old. */
 export type ReadHostNetwork = (maxAgeMs: number) => Promise<HostNetwork>
 
 const API = { namespace: 'default', name: 'kubernetes' }
-/** An API server leaves the endpoints while it restarts, and must be reachable as soon as it is back. */
+/**
+ * How long an address of the host's API server stays allowed after it has left the endpoints. An API server leaves them
+ * while it restarts, and must be reachable as soon as it is back.
+ */
 const RESTART_MS = 600_000
 
 export function hostNetworkReader({ client, clock }: HostDeps): ReadHostNetwork {
@@ -41,7 +44,8 @@ async function read(client: KubeClient): Promise<HostNetwork> {
   const [{ endpoints, ports }, service, hasCilium] = await Promise.all([
     client.get(ENDPOINT_SLICES, API),
     client.get(SERVICES, API).catch((error: unknown) => {
-      // The roles of an earlier release lack this right, and most network plugins do not need the address.
+      // Forbidden is ignored, because the RBAC roles of an earlier release lack this right, and most network plugins do
+      // not need the Service's address.
       if (!isKubeError(error, 'Forbidden')) throw error
     }),
     hostHas(client, 'cilium'),
@@ -57,11 +61,11 @@ async function read(client: KubeClient): Promise<HostNetwork> {
   }
 }
 
-/** Describes what remains. */
+/** Deletes the member's CiliumNetworkPolicy if it has one, and describes what remains. */
 export async function removeCiliumPolicy({ host, target }: HostMember): Promise<string[]> {
   const ref = { namespace: host.name, name: `${target.name}-isolation` }
   const policy = await host.client.get(CILIUM_POLICIES, ref).catch((error: unknown) => {
-    // An operator without this right has created none.
+    // Forbidden is ignored, because an operator without rights for Cilium's policies has not created one.
     if (!isKubeError(error, 'NotFound', 'Forbidden')) throw error
   })
   if (policy === undefined || instanceUidOf(policy) !== target.uid) return []

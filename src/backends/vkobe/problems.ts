@@ -1,4 +1,4 @@
-/** Problems of a vkobe member that the status of its pod does not show. */
+/** Detects the problems of a vkobe member that the status of its pod does not show. */
 import { NODES } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -11,7 +11,10 @@ import type { MemberProblem } from '../backend.ts'
 import { failed, retrying } from '../parts/pods/causes.ts'
 import type { HostMember } from '../parts/pods/member.ts'
 
-/** The guest's administrator can write the annotation too. */
+/**
+ * The maximum length of a problem that a member reports in an annotation. It is limited because the guest's
+ * administrator can write that annotation too.
+ */
 const MAX_REPORT_LENGTH = 300
 
 export function reportedProblem({ metadata }: KubeObject): MemberProblem | undefined {
@@ -19,12 +22,16 @@ export function reportedProblem({ metadata }: KubeObject): MemberProblem | undef
   return why === undefined ? undefined : retrying(Reason.HostRefused, `the member reports that ${why}`)
 }
 
-/** A pod that was never Ready keeps its status when its node fails. Its member has no data yet, so it is given up. */
+/**
+ * Returns a failure if the host node of a starting member has stopped answering. The Node is checked because a pod that
+ * was never Ready keeps its status when its node fails. Such a member has no data yet, so it is safe to replace.
+ */
 export async function lostWhileStarting({ host, target }: HostMember): Promise<MemberProblem | undefined> {
   const name = host.cached(PODS, target.uid)[0]?.spec.nodeName
   if (name === undefined || target.creationManifest !== undefined) return undefined
   const node = await getIfPresent(host.client, NODES, { name }).catch((error: unknown) => {
-    // With the roles of an earlier release, the member fails at the pool's `creatingTimeout` instead.
+    // Forbidden is ignored, because the RBAC roles of an earlier release lack this right. The member then fails at the
+    // pool's `creatingTimeout` instead.
     if (!isKubeError(error, 'Forbidden')) throw error
   })
   if (findCondition(node?.status?.conditions, 'Ready')?.status !== 'Unknown') return undefined

@@ -1,4 +1,7 @@
-/** Creates the objects of a vkobe member that are missing. The StatefulSet comes last, so it proves that the guest namespace is complete. */
+/**
+ * Creates the missing objects of a vkobe member. The StatefulSet is created last, so its existence shows that the guest
+ * namespace is completely set up.
+ */
 import { isIPv6 } from 'node:net'
 import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
 import type { Service } from '../../api/builtin/core.ts'
@@ -34,13 +37,13 @@ import { networkPolicies } from './render/isolation.ts'
 import { memberWorkload, minAvailable, services } from './render/manifests.ts'
 import { joinStore } from './store.ts'
 
-/** What is the same for all members of one operator. */
+/** The settings that are the same for all members of one operator. */
 interface Installation extends Pick<VkobeInput, 'syncImage' | 'syncArch'> {
   readonly veleroNamespace: string | undefined
   readonly readNetwork: ReadHostNetwork
 }
 
-/** How long it may take until the policy of a leased member follows the addresses of the host's API. */
+/** How long the addresses of the host's API server are cached when the network policies of an existing member are updated. */
 const NETWORK_MAX_AGE_MS = 60_000
 
 export async function provision(member: HostMember, installation: Installation): Promise<void> {
@@ -100,7 +103,11 @@ async function create(member: HostMember, known: VkobeInput): Promise<void> {
   for (const manifest of memberWorkload(input)) await applyIfMissing(member, manifest)
 }
 
-/** The guest's Services get the addresses of their host copies on the host, so its range must hold them. The embedded server can do without. */
+/**
+ * Returns the guest's Service ranges, from the pool's settings or else from the host. They must cover the host's range,
+ * because each guest Service gets the address of its copy on the host. The embedded control plane also works without
+ * them.
+ */
 async function serviceCidrsOf({ host }: HostMember, input: VkobeInput): Promise<readonly string[] | undefined> {
   const { serviceCidr } = settingsOf(input)
   if (serviceCidr !== undefined) return serviceCidr.split(',')

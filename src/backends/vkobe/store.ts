@@ -1,6 +1,8 @@
 /**
- * A member's place in a KobeStore. The store's status lists its members, and writes to it are fenced, which makes its capacity
- * exact. The Secret `<member>-store` records where the member's keys are, so that editing the KobeStore never strands them.
+ * Adds members to a KobeStore, an etcd that several vkobe members share, and removes them again. The store's status
+ * lists its members, and is written with a resourceVersion precondition, so its capacity is never exceeded. The Secret
+ * `<member>-store` records where the member's keys are, so that they can still be deleted after the KobeStore is
+ * edited.
  */
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { setCondition } from '../../api/v1alpha1/conditions.ts'
@@ -75,14 +77,20 @@ async function takePlace(member: HostMember): Promise<KobeStore> {
   throw new MemberProblemError({ state: 'Provisioning', message: `waiting for a place in KobeStore ${nameOf(member)}` })
 }
 
-/** A member that was removed without its finalizer gives up its place too. */
+/**
+ * Returns the store's other members. Entries whose ConfigMap `<member>-member` is gone are dropped, so that a member
+ * which was removed without running its finalizer frees its slot too.
+ */
 async function otherUsers({ host, target }: HostMember, { status }: KobeStore): Promise<StoreStatus['usedBy']> {
   const others = status?.usedBy.filter(({ name }) => name !== target.name) ?? []
   const anchors = await Promise.all(others.map(({ name }) => host.find(CONFIG_MAPS, `${name}-member`)))
   return others.filter((_, index) => anchors[index] !== undefined)
 }
 
-/** Only updates the status: a member that runs is judged by its own API server. */
+/**
+ * Checks the store and writes its health to the KobeStore's status. The result does not affect the member, whose health
+ * is judged by its own API server.
+ */
 export async function reportStoreHealth(member: HostMember): Promise<void> {
   const store = await findStore(member)
   if (store !== undefined) await writeStatus(member, store, healthOf(member, store, await troubleOf(member, store)))
@@ -100,7 +108,10 @@ async function troubleOf(member: HostMember, store: KobeStore): Promise<string |
 const hasMutualTls = ({ spec }: KobeStore): boolean =>
   spec.tls !== undefined && spec.endpoints.every((endpoint) => endpoint.startsWith('https://'))
 
-/** A guest's admin can make its API server connect to the store, though never with the member's client certificate. */
+/**
+ * Reports whether the store accepts clients without a certificate. Such a store is unsafe, because a guest's
+ * administrator can make the API server connect to it, though never with the member's client certificate.
+ */
 async function isOpen(member: HostMember, store: KobeStore): Promise<boolean> {
   const { endpoints, tls } = await accessTo(member, addressOf(store))
   return await checkAccess({ endpoints, tls: tls && { ca: tls.ca } }, storePrefixOf(member.target)).then(
@@ -118,7 +129,7 @@ function healthOf({ clock }: HostMember, { status }: KobeStore, trouble: string 
   return { ready: trouble === undefined, conditions }
 }
 
-/** Returns false if another member has written first. */
+/** Updates the KobeStore's status. Returns false if a concurrent write for another member came first. */
 async function writeStatus({ host }: HostMember, store: KobeStore, changes: Partial<StoreStatus>): Promise<boolean> {
   const next = { ready: false, usedBy: [], ...store.status, ...changes }
   const patch = fencedStatusPatch(store, { ...next, currentClusters: next.usedBy.length })
@@ -138,14 +149,14 @@ async function accessTo({ host }: HostMember, address: StoreAddress): Promise<Et
   return { endpoints, tls }
 }
 
-/** Deletes the member's keys and frees its place. Describes what remains. */
+/** Deletes the member's keys and frees its slot in the KobeStore. Returns descriptions of what remains. */
 export async function leaveStore(member: HostMember): Promise<string[]> {
   const { host, target } = member
   const store = await findStore(member)
   const keys = await removeKeys(member, store)
   if (keys.length > 0 || store === undefined) return keys
   const anchor = await host.find(CONFIG_MAPS, `${target.name}-member`)
-  // The name, and with it the place, may belong to another member.
+  // The slot is kept if the name now belongs to another member, because the store lists its members by name.
   if (anchor !== undefined && instanceUidOf(anchor) !== target.uid) return []
   const freed = await writeStatus(member, store, { usedBy: await otherUsers(member, store) })
   return freed ? [] : [`its place in KobeStore ${nameOf(member)}`]
@@ -154,14 +165,15 @@ export async function leaveStore(member: HostMember): Promise<string[]> {
 async function removeKeys(member: HostMember, store: KobeStore | undefined): Promise<string[]> {
   const { target } = member
   const secret = await findOwn(member, SECRETS, 'store')
-  // After a foreground deletion, the garbage collector has taken the Secret already.
+  // Without the member's Secret, the KobeStore's current address is used. After a foreground deletion, the garbage
+  // collector has already deleted that Secret.
   const address = secret ? addressIn(secret) : store && addressOf(store)
   const prefix = storePrefixOf(target)
   try {
     if (address !== undefined) await deleteKeys(await accessTo(member, address), prefix)
     return []
   } catch (error) {
-    // A member that never reached its store must not be stuck on it.
+    // The error is ignored for a member that never reached its store, so that an unreachable store cannot block its deletion.
     if (secret === undefined && target.creationManifest === undefined) return []
     const way = `if the store is gone for good, delete the KobeStore and the Secret ${target.name}-store`
     return [`keys ${prefix} in KobeStore ${nameOf(member)} (${errorMessage(error)}; ${way})`]

@@ -1,4 +1,4 @@
-/** Settings that the schema accepts and the vkobe backend refuses or ignores. */
+/** Finds the settings that the schema accepts but the `vkobe` backend refuses or ignores. */
 import { DEFAULT_CONTROLLERS, VKOBE_DEFAULTS } from '../../api/v1alpha1/backend-vkobe.ts'
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 import { EMBEDDED_VERSION } from '../embedded/git-version.ts'

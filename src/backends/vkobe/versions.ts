@@ -1,14 +1,17 @@
-/** Which images of the control plane a pool's version stands for. */
+/** Maps a pool's Kubernetes version to the image tags of a vkobe member's control plane. */
 import { VKOBE_DEFAULTS } from '../../api/v1alpha1/backend-vkobe.ts'
 import type { Backend, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 
-/** Image tags. */
+/** The image tags of the Kubernetes components and of etcd. */
 export interface Release {
   readonly kubernetes: string
   readonly etcd: string
 }
 
-/** By minor version, oldest first. IMPORTANT: a changed row rolls every pool of that version. */
+/**
+ * The image tags for each minor version, oldest first.
+ * IMPORTANT: changing a row replaces the members of every pool with that version.
+ */
 export const RELEASES: Readonly<Record<string, Release>> = {
   '1.31': { kubernetes: 'v1.31.14', etcd: '3.5.24-0' },
   '1.32': { kubernetes: 'v1.32.10', etcd: '3.5.24-0' },
@@ -16,20 +19,26 @@ export const RELEASES: Readonly<Record<string, Release>> = {
   '1.34': { kubernetes: 'v1.34.3', etcd: '3.6.5-0' },
   '1.35': { kubernetes: 'v1.35.0', etcd: '3.6.6-0' },
   '1.36': { kubernetes: 'v1.36.3', etcd: '3.6.8-0' },
-  // Pools that name a patch release of 1.37 already run this etcd.
+  // 1.37 keeps the etcd of 1.36, because pools that name a patch release of 1.37 already run it, and a change would replace their members.
   '1.37': { kubernetes: 'v1.37.3', etcd: '3.6.8-0' },
 }
 
 const OLDEST_MINOR = 31
 
-/** Stored pools may hold a `vkobe.version` that an earlier CRD set as its default, so that value counts as unset. */
+/**
+ * Returns the pool's version and the path of the field that sets it. A `vkobe.version` with the default value counts as
+ * unset, because an earlier CRD filled that default into stored pools.
+ */
 export function versionOf({ vkobe }: Backend, cluster: ClusterTemplate): { path: string; version: string } {
   return vkobe?.version === undefined || vkobe.version === VKOBE_DEFAULTS.version
     ? { path: 'spec.cluster.version', version: cluster.version }
     : { path: 'spec.backend.vkobe.version', version: vkobe.version }
 }
 
-/** A patch release is taken as it is, also of a minor version that is newer than the table. A suffix such as `+k3s1` is dropped. */
+/**
+ * Returns the image tags for a version, or undefined if it is not supported. A patch release is used as given, even if
+ * its minor version is newer than `RELEASES`. A suffix such as `+k3s1` is dropped.
+ */
 export function releaseOf(version: string): Release | undefined {
   const [, minor, patch] = /^v?1\.(\d+)(\.\d+(?:-(?:alpha|beta|rc)\.\d+)?)?(?:\+.*)?$/.exec(version) ?? []
   if (minor === undefined || Number(minor) < OLDEST_MINOR) return undefined

@@ -1,4 +1,7 @@
-/** Backend `vkobe`: each member is one unprivileged pod with upstream's control plane and the syncer, and its pods run on the host. */
+/**
+ * Implements the backend `vkobe`. Each member is one unprivileged pod with a control plane (upstream or embedded) and
+ * the syncer, which runs the guest cluster's pods on the host.
+ */
 import { SERVICE_ACCOUNTS } from '../../api/builtin/core.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
@@ -17,9 +20,9 @@ import { leaveStore, reportStoreHealth } from './store.ts'
 import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
 
 interface VkobeBackendOptions extends HostBackendOptions {
-  /** `KOBE_SYNC_IMAGE`. Without it, members are checked and deleted, but none is created. */
+  /** The syncer's image, from `KOBE_SYNC_IMAGE`. Without it, existing members are still checked and deleted, but none is created. */
   readonly syncImage?: string | undefined
-  /** `KOBE_SYNC_ARCH`. */
+  /** The CPU architecture of the syncer's image, from `KOBE_SYNC_ARCH`. */
   readonly syncArch?: string | undefined
   readonly velero?: { readonly namespace: string } | undefined
 }
@@ -37,7 +40,7 @@ const DRIVER: Omit<HostDriver, 'provision' | 'unsupported'> = {
     supportsVerifiedDestroy: true,
     gates: gatesFor('containers'),
     runsBootstrapJobs: true,
-    // A starting control plane keeps a core busy.
+    // The limit is low because each starting control plane keeps a CPU core busy.
     maxConcurrentCreates: 4,
   }),
   ignoredSettings,

@@ -1,4 +1,4 @@
-/** Docker or Podman, through its own command. */
+/** Calls a container engine, Docker or Podman, through its command-line program. */
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -14,9 +14,12 @@ export type EngineName = (typeof ENGINE_NAMES)[number]
 
 export interface Engine {
   readonly name: EngineName
-  /** Its socket or address. It is recorded, so that a later command finds the containers under any context. */
+  /**
+   * The engine's socket or address. It is stored, so that a later command finds the containers even if the user has
+   * switched to another Docker context.
+   */
   readonly host?: string
-  /** The folder with Docker's `ca.pem`, `cert.pem` and `key.pem`, if it is reached with TLS. */
+  /** The folder with Docker's `ca.pem`, `cert.pem` and `key.pem`, if the engine is reached over TLS. */
   readonly certPath?: string
 }
 
@@ -31,16 +34,19 @@ export class EngineError extends Error {
 }
 
 interface CallOptions {
-  /** Default: a minute. */
+  /** The time after which the command is killed. The default is one minute. */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
-  /** The advice if the command fails. */
+  /** The advice to show the user if the command fails. */
   readonly fix?: string
 }
 
 export const isEngineName = (name: string): name is EngineName => ENGINE_NAMES.some((known) => known === name)
 
-/** An engine may come from a file, which must not be able to name another program. */
+/**
+ * Returns the program and arguments for a call to the engine. The program's name is a literal, because `Engine` may be
+ * read from a file, which must not be able to run another program.
+ */
 export function commandOf({ name, host, certPath }: Engine, args: readonly string[]): [EngineName, string[]] {
   if (name === 'podman') return ['podman', [...(host === undefined ? [] : [`--url=${host}`]), ...args]]
   const tls =
@@ -55,15 +61,18 @@ export function commandOf({ name, host, certPath }: Engine, args: readonly strin
   return ['docker', [...(host === undefined ? [] : [`--host=${host}`]), ...tls, ...args]]
 }
 
-/** The address of an engine that is reached over the network, without a password. */
+/** Returns the engine's network address with any password removed, or undefined for a local engine. */
 export const remoteAddress = ({ host }: Engine): string | undefined =>
   host === undefined || host.startsWith('unix://') ? undefined : host.replace(/(\/\/[^:/@]*):[^/]*@/, '$1@')
 
-/** Returns the last line of an engine's errors that is not a warning or a pointer to its help. */
+/** Returns the last line of an engine's stderr that is neither a warning nor a pointer to `--help`. */
 export const causeIn = (errors: string): string | undefined =>
   errors.split('\n').findLast((line) => !/^\s*$|^WARN|^time=\S+ level=warning|--help'/.test(line))
 
-/** Returns the standard output. @throws EngineError */
+/**
+ * Runs a command of the engine and returns its standard output.
+ * @throws EngineError if the command fails or times out.
+ */
 export function callEngine(engine: Engine, args: readonly string[], options: CallOptions = {}): Promise<string> {
   const { timeoutMs = 60_000, signal, fix = `check that \`${engine.name} info\` works for this user` } = options
   return new Promise((resolve, reject) => {
@@ -81,10 +90,17 @@ export interface Work {
 }
 
 const KEPT_LINES = 8
-/** After the output of a failed step, BuildKit quotes the Dockerfile between rules, which would displace the cause. */
+/**
+ * Matches output lines that are left out of an error message. After a failed step, BuildKit quotes the Dockerfile
+ * between lines of dashes, which would push the real cause out of the last `KEPT_LINES` lines.
+ */
 const NO_CAUSE = /^$|^-+$|^Dockerfile:\d+$|^\d+ \|/
 
-/** Runs a long command that reads `input`, so that the engine need not see Kobe's files. @throws EngineError */
+/**
+ * Runs a long command of the engine and streams `input` to its stdin, so that the engine needs no access to Kobe's
+ * files.
+ * @throws EngineError if the command fails or the input cannot be read.
+ */
 export async function feedEngine(
   engine: Engine,
   args: readonly string[],
@@ -99,7 +115,7 @@ export async function feedEngine(
       if (!NO_CAUSE.test(plain)) lines = [...lines, plain.slice(0, 300)].slice(-KEPT_LINES)
       onLine?.(line)
     })
-  // A command that fails stops reading, and its own output has the cause.
+  // An error in writing to stdin is ignored, because a failing command stops reading, and its own output gives the real cause.
   const [[code], unsent] = await Promise.all([
     once(child, 'close'),
     pipeline(withReadErrors(input), child.stdin).catch((error: unknown) => error),
@@ -108,7 +124,7 @@ export async function feedEngine(
   if (code !== 0) throw new EngineError(`\`${engine.name} ${args[0]}\` failed: ${lines.join(' | ')}`, fix)
 }
 
-/** Tells a failure to read the input from a failure to send it. */
+/** Wraps errors from reading `input` in an EngineError, so that the caller can distinguish them from errors in sending it. */
 async function* withReadErrors(input: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
   try {
     yield* input
@@ -118,7 +134,7 @@ async function* withReadErrors(input: AsyncIterable<Buffer>): AsyncIterable<Buff
   }
 }
 
-/** Returns the engine of `KOBE_CONTAINER_ENGINE`, or else the first that is installed. It contacts no daemon. */
+/** Returns the engine that `KOBE_CONTAINER_ENGINE` names, or else the first one that is installed. It does not contact a daemon. */
 export async function findEngine(): Promise<Engine> {
   const chosen = processEnv()['KOBE_CONTAINER_ENGINE']
   const names = ENGINE_NAMES.filter((name) => !chosen || name === chosen)
@@ -126,7 +142,8 @@ export async function findEngine(): Promise<Engine> {
     throw new ConfigError(`KOBE_CONTAINER_ENGINE=${chosen} is not an engine; use docker or podman`)
   for (const name of names) {
     try {
-      // Some systems install Podman under the name docker. Docker itself writes its name with a capital.
+      // Some systems install Podman under the name `docker`. It then prints "docker version", whereas the real Docker
+      // prints "Docker version".
       return { name: /^(podman|docker) version/.test(await callEngine({ name }, ['--version'])) ? 'podman' : name }
     } catch (error) {
       if (!(error instanceof EngineError) || codeOf(error.cause) !== 'ENOENT') throw error

@@ -1,4 +1,4 @@
-/** What `kobe doctor` says about the engine of `--containers`. */
+/** Produces the findings of `kobe doctor` about the container engine that `--containers` uses. */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Engine } from './engine.ts'
 import { EngineError, remoteAddress } from './engine.ts'
@@ -19,7 +19,10 @@ const INOTIFY_LIMIT = '/proc/sys/fs/inotify/max_user_instances'
 export const describeRemote = (engine: Engine): string | undefined =>
   remoteAddress(engine) && `clusters run at ${remoteAddress(engine)}, and every lease is root on that machine`
 
-/** Pods are unconfined, so a profile of the machine attaches to any program with the same path. */
+/**
+ * Reports whether this machine has an enabled AppArmor profile for mysqld. Pods run unconfined, so that profile also
+ * attaches to a mysqld that has the same path inside a pod.
+ */
 export const hasMysqlProfile = (): boolean =>
   existsSync('/etc/apparmor.d/usr.sbin.mysqld') && !existsSync('/etc/apparmor.d/disable/usr.sbin.mysqld')
 

@@ -1,4 +1,4 @@
-/** Fetches the files of a release or a mirror, which is a folder or a base URL. */
+/** Fetches files from a release or a mirror, which is given as a folder or a base URL. */
 import { createHash } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
@@ -8,7 +8,7 @@ import { EngineError, type Work } from './engine.ts'
 export interface RemoteFile {
   readonly source: string
   readonly name: string
-  /** The advice if it cannot be read. */
+  /** The advice to show the user if the file cannot be read. */
   readonly fix: string
 }
 
@@ -24,7 +24,11 @@ export async function* readRemote({ source, name, fix }: RemoteFile, signal: Abo
   }
 }
 
-/** A local file is copied too, so that the engine gets the very bytes that were checked. @throws EngineError */
+/**
+ * Copies a file to `target` and verifies its SHA-256 checksum. A local file is copied too, so that the engine gets
+ * exactly the bytes that were checked.
+ * @throws EngineError if the file cannot be read or does not match its checksum.
+ */
 export async function fetchChecked(
   file: RemoteFile & Record<'title' | 'sha256', string>,
   target: string,

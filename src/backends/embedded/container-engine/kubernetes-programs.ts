@@ -1,4 +1,4 @@
-/** Kubernetes' programs for the node image, from the layout of its official releases. */
+/** Downloads the Kubernetes binaries for the node image, from the official releases or from a mirror with the same layout. */
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises'
 import { homedir } from 'node:os'
@@ -18,13 +18,19 @@ const OFFICIAL_RELEASES = 'https://dl.k8s.io/release'
 export const releasePath = (program: string, { version, architecture }: Build): string =>
   `${version}/bin/linux/${architecture}/${program}`
 
-/** Links all programs into the folder of a build. @throws EngineError */
+/**
+ * Creates a symlink in the build folder to each Kubernetes binary, after downloading those that are not cached.
+ * @throws EngineError if a download fails.
+ */
 export async function providePrograms(folder: string, build: Build, work: Work): Promise<void> {
   for (const program of KUBERNETES_PROGRAMS)
     await symlink(await provideProgram(program, build, work), join(folder, program))
 }
 
-/** Returns the program's path in the user's cache. @throws EngineError */
+/**
+ * Returns the path of a binary in the user's cache, and downloads the binary first if it is missing.
+ * @throws EngineError if the download fails.
+ */
 async function provideProgram(program: string, build: Build, work: Work): Promise<string> {
   const { KOBE_KUBERNETES_MIRROR, XDG_CACHE_HOME } = processEnv()
   const name = releasePath(program, build)

@@ -1,4 +1,7 @@
-/** Puts Kobe's node image into an engine: from the release that Kobe was installed from, or else by building it there. */
+/**
+ * Puts Kobe's node image into a container engine. The image is loaded from the release that Kobe was installed from, or
+ * else built in the engine.
+ */
 
 import { hash } from 'node:crypto'
 import { chmodSync, copyFileSync, createReadStream, existsSync, readFileSync } from 'node:fs'
@@ -25,7 +28,10 @@ const FREE_SPACE = "check the free space on the engine's disk"
 const SUMS = 'SHA256SUMS'
 const HOW_TO_GET = `set KOBE_RELEASE to the folder or base URL of the release that has ${NODE_IMAGE_FILE} and ${SUMS}, or to none to build the image`
 
-/** The tag has a digest of the build's inputs. It is part of the spec hash, so another build of the same inputs rolls no pool. */
+/**
+ * Returns the name of the node image. Its tag contains a digest of the build's inputs and is part of the spec hash, so
+ * rebuilding from the same inputs does not replace any pool's members.
+ */
 export function nodeImageName(base: string | undefined = processEnv()['KOBE_NODE_BASE']): string {
   const inputs = [...RECIPE.map((name) => readFileSync(join(RECIPE_FOLDER, name), 'utf8')), DEFAULT_KUBERNETES, base]
   return `localhost/kobe-node:${KOBE_VERSION}-${hash('sha256', inputs.join()).slice(0, 12)}`
@@ -34,7 +40,10 @@ export function nodeImageName(base: string | undefined = processEnv()['KOBE_NODE
 export const hasNodeImage = async (engine: Engine, name: string = nodeImageName()): Promise<boolean> =>
   (await callEngine(engine, ['images', '--quiet', name])) !== ''
 
-/** Returns the name of the image. @throws EngineError */
+/**
+ * Loads or builds the node image unless the engine already has it, and returns the image's name.
+ * @throws EngineError if loading or building fails.
+ */
 export async function provideNodeImage(suitable: SuitableEngine, work: Work): Promise<string> {
   const { engine, architecture } = suitable
   if (await hasNodeImage(engine)) return nodeImageName()
@@ -61,7 +70,11 @@ const notStored = (engine: Engine, image: string): EngineError =>
 export const imageWithVersion = (image: string, version: string): string =>
   version === DEFAULT_KUBERNETES ? image : `${image}-${version}`
 
-/** Adds the programs of another version to the node image as one layer, for which the engine needs no network. @throws EngineError */
+/**
+ * Builds a node image for another Kubernetes version by adding that version's binaries as one layer. The engine needs
+ * no network for this.
+ * @throws EngineError if the download or the build fails.
+ */
 export async function provideVersion(
   { engine, image }: { readonly engine: Engine; readonly image: string },
   version: string,
@@ -90,7 +103,7 @@ export async function provideVersion(
   if (!(await hasNodeImage(engine, name))) throw notStored(engine, name)
 }
 
-/** Reads a file that the install script has left beside the package. */
+/** Reads a file that the install script has left in the package's root folder, or returns undefined if there is none. */
 function installed(name: string): string | undefined {
   return existsSync(join(PACKAGE_ROOT, name)) ? readFileSync(join(PACKAGE_ROOT, name), 'utf8').trim() : undefined
 }
@@ -107,7 +120,10 @@ async function load(engine: Engine, source: string, folder: string, work: Work):
   await feedEngine(engine, ['load'], input, { signal: work.signal, fix: FREE_SPACE })
 }
 
-/** npm does not keep the script's permissions. */
+/**
+ * Copies the Dockerfile and the start script into `folder`. They are made executable, because npm does not keep the
+ * script's permissions.
+ */
 export function copyRecipeTo(folder: string): void {
   for (const name of RECIPE) {
     copyFileSync(join(RECIPE_FOLDER, name), join(folder, name))
@@ -115,7 +131,7 @@ export function copyRecipeTo(folder: string): void {
   }
 }
 
-/** A step, as Docker's two builders and Podman print it. */
+/** Matches the line that announces a build step, in the formats of Podman and of Docker's two builders. */
 const STEP = /^(?:step |#\d+ \[)(\d+)\/(\d+)\W+(\w+)/i
 
 async function build({ engine, architecture, pulls }: SuitableEngine, folder: string, work: Work): Promise<void> {
@@ -124,7 +140,7 @@ async function build({ engine, architecture, pulls }: SuitableEngine, folder: st
   await providePrograms(folder, { version: DEFAULT_KUBERNETES, architecture }, work)
   progress(`building the node image in ${engine.name}, which takes a minute or two`)
   const base = processEnv()['KOBE_NODE_BASE']
-  // apt reads only the names in lower case.
+  // The daemon's proxy variables are passed in lower case, because apt reads only those names.
   const ofDaemon = Object.entries(pulls.proxies).flatMap(([name, value]) =>
     value ? `--build-arg=${name.toLowerCase()}=${value}` : [],
   )

@@ -1,4 +1,4 @@
-/** Which of Kobe's proxy variables a build and a node get. */
+/** Decides which of the proxy variables in Kobe's environment are passed to an image build and to a node container. */
 import { processEnv } from '../../../config.ts'
 import { isLoopback } from '../../../net/proxy.ts'
 import type { Engine } from './engine.ts'
@@ -6,7 +6,7 @@ import type { Engine } from './engine.ts'
 const ADDRESS_VARIABLES = ['HTTP_PROXY', 'http_proxy', 'HTTPS_PROXY', 'https_proxy']
 const EXCEPTION_VARIABLES = ['NO_PROXY', 'no_proxy']
 
-/** In a container, such an address leads to the container itself. */
+/** Reports whether a proxy has a loopback address. Inside a container, such an address leads to the container itself. */
 export function isOnLoopback(proxy: string): boolean {
   const url = URL.parse(proxy.includes('://') ? proxy : `http://${proxy}`)
   return url !== null && isLoopback(url)
@@ -14,20 +14,20 @@ export function isOnLoopback(proxy: string): boolean {
 
 const isSet = (name: string): boolean => Boolean(processEnv()[name])
 
-/** Returns the names of the variables whose proxy no container reaches. */
+/** Returns the names of the proxy variables that point to loopback, which no container can reach. */
 export const loopbackProxies = (): string[] =>
   ADDRESS_VARIABLES.filter((name) => isOnLoopback(processEnv()[name] ?? ''))
 
-/** Returns the names of the variables that have another proxy. */
+/** Returns the names of the proxy variables that are set and do not point to loopback. */
 export const usableProxies = (): string[] =>
   ADDRESS_VARIABLES.filter((name) => isSet(name) && !loopbackProxies().includes(name))
 
 /**
- * Returns the flags that pass Kobe's variables to `run` or `build`. They name only variables that are set, because any other would
- * suppress the proxy in the client's configuration.
+ * Returns the flags that pass Kobe's proxy variables to the engine's `run` or `build`. Only variables that are set are
+ * named, because naming an unset one would suppress the proxy from the engine client's own configuration.
  */
 export function proxyFlags({ name }: Engine, flag: '--env' | '--build-arg'): string[] {
   const passed = [...usableProxies(), ...EXCEPTION_VARIABLES.filter(isSet)].map((variable) => `${flag}=${variable}`)
-  // Podman passes all of its proxy variables on unless it is told not to.
+  // Podman passes all proxy variables on by default, including those on loopback, so that default is turned off.
   return name === 'podman' && loopbackProxies().length > 0 ? ['--http-proxy=false', ...passed] : passed
 }

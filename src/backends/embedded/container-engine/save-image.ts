@@ -1,4 +1,4 @@
-/** Reads images out of the engine that has built them. */
+/** Exports images as archives from the container engine that has built them. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
@@ -7,8 +7,9 @@ import { callEngine, causeIn, commandOf, type Engine, EngineError, findEngine } 
 import type { SuitableEngine } from './suitable-engine.ts'
 
 /**
- * Returns an archive for each image, which is produced while it is read. `host` is given if the nodes run in the same engine.
- * @throws EngineError if an image is missing, or is for another architecture than `host`
+ * Returns an archive for each image. An archive is streamed from the engine while it is read. `host` is the engine of
+ * the nodes, and is given if the images are in that same engine.
+ * @throws EngineError if an image is missing, or is for another architecture than `host`.
  */
 export async function engineArchives(
   images: readonly string[],
@@ -40,10 +41,13 @@ export async function engineArchives(
   })
 }
 
-/** Docker would save every tag of a name that has none. */
+/** Adds `:latest` to an image name without a tag. Otherwise `docker save` would save every tag of that name. */
 const withTag = (image: string): string => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
 
-/** @throws EngineError */
+/**
+ * Streams the output of the engine's `save` command for an image.
+ * @throws EngineError if the command cannot start or fails.
+ */
 async function* save(engine: Engine, image: string): AsyncIterable<Buffer> {
   const title = `\`${engine.name} save\``
   const child = spawn(...commandOf(engine, ['save', '--', image]), { stdio: ['ignore', 'pipe', 'pipe'] })

@@ -1,15 +1,18 @@
-/** Finds an engine that can run a node, which needs real privileges, and reads the settings that the node should follow. */
+/**
+ * Finds a container engine that can run a node, which needs a privileged container, and reads the engine's pull
+ * settings for the node to copy.
+ */
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { processEnv } from '../../../config.ts'
 import { callEngine, type Engine, EngineError, findEngine, remoteAddress } from './engine.ts'
 import { isOnLoopback, loopbackProxies, usableProxies } from './proxies.ts'
 
-/** How the engine pulls images. It holds no credential, because it is stored with each member. */
+/** The settings with which the engine pulls images. They contain no credentials, because they are stored with each member. */
 export interface PullSettings {
-  /** The URLs of mirrors, by registry. */
+  /** The URLs of the mirrors of each registry. */
   readonly mirrors: Readonly<Record<string, readonly string[]>>
-  /** The registries and mirrors that may use plain HTTP or any certificate. */
+  /** The registries and mirrors that may use plain HTTP or an unverified certificate. */
   readonly insecure: readonly string[]
   /** The daemon's proxy variables. */
   readonly proxies: Readonly<Record<string, string>>
@@ -33,7 +36,10 @@ interface Description extends Omit<SuitableEngine, 'architecture'> {
 
 const LIMIT = { timeoutMs: 20_000 }
 
-/** @throws EngineError */
+/**
+ * Returns the container engine with its architecture, its pull settings and any warnings.
+ * @throws EngineError if no engine answers, or the engine cannot run a node.
+ */
 export async function findSuitableEngine(): Promise<SuitableEngine> {
   const found = await findEngine()
   const { platform, ...rest } = await (found.name === 'docker' ? describeDocker(found) : describePodman(found))
@@ -86,7 +92,7 @@ interface DockerInfo
 async function describeDocker(found: Engine): Promise<Description> {
   const engine = await addressOfDocker(found)
   const info: DockerInfo = JSON.parse(await callEngine(engine, ['info', '--format', '{{json .}}'], LIMIT))
-  // Some versions of `docker info` succeed without a daemon.
+  // Some versions of `docker info` exit successfully even if no daemon answers, and report that only in `ServerErrors`.
   if (info.ServerErrors?.length)
     throw new EngineError(
       `docker does not answer: ${info.ServerErrors.join('; ')}`,
@@ -114,9 +120,10 @@ function proxiesOf({
   NoProxy = '',
   OperatingSystem = '',
 }: DockerInfo): Pick<PullSettings, 'proxies'> & Pick<Description, 'warnings'> {
-  // Docker Desktop passes the traffic of containers through its proxy by itself.
+  // The nodes need no proxy variables under Docker Desktop, because it routes the traffic of containers through its proxy by itself.
   if (OperatingSystem.includes('Docker Desktop')) return { proxies: {}, warnings: [untested('with Docker Desktop')] }
-  // Docker masks a login, and the node has a loopback of its own.
+  // The node gets the daemon's proxy only if it has no login, which `docker info` masks, and is not on loopback, which
+  // the node cannot reach.
   if (![HttpProxy, HttpsProxy].some((proxy) => proxy.includes('@') || isOnLoopback(proxy)))
     return { proxies: { HTTP_PROXY: HttpProxy, HTTPS_PROXY: HttpsProxy, NO_PROXY: NoProxy }, warnings: [] }
   const message = "the node cannot use the daemon's proxy, because that has a login or is on loopback"
@@ -146,7 +153,10 @@ async function describePodman(found: Engine): Promise<Description> {
   return { engine, platform: `${host.os}/${host.arch}`, pulls: pullsOfPodman(registries ?? {}), warnings: [] }
 }
 
-/** containerd has no settings for a prefix with a path or a wildcard. */
+/**
+ * Converts Podman's registry configuration to pull settings. Prefixes with a path or a wildcard are skipped, because
+ * containerd has no settings for them.
+ */
 function pullsOfPodman(registries: Readonly<Record<string, PodmanRegistry>>): PullSettings {
   const entries = Object.entries(registries).filter(([prefix, { Location }]) => Location && !/[/*]/.test(prefix))
   const sourcesOf = (registry: PodmanRegistry): PodmanRegistry[] => [...(registry.Mirrors ?? []), registry]

@@ -1,4 +1,7 @@
-/** The nodes, addresses and certificates of a member, under either control plane. */
+/**
+ * Prepares the nodes, addresses and certificates of a member that runs in a container. They are the same for Kobe's own
+ * control plane and for the upstream one.
+ */
 
 import { networkInterfaces } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -14,20 +17,20 @@ import { reportAwaited } from './link.ts'
 import { type ServiceRange, serviceRangeWithout } from './service-range.ts'
 
 export const CLUSTER_DOMAIN = 'cluster.local'
-/** Leads the API server to the APIs that this process serves. */
+/** The Service through which the API server reaches the aggregated APIs that this process serves. */
 export const OWN_SERVICE = { namespace: 'kube-system', name: 'kobe-node' } as const
 
 const API_NAMES = ['', '.default', '.default.svc', `.default.svc.${CLUSTER_DOMAIN}`].map((rest) => `kubernetes${rest}`)
 
 export interface Machine {
   readonly name: string
-  /** The container itself is 0, and its workers follow. */
+  /** The node's number. The control node, which is the container itself, is 0, and the workers count from 1. */
   readonly index: number
   readonly address: string
   readonly podRange: string
-  /** Where this process sees the node's `/`. */
+  /** The path at which this process sees the node's root folder. */
   readonly root: string
-  /** Where this process sees the node's `/run/kobe`. */
+  /** The path at which this process sees the node's settings folder, `/run/kobe`. */
   readonly settings: string
 }
 
@@ -38,16 +41,16 @@ export interface Cluster {
   readonly workers: readonly Machine[]
   readonly machines: readonly Machine[]
   readonly services: ServiceRange
-  /** Its serving certificate has the addresses of all nodes. */
+  /** The member's certificates. The serving certificate is valid for the addresses of all nodes. */
   readonly pki: Pki
-  /** What the API server presents to aggregated APIs. */
+  /** The client identity that the API server presents to aggregated APIs. */
   readonly frontProxy: Readonly<Record<'user' | 'ca' | 'cert' | 'key', string>>
 }
 
 export interface NodeControlPlane {
-  /** The component is `kubelet`, `kube-proxy`, or `manager` for this process. */
+  /** Returns the kubeconfig of a component on a node. `component` is `kubelet`, `kube-proxy`, or `manager` for this process. */
   kubeconfigOf(component: string, machine: Machine): Promise<string>
-  /** Returns those that run in this process. */
+  /** Returns the controllers that run in this process. */
   controllers(deps: ManagerDeps, signal: AbortSignal): ManagedController[]
 }
 
@@ -93,7 +96,10 @@ export async function prepareCluster({ record, pki }: NodeStart): Promise<Cluste
   }
 }
 
-/** Repeats a check until it throws no more. It usually gives up before the launcher does, which knows the step but not the error. */
+/**
+ * Repeats `check` until it stops throwing. It gives up after 80 percent of the start timeout, so that the user usually
+ * sees this error rather than the launcher's timeout, which names only the step.
+ */
 export async function untilStarted(what: string, check: () => unknown): Promise<void> {
   reportAwaited(what)
   for (;;) {

@@ -1,4 +1,4 @@
-/** Kobe's own API server, controllers and scheduler, which run in this process. */
+/** Starts Kobe's own API server, controllers and scheduler in this process. */
 
 import { IMAGE_PORT } from '../../../api/exec-protocol.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -51,7 +51,7 @@ export async function startEmbedded(cluster: Cluster, review: JobReview): Promis
       ]),
     ],
     admissionPlugins: { OwnerReferencesPermissionEnforcement: record.strictOwners === true },
-    // The holder's pods reach the same addresses.
+    // Webhooks may call any address, because the pods that the lease's holder creates can reach the same addresses anyway.
     webhooks: { allow: ['0.0.0.0/0'], unserved: 'fail', reachService },
     containers: {
       kubelet: { host: '127.0.0.1', port: 10250, ca: caCert, cert, key },

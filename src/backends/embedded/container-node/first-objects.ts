@@ -1,4 +1,4 @@
-/** The objects that a new cluster has, under either control plane. */
+/** Creates the objects that every new cluster in a container starts with, under Kobe's own control plane or the upstream one. */
 
 import { loopbackApi, METRICS_GROUP, METRICS_VERSION, metricsReader } from '../../../api/aggregated-api.ts'
 import type { OtherFields } from '../../../api/builtin/common.ts'
@@ -21,7 +21,10 @@ const DNS_PORTS = [
   { name: 'dns-tcp', port: 53, protocol: 'TCP' as const },
 ]
 
-/** Pods ask the node directly. Programs such as nginx are often configured with this name. */
+/**
+ * The `kube-dns` Service. Pods send their queries directly to the node, but programs such as nginx are often configured
+ * with this Service's name.
+ */
 const DNS_SERVICE = {
   metadata: { namespace: 'kube-system', name: 'kube-dns', labels: { 'k8s-app': 'kube-dns' } },
   spec: { ports: DNS_PORTS },
@@ -34,7 +37,8 @@ export async function createFirstObjects(
   const served = { service: OWN_SERVICE, port: IMAGE_PORT, caBundle: btoa(pki.caCert) }
   const own = loopbackApi({ ...served, group: NODE_API_GROUP, version: 'v1' })
   const { apiService: metrics } = loopbackApi({ ...served, group: METRICS_GROUP, version: METRICS_VERSION })
-  // With this, a `kubectl apply` of metrics-server also removes Kobe's port and CA.
+  // With the last-applied annotation, a user's `kubectl apply` of the real metrics-server also removes Kobe's port and
+  // CA from the APIService.
   const annotations = { [LAST_APPLIED]: JSON.stringify(metrics) }
   const create = (type: ResourceType, object: DraftObject & OtherFields): Promise<unknown> =>
     client.create(type, object)
@@ -46,7 +50,7 @@ export async function createFirstObjects(
     create(STORAGE_CLASSES, { ...STORAGE_CLASS, volumeBindingMode: isUpstream ? 'WaitForFirstConsumer' : 'Immediate' }),
     create(SERVICES, { ...DNS_SERVICE, spec: { ...DNS_SERVICE.spec, clusterIP: services.dns } }),
   ])
-  // The endpoints controller deletes those whose Service it does not find.
+  // The endpoints are created after their Service, because the endpoints controller deletes endpoints whose Service it does not find.
   for (const { object } of endpointsAt(control.address, DNS_SERVICE.metadata, DNS_PORTS))
     await create(object.kind === 'Endpoints' ? ENDPOINTS : ENDPOINT_SLICES, object)
 }

@@ -1,11 +1,17 @@
-/** The users that the node's components act as. They have Kubernetes' names, because admission policies and webhooks decide by them. */
+/**
+ * Defines the users that the cluster's components act as. They have the same names as in Kubernetes, because admission
+ * policies and webhooks decide by user name.
+ */
 import { randomBytes } from 'node:crypto'
 import type { WORKLOAD_CONTROLLERS } from '../../../embedded-kubernetes/workload-controllers/manager.ts'
 
-/** Kobe's controllers use other verbs than Kubernetes' roles allow, so their rights come from this group. */
+/**
+ * The group that gives all components their rights. Kubernetes' own roles would not do, because Kobe's controllers use
+ * verbs that those roles do not allow.
+ */
 const COMPONENTS = 'kobe:components'
 
-/** The ServiceAccounts of kube-controller-manager. */
+/** The ServiceAccount that kube-controller-manager uses for each controller. */
 const ACCOUNTS = {
   deployment: 'deployment-controller',
   replicaset: 'replicaset-controller',
@@ -38,7 +44,7 @@ export interface Identity {
   readonly groups: string[]
 }
 
-/** By the name of the component. */
+/** Returns an identity with a new token for each component, keyed by the component's name. */
 export function createIdentities(node: string): ReadonlyMap<string, Identity> {
   const identity = (user: string, ...groups: string[]): Identity => ({
     token: randomBytes(32).toString('hex'),

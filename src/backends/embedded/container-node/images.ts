@@ -1,6 +1,6 @@
 /**
- * Runs `ctr images` for `kobe load`. A pod cannot do that here, because containerd does not
- * speak the version of the exec protocol that can end the input.
+ * Runs `ctr images` on a node for `kobe load`. An exec into a pod cannot do this, because the node's containerd does
+ * not support the version of the exec protocol that can close stdin.
  */
 
 import { execFile, spawn } from 'node:child_process'
@@ -10,7 +10,7 @@ import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
 import { CHANNEL } from '../../../api/exec-protocol.ts'
 
-/** What we use of `ws`, which has no types of its own. */
+/** The part of a `ws` WebSocket that this file uses. The package has no types of its own. */
 interface Socket extends EventEmitter {
   send(data: Buffer): void
   pause(): void
@@ -24,7 +24,7 @@ export async function imagesOnNode(): Promise<string[]> {
   return (await promisify(execFile)('ctr', [...CTR_IMAGES, 'list', '--quiet'])).stdout.split('\n')
 }
 
-/** `root` leads to the `/` of a running node. */
+/** Upgrades the request to a WebSocket and connects it to `ctr images` on a running node. `root` is the path of that node's root folder. */
 export function serveCtr(request: IncomingMessage, head: Buffer, root: string): void {
   const { WebSocketServer } = createRequire(import.meta.url)('ws')
   const command = new URLSearchParams(request.url?.split('?')[1]).getAll('command')
@@ -40,7 +40,7 @@ function runCtr(client: Socket, args: readonly string[]): void {
   ctr.stdout.on('data', sendOn(CHANNEL.stdout))
   ctr.stderr.on('data', sendOn(CHANNEL.stderr))
   ctr.on('error', ({ message }) => sendOn(CHANNEL.stderr)(Buffer.from(message)))
-  // If ctr stops reading, its exit code says whether that is a failure.
+  // The client is also resumed if ctr closes its stdin early. The exit code of ctr decides whether that was a failure.
   for (const event of ['drain', 'error', 'close']) ctr.stdin.on(event, () => client.resume())
   client.on('message', (data: Buffer) => {
     if (data[0] === CHANNEL.close) ctr.stdin.end()

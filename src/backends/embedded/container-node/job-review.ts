@@ -1,6 +1,6 @@
 /**
- * Names what a job has used and nothing in this cluster acts on, because a test may pass or fail for that reason alone. It reaches the
- * job's log as the report of a simulated cluster does.
+ * Collects the features that a CI job has used but that have no effect in this cluster, because a test may pass or fail
+ * for that reason alone. The findings reach the job's log in the same way as the report of a simulated cluster.
  */
 
 import { AUTOSCALERS } from '../../../api/builtin/apps.ts'
@@ -37,10 +37,10 @@ const subjectOf = (kind: string, { metadata: { namespace, name } }: Pick<KubeObj
 
 export class JobReview {
   readonly #start: NodeStart
-  /** A test deletes its objects before it ends, so each is noted when it is seen. */
+  /** The findings so far. They are recorded as soon as an object is seen, because a test deletes its objects before it ends. */
   readonly #noted = new Map<string, Finding>()
   readonly #isUpstream: boolean
-  /** The job has used something that only Kubernetes' own control plane does. */
+  /** Whether the job has used a feature that only the upstream Kubernetes control plane implements. */
   #missesUpstream = false
   #caches: ManagerDeps['caches'] | undefined
 
@@ -49,7 +49,7 @@ export class JobReview {
     this.#isUpstream = start.record.node?.upstream !== undefined
   }
 
-  /** The manager's caches must be running. */
+  /** Starts watching the cluster for features that have no effect. The manager's caches must already be running. */
   async follow({ client, caches, log }: ManagerDeps, signal: AbortSignal): Promise<void> {
     this.#caches = caches
     const policies = createInformer(client, NETWORK_POLICIES, { log })
@@ -158,7 +158,10 @@ function deadEnds(service: Service, pods: readonly Pod[]): Finding[] {
   ]
 }
 
-/** A loaded image is ignored under `imagePullPolicy: Always`, which is the default for the tag `latest`. */
+/**
+ * Finds pods that fail to pull an image which is already on the node. The kubelet ignores a loaded image under
+ * `imagePullPolicy: Always`, which is the default for the tag `latest`.
+ */
 async function needlessPulls(pods: readonly Pod[]): Promise<Finding[]> {
   const failing = pods.flatMap((pod) => {
     const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])]

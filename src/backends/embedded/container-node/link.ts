@@ -1,4 +1,4 @@
-/** The container's end of the link to Kobe. The node ends when the link does. */
+/** Serves the container's end of the link, an HTTP/2 connection to Kobe over stdin and stdout. The node exits when the link closes. */
 
 import { performServerHandshake, type ServerHttp2Stream } from 'node:http2'
 import { connect } from 'node:net'
@@ -18,12 +18,12 @@ import { fail } from './log.ts'
 
 let startRequest: ServerHttp2Stream | undefined
 
-/** Tells Kobe what the start waits for, so that it can say where a slow or stuck start is. */
+/** Tells Kobe which step the node's start is waiting for, so that Kobe can show where a slow start is stuck. */
 export function reportAwaited(what: string): void {
   if (startRequest?.closed === false) startRequest.additionalHeaders({ ':status': 102, [AWAITED_HEADER]: what })
 }
 
-/** `start` resolves when the node is Ready. */
+/** Answers Kobe's start request and relays its connections to the API server. `start` must resolve when the node is Ready. */
 export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
   const { stdin, stdout } = process
   const session = performServerHandshake(Duplex.from({ readable: stdin, writable: stdout }), LINK_OPTIONS)
@@ -34,7 +34,7 @@ export function serveLink(start: (settings: NodeStart) => Promise<void>): void {
 
   async function answerStart(stream: ServerHttp2Stream): Promise<void> {
     const settings: NodeStart = JSON.parse(await text(stream.iterator({ destroyOnReturn: false })))
-    // A member of `kobe up` outlasts an outage of the network.
+    // A detached member, such as one of `kobe up`, must survive a network outage, so it does not exit when Kobe is silent.
     if (!settings.isAttached) stopWatching()
     startRequest = stream
     await start(settings)

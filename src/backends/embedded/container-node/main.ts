@@ -1,6 +1,7 @@
 /**
- * Kobe's process in the container of a member with `workloads: containers`. It starts a control plane and the nodes' programs, and
- * provides DNS, volumes, load balancers, metrics and images. Nothing is restarted: if a part of the control node fails, the container ends.
+ * Runs as Kobe's process in the container of a member with `workloads: containers`. It starts a control plane and the
+ * nodes' programs, and provides DNS, volumes, load balancers, metrics and image loading. Nothing is restarted: if a
+ * part of the control node fails, the container exits.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -64,7 +65,7 @@ async function startNode(settings: NodeStart): Promise<void> {
   await serveOwnApis({ cluster, review, workers, drills, metrics: kubeletMetrics(client) })
   await createFirstObjects(client, cluster)
   const responder = createResponder(zoneOf(CLUSTER_DOMAIN, services, slices), hostDnsOf(cluster), log)
-  // Under Kobe's own control plane, its controllers start these caches.
+  // The upstream control plane runs none of Kobe's controllers that would start these caches, so they are started here.
   if (cluster.isUpstream) await Promise.all([nodes.start(signal), slices.start(signal)])
   await start([...plane.controllers(deps, signal), createLoadBalancerController(deps, loadBalancerAddress)])
   await Promise.all([
@@ -76,20 +77,24 @@ async function startNode(settings: NodeStart): Promise<void> {
 }
 
 const hostDnsOf = ({ machines }: Cluster): HostDns => ({
-  // The engine changes the resolver when the node joins another network.
+  // The resolvers are read on each use, because the container engine changes them when the node joins another network.
   get resolvers() {
     return readHostDns().resolvers
   },
-  // There is no host cluster whose names would have to be hidden.
+  // The reserved domain `invalid` matches no real name. This node has no host cluster whose DNS names would have to be hidden.
   domain: 'invalid',
   nodes: machines,
 })
 
-/** Ready nodes are not enough: a pod is refused without its account, waits without the CA, and crowds onto the first node without a taint. */
+/**
+ * Waits until the cluster can run pods. Ready nodes are not enough: a pod is refused until the default ServiceAccount
+ * exists, and cannot start without the CA's ConfigMap. While other nodes still have the not-ready taint, all pods would
+ * land on the first node that loses it.
+ */
 async function untilUsable({ client, caches }: ManagerDeps, { machines, isUpstream }: Cluster): Promise<void> {
   for (const { name, index, podRange } of machines) {
     await untilStarted(`the node ${name}`, () => requireSchedulable(caches.nodes.get(undefined, name)))
-    // A kubelet may not give its node a role.
+    // The role label is set here, because a kubelet is not allowed to set it on its own node.
     const body = { metadata: { labels: index === 0 ? { [CONTROL_ROLE]: '' } : {} }, spec: { podCIDR: podRange } }
     if (isUpstream) await client.patch(NODES, { name }, { type: 'merge', body })
   }

@@ -1,4 +1,7 @@
-/** `metrics.k8s.io` from the kubelets' summaries, which already have rates. The kubelets are asked only when a client asks. */
+/**
+ * Provides `metrics.k8s.io` from the kubelets' stats summaries, which already contain CPU rates. The kubelets are
+ * queried only when a client asks.
+ */
 
 import { NODES } from '../../../api/builtin/node.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
@@ -22,7 +25,7 @@ interface Summary {
 
 const KUBELET_TIMEOUT_MS = 5_000
 
-/** A container that has just started may have no rate yet. */
+/** Reports whether the stats have a CPU rate. A container that has just started may have none yet. */
 const isMeasured = ({ cpu }: Stats): boolean => cpu?.usageNanoCores !== undefined
 
 const usageOf = ({ cpu, memory }: Stats): object => ({
@@ -40,7 +43,10 @@ const headOf = (
 })
 
 export function kubeletMetrics(client: KubeClient): MetricsSource {
-  /** A stopped worker must not hide the measurements of the others. */
+  /**
+   * Returns a node's stats summary, or undefined if it cannot be read, so that one stopped worker does not fail the
+   * request for all nodes.
+   */
   async function summaryOf(node: string): Promise<Summary | undefined> {
     const path = `/api/v1/nodes/${node}/proxy/stats/summary?only_cpu_and_memory=true`
     const read = client.raw('GET', path, undefined, { signal: AbortSignal.timeout(KUBELET_TIMEOUT_MS) })

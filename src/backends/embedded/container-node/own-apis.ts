@@ -1,4 +1,4 @@
-/** Serves `NODE_API` and `metrics.k8s.io` to the member's API server, on loopback. */
+/** Serves two aggregated APIs to the member's API server on loopback: Kobe's node API (`NODE_API`) and `metrics.k8s.io`. */
 
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -26,7 +26,10 @@ interface Parts {
   readonly drills: Drills
 }
 
-/** Clients warn of a group without resources. This one has no verbs, so that no controller tries to list it. */
+/**
+ * The discovery document of Kobe's node API. It lists a placeholder resource, because clients warn about a group
+ * without resources. That resource has no verbs, so that no controller tries to list it.
+ */
 const DISCOVERY = {
   kind: 'APIResourceList',
   apiVersion: 'v1',
@@ -35,7 +38,7 @@ const DISCOVERY = {
 }
 const NOT_FOUND = failure(404, 'NotFound', 'the server could not find the requested resource')
 
-/** Returns the segments that follow the prefix, or none for another path. */
+/** Returns the segments of the request's path after `prefix`, or an empty list if the path does not start with it. */
 const segmentsAfter = (prefix: string, { url = '' }: IncomingMessage): string[] =>
   url.startsWith(`${prefix}/`) ? url.slice(prefix.length + 1).split(/[/?]/) : []
 
@@ -48,10 +51,11 @@ export async function serveOwnApis(parts: Parts): Promise<void> {
     key: pki.servingKey,
     requestCert: true,
   })
-  // The CA also signs the certificates of the cluster's users, and only the API server has checked the caller's rights.
+  // Only the API server's own client certificates are accepted. The CA also signs certificates for the cluster's users,
+  // who could otherwise bypass the API server's authorization.
   const isApiServer = ({ socket }: IncomingMessage): boolean =>
     callers.includes((socket as TLSSocket).getPeerCertificate().fingerprint256)
-  // The API server does not repeat a POST on a connection that was closed under it.
+  // Idle connections are never closed, because the API server does not retry a POST that it sent on a connection which was just closing.
   server.keepAliveTimeout = 0
   server.on('request', async (request, response) => {
     const [code, body] = isApiServer(request)

@@ -1,4 +1,7 @@
-/** The settings and logs of a node's programs. The node's start script runs each program as soon as its arguments are written. */
+/**
+ * Writes the settings of a node's programs, such as the kubelet, and reads their logs. The node's start script runs
+ * each program as soon as its arguments file is written.
+ */
 
 import { createReadStream, globSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -10,18 +13,23 @@ import { DELAY_PORT } from './workers/endpoint-delay.ts'
 export type Flags = Readonly<Record<string, string | number | boolean>>
 
 export const CONTROL_ROLE = 'node-role.kubernetes.io/control-plane'
-/** The default is under `/usr`, which is read-only on a worker. */
+/** The folder for volume plugins. The default is under `/usr`, which is read-only on a worker. */
 export const VOLUME_PLUGINS = '/var/lib/kubelet/volume-plugins'
 const LOG_BYTES = 32 * 1024
 /**
- * kube-proxy sends an internal call to the pods of any node, also under `externalTrafficPolicy: Local`. Callers outside the container
- * reach only the control node, which would otherwise drop their calls to a worker's pod. The pod sees the caller's address, and its
- * reply returns through the control node. In iptables, `+` matches every interface. The range 0.0.0.0/0 would say the same, but
- * iptables fails on the rule that negates it.
+ * The kube-proxy flags that make the control node treat every caller as cluster-internal. Callers outside the container
+ * reach only the control node, which would drop their calls to a worker's pod under `externalTrafficPolicy: Local`.
+ * kube-proxy sends internal calls to the pods of any node. The pod still sees the caller's address, and its reply
+ * returns through the control node.
+ * In iptables, `+` matches every interface. The range 0.0.0.0/0 would mean the same, but iptables fails on the rule
+ * that negates it.
  */
 const ALL_CALLERS_ARE_INTERNAL: Flags = { 'detect-local-mode': 'BridgeInterface', 'pod-bridge-interface': '+' }
 
-/** Returns the path that the node's programs see. The file appears at once, because they may be watching it. */
+/**
+ * Writes a file into a node's settings folder, and returns its path as the node's programs see it. The write is atomic,
+ * because a program may be watching for the file.
+ */
 export function writeSetting({ settings }: Machine, name: string, text: string): string {
   mkdirSync(settings, { recursive: true, mode: 0o700 })
   writeFileSync(join(settings, 'new'), text, { mode: 0o600 })
@@ -29,13 +37,19 @@ export function writeSetting({ settings }: Machine, name: string, text: string):
   return `/run/kobe/${name}`
 }
 
-/** The pool's own arguments come first, because the first of several `--service-account-issuer` flags is the one that signs. */
+/**
+ * Writes a program's arguments, which makes the node's start script run it. The pool's own arguments come first,
+ * because the first of several `--service-account-issuer` flags is the one that signs tokens.
+ */
 export function startProgram(machine: Machine, program: string, flags: Flags, ofPool: readonly string[] = []): void {
   const args = [...ofPool, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)]
   writeSetting(machine, `${program}.args`, args.map((arg) => `${arg}\n`).join(''))
 }
 
-/** Most features need their gate in several programs, so all of Kubernetes' programs get these arguments. */
+/**
+ * Returns the pool's `--feature-gates` arguments. All Kubernetes programs get them, because most features need their
+ * gate in several programs.
+ */
 export const featureGatesOf = ({ record }: Cluster): string[] =>
   record.node?.serverArgs?.filter((arg) => arg.startsWith('--feature-gates=')) ?? []
 
@@ -55,7 +69,7 @@ export async function startNodePrograms(cluster: Cluster, machine: Machine, plan
     ...(cluster.workers.length > 0 && { master: `https://${cluster.control.address}:${DELAY_PORT}` }),
     'cluster-cidr': machine.podRange,
     ...(cluster.workers.length > 0 && machine.index === 0 && ALL_CALLERS_ARE_INTERNAL),
-    // The size of the connection table belongs to the whole kernel.
+    // kube-proxy must not resize the conntrack table, because its size is a setting of the whole kernel and not of this container.
     'conntrack-max-per-core': 0,
     'conntrack-min': 0,
     'oom-score-adj': 0,
@@ -63,8 +77,9 @@ export async function startNodePrograms(cluster: Cluster, machine: Machine, plan
 }
 
 /**
- * A call to a Service that kube-proxy does not know yet would leave the node, and stay in the connection table for two minutes. A later
- * call from the same source port would follow that entry past kube-proxy's rules, and fail. A rejected packet leaves no entry.
+ * Returns iptables rules that reject packets for Services which kube-proxy does not know yet. Such a packet would
+ * otherwise leave the node and stay in the conntrack table for two minutes. A later call from the same source port
+ * would follow that entry past kube-proxy's rules, and fail. A rejected packet leaves no entry.
  */
 const rejectUnknownServices = ({ services }: Cluster): string =>
   ['*filter', ...['OUTPUT', 'FORWARD'].map((chain) => `-A ${chain} -d ${services.cidr} -j REJECT`), 'COMMIT\n'].join(
@@ -80,7 +95,7 @@ function kubeletSettings({ control: { address }, pki, isUpstream, workers }: Clu
     tlsCertFile: file('kubelet.crt', pki.servingCert),
     tlsPrivateKeyFile: file('kubelet.key', pki.servingKey),
     cgroupDriver: 'cgroupfs',
-    // The version of Kobe's API server has these on, and this kubelet would ignore their fields.
+    // Kobe's own API server implements a Kubernetes version that has these gates on. Without them, this kubelet would ignore their fields.
     featureGates: isUpstream ? {} : { EnvFiles: true, HostnameOverride: true, ContainerRestartRules: true },
     registerWithTaints: machine.index === 0 && workers.length > 0 ? [{ key: CONTROL_ROLE, effect: 'NoSchedule' }] : [],
     volumePluginDir: VOLUME_PLUGINS,
@@ -89,15 +104,18 @@ function kubeletSettings({ control: { address }, pki, isUpstream, workers }: Clu
     oomScoreAdj: 0,
     clusterDNS: [address],
     clusterDomain: CLUSTER_DOMAIN,
-    // The engine's own resolver may be on loopback, where pods cannot reach it.
+    // Pods get the control node as their resolver, because the engine's own resolver may be on loopback, where pods cannot reach it.
     resolvConf: file('resolv.conf', `nameserver ${address}\nsearch ${searchDomains().join(' ')}\n`),
-    // A loaded image could not be pulled again.
+    // Image garbage collection is off, because an image from `kobe load` could not be pulled again.
     imageGCHighThresholdPercent: 100,
     evictionHard: { 'nodefs.available': '0%', 'imagefs.available': '0%' },
   }
 }
 
-/** An engine in a pod has those of its own cluster, which would lead to other Services here. */
+/**
+ * Returns the container's DNS search domains, except those under `cluster.local`. An engine that runs in a pod has the
+ * domains of its own cluster, which would resolve to the wrong Services here.
+ */
 function searchDomains(): string[] {
   const domains = /^search\s(.*)/m.exec(readFileSync('/etc/resolv.conf', 'utf8'))?.[1]?.match(/\S+/g) ?? []
   return domains.filter((domain) => !domain.endsWith(CLUSTER_DOMAIN))
@@ -117,7 +135,10 @@ export async function logsOf({ name: node, root }: Machine): Promise<ProgramLog[
   return await Promise.all(globSync(join(root, 'var/log/{containerd,etcd,kobe,kube*}.log')).map(read))
 }
 
-/** kube-proxy keeps running when the kernel refuses its rules. Returns the last such refusal in its log. */
+/**
+ * Returns the last iptables-restore error in kube-proxy's log, if any. The log is searched because kube-proxy keeps
+ * running when the kernel refuses its rules.
+ */
 export function refusalOfRules(): string | undefined {
   const refusals = readFileSync('/var/log/kube-proxy.log', 'utf8').match(
     /(?<="Failed to execute iptables-restore" err=).*(\n\t.*)*/g,

@@ -1,4 +1,4 @@
-/** The addresses of Services. */
+/** Chooses the IP addresses of Services and load balancers. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 
@@ -9,8 +9,9 @@ export interface ServiceRange {
 }
 
 /**
- * Returns a range in the first /12 from 10.96.0.0 on that has none of the addresses. An engine in a pod has its own cluster's DNS Service as its
- * resolver, and a node with the same range would forward queries to itself.
+ * Returns a Service range in the first /12 block, from 10.96.0.0 upwards, that contains none of `addresses`. An engine
+ * that runs in a pod has its own cluster's DNS Service as its resolver, and a node with the same Service range would
+ * forward DNS queries to itself.
  */
 export function serviceRangeWithout(addresses: readonly string[], prefixLength: 12 | 16): ServiceRange {
   const used = addresses
@@ -21,7 +22,10 @@ export function serviceRangeWithout(addresses: readonly string[], prefixLength: 
   return { cidr: `10.${second}.0.0/${prefixLength}`, apiServer: `10.${second}.0.1`, dns: `10.${second}.0.10` }
 }
 
-/** Maps the cluster IP into 100.96.0.0/12, so that no two load balancers get the same address. kube-proxy serves it on every node. */
+/**
+ * Returns the external address of a LoadBalancer Service: its cluster IP, mapped into 100.96.0.0/12 so that no two load
+ * balancers get the same address. kube-proxy serves that address on every node.
+ */
 export const loadBalancerAddress = ({ spec }: Service): { ip: string } => ({
   ip: (spec?.clusterIP ?? '').replace(/^\d+\.(\d+)/, (_all, second) => `100.${96 + (Number(second) % 16)}`),
 })

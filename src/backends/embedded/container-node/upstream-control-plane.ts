@@ -1,4 +1,7 @@
-/** etcd and Kubernetes' own control plane. Each program has the identity that it has in any cluster, under Node authorization and RBAC. */
+/**
+ * Starts etcd and the upstream Kubernetes control plane. Each program has its usual Kubernetes identity, under Node
+ * authorization and RBAC.
+ */
 
 import { generateKeyPair } from 'node:crypto'
 import { statSync } from 'node:fs'
@@ -13,10 +16,13 @@ import type { Flags } from './programs.ts'
 import { featureGatesOf, startProgram, VOLUME_PLUGINS, writeSetting } from './programs.ts'
 import { createVolumeControllers } from './volumes.ts'
 
-/** A pod in the node's network could reach a port. etcd wants the name of a socket to look like an address. */
+/**
+ * The name of etcd's Unix socket. etcd has no TCP port, because a pod on the node's network could reach it. etcd
+ * requires the socket's name to look like `host:port`.
+ */
 const ETCD_SOCKET = 'etcd:0'
 
-/** Resolves when the API server is ready. */
+/** Starts the upstream control plane, and resolves when its API server is ready. */
 export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane> {
   const { control, pki, record } = cluster
   startEtcd(control)
@@ -29,7 +35,7 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
     const server = `https://${control.address}:${NODE_CONTAINER.apiPort}`
     return renderKubeconfig({ name: record.name, server, caCert: pki.caCert, clientCert: cert, clientKey: key })
   }
-  // Programs that verify the tokens of ServiceAccounts often know only RSA.
+  // The signing key is RSA, because programs that verify ServiceAccount tokens often support nothing else.
   const { privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 })
   const accountKey = writeSetting(control, 'sa.key', privateKey.export({ type: 'pkcs1', format: 'pem' }).toString())
   const ca = writeSetting(control, 'ca.crt', pki.caCert)
@@ -41,7 +47,7 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
   async function start(program: string, flags: Flags): Promise<void> {
     const common = {
       kubeconfig: writeSetting(control, `${program}.kubeconfig`, await kubeconfigOf(program, control)),
-      // There is only one of each, and it would exit after a sleep of the machine.
+      // Leader election is off. Each program runs only once, and would lose its Lease and exit after the machine has been asleep.
       'leader-elect': false,
       'secure-port': 0,
     }
@@ -54,7 +60,7 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
     'cluster-signing-cert-file': ca,
     'cluster-signing-key-file': writeSetting(control, 'ca.key', pki.caKey),
     'flex-volume-plugin-dir': VOLUME_PLUGINS,
-    // At the default rate, creating the controllers' accounts and tokens takes seconds.
+    // At the default rate limit, creating the controllers' ServiceAccounts and tokens takes seconds.
     'kube-api-qps': 200,
     'kube-api-burst': 300,
   })
@@ -70,9 +76,9 @@ function startEtcd(control: Machine): void {
     'listen-peer-urls': 'unix://peer:0',
     'enable-grpc-gateway': false,
     'experimental-watch-progress-notify-interval': '5s',
-    // The data ends with the container anyway.
+    // etcd needs no fsync, because its data is deleted with the container anyway.
     'unsafe-no-fsync': true,
-    // Even a single member waits for an election.
+    // A short timeout speeds up the start, because even a single etcd member waits for an election.
     'election-timeout': 500,
   })
 }
@@ -102,7 +108,7 @@ function startApiServer(
     'proxy-client-key-file': file('front.key', frontProxy.key),
     'requestheader-client-ca-file': file('front-ca.crt', frontProxy.ca),
   } satisfies Record<ReservedFlag, Flags[string]>
-  // The API server joins the values of these flags with those of the pool.
+  // These flags take lists, so the API server combines Kobe's values with those in the pool's `serverArgs`.
   const lists = {
     'enable-admission-plugins': `NodeRestriction${record.strictOwners ? ',OwnerReferencesPermissionEnforcement' : ''}`,
     'service-account-issuer': `https://kubernetes.default.svc.${CLUSTER_DOMAIN}`,

@@ -1,6 +1,7 @@
 /**
- * A volume of Kobe's provisioner is a folder of one node. It is a `local` volume that belongs to root, so that `fsGroup` matters as it does
- * on a cloud's disk. Without Kubernetes' own binder, claims are also bound here.
+ * Provisions PersistentVolumes as folders on a node. Each is a `local` volume that belongs to root, so that `fsGroup`
+ * matters as it does on a cloud's disk. Under Kobe's own control plane, which lacks Kubernetes' volume binder, claims
+ * are also bound here.
  */
 
 import { mkdirSync } from 'node:fs'
@@ -24,7 +25,7 @@ import {
 import type { Cluster } from './cluster.ts'
 
 const PROVISIONER = 'kobe.kunobi.ninja/host-path'
-/** An external provisioner acts only on claims that name it here. */
+/** The annotation of a claim that names its provisioner. An external provisioner acts only on claims that name it. */
 const WANTED_PROVISIONER = 'volume.kubernetes.io/storage-provisioner'
 
 export const STORAGE_CLASS = {
@@ -38,7 +39,10 @@ export const STORAGE_CLASS = {
 const folderOf = ({ metadata }: PersistentVolume): string => `/var/lib/volumes/${metadata.name}`
 const isOwn = (volume: PersistentVolume): boolean => volume.spec.local?.path === folderOf(volume)
 
-/** `defaultNode` gets the volumes that do not wait for a pod. */
+/**
+ * Plans the binding or provisioning of a claim with a folder on a real node. A volume whose claim has no selected node
+ * is placed on `defaultNode`.
+ */
 export function planRealClaim(observed: ObservedClaim, defaultNode: string): Plan<'PersistentVolume'> {
   const { claim, classes } = observed
   const plan = planClaim({ ...observed, strict: true })
@@ -67,7 +71,7 @@ export function planRealClaim(observed: ObservedClaim, defaultNode: string): Pla
     },
   ]
   const object = {
-    // Kubernetes' controller leaves the deletion of such a volume to its provisioner.
+    // This annotation makes Kubernetes' volume controller leave the deletion of the volume to Kobe's provisioner.
     metadata: { ...volume.metadata, annotations: { 'pv.kubernetes.io/provisioned-by': PROVISIONER } },
     spec: {
       ...volume.spec,
@@ -85,7 +89,10 @@ export function planRealVolume(observed: ObservedVolume): Plan<'PersistentVolume
   return isForOthers ? { ...NOTHING, status: { ...observed.volume.status, phase: 'Released' } } : plan
 }
 
-/** Kubernetes' binder names the provisioner once it has found no free volume. */
+/**
+ * Plans a new volume under the upstream control plane. It acts only on claims whose annotation names Kobe's
+ * provisioner, which Kubernetes' binder sets once it has found no free volume.
+ */
 function planProvision(observed: ObservedClaim, defaultNode: string): Plan<'PersistentVolume'> {
   const { metadata, spec } = observed.claim
   const hasVolume = spec.volumeName || observed.volumes.some((volume) => volume.spec.claimRef?.uid === metadata.uid)

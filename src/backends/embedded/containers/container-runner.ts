@@ -1,6 +1,7 @@
 /**
- * `workloads: containers`: each member is one container. Its link runs for as long as the container does, and counts as the
- * member's process, so observing a running member needs no call of the engine.
+ * Runs each member with `workloads: containers` as one container. A helper process, the link, runs for as long as the
+ * container does and counts as the member's process, so observing a running member needs no call to the container
+ * engine.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -31,7 +32,7 @@ import {
 
 interface RunnerOptions {
   readonly processes: DetachedProcesses
-  /** The containers end with this process, however it ends. */
+  /** Whether the containers stop when this process ends, even if it is killed. */
   readonly isAttached: boolean
   readonly onChange: OnChange
 }
@@ -51,13 +52,16 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
     polls.delete(id)
   }
 
-  /** The node reports into a file, so that an operator which has restarted meanwhile sees it too. */
+  /**
+   * Polls the link's announcement file until the node is ready, and then calls `onChange`. The link reports into a
+   * file, so that an operator which has restarted meanwhile sees the report too.
+   */
   function pollUntilReady(folder: MemberFolder, { name, launch }: LaunchedRecord): void {
     const wake = (): void => {
       stopPolling(launch.id)
       onChange(name)
     }
-    // The observation that follows reports an error.
+    // A read error also wakes the controller, whose next observation reports that error.
     const check = () => announcementOf(folder).then(({ address }) => address && wake(), wake)
     polls.set(launch.id, setInterval(check, startPollMs(READY_POLL_MS, Date.now() - launch.at)))
   }
@@ -94,7 +98,8 @@ export function createContainerRunner({ processes, isAttached, onChange }: Runne
     },
     async stop(folder, record, force) {
       stopPolling(record.launch.id)
-      // A link that still runs may create its container after the removal, so it is looked up first.
+      // The link process is looked up before the container is removed, because a link that is still running may create
+      // its container after the removal.
       const link = await livingProcess(started, folder, record)
       const { engine } = nodeOf(record)
       const problem = await removeContainers(engine, labelsOf(record))
@@ -117,7 +122,7 @@ function startLink(folder: MemberFolder, record: LaunchedRecord, isAttached: boo
   const args = ['--max-semi-space-size=2', LINK, folder.path, isAttached ? 'attached' : 'detached', record.launch.id]
   const files = [memberFile.announcement, memberFile.log].map((name) => openSync(join(folder.path, name), 'w', 0o600))
   try {
-    // In a process group of its own, the link outlives a kill of Kobe's group, and sees the container removed.
+    // The link gets its own process group, so that it survives a kill of Kobe's group and can still remove the container.
     return spawn(process.execPath, args, {
       detached: true,
       cwd: '/',
@@ -136,14 +141,14 @@ async function endAttached(link: ChildProcess): Promise<void> {
   clearTimeout(timer)
 }
 
-/** Returns the link's last line, which is either a step of the start or the address of the ready node. */
+/** Parses the last line that the link has announced, which is either the step that the start waits for or the address of the ready node. */
 async function announcementOf(folder: MemberFolder): Promise<{ awaited?: string; address?: string }> {
   const line = (await readTextIfThere(join(folder.path, memberFile.announcement)))?.trim().split('\n').at(-1)
   if (!line) return {}
   return line.startsWith(WAITING_FOR) ? { awaited: line.slice(WAITING_FOR.length) } : { address: line }
 }
 
-/** The caller tries again at once, which an engine that is down must not turn into a busy loop. */
+/** Waits a moment and then returns the engine's error. The caller retries at once, which would be a busy loop while the engine is down. */
 async function pauseAfter(error: unknown): Promise<EngineError> {
   if (!(error instanceof EngineError)) throw error
   await pause(ENGINE_RETRY_MS)
@@ -158,10 +163,11 @@ async function recordReady(
 ): Promise<ReadyRecord | undefined> {
   const args = ['port', containerName(record), `${NODE_CONTAINER.apiPort}/tcp`]
   const address = await recordVolume(folder.path, record)
-    // The container of an earlier release announces no port, because the engine publishes one.
+    // A container without `owner` was started by an earlier Kobe release. Its port is published by the engine and not
+    // announced, so the engine is asked for it.
     .then(() => (nodeOf(record).owner ? announced : callEngine(nodeOf(record).engine, args)))
     .catch(pauseAfter)
-  // If the container or the engine has just ended, the link follows, and its log has the cause.
+  // The error is not reported here. If the container or the engine has just stopped, the link exits too, and its log gives the cause.
   if (address instanceof EngineError) return undefined
   const ready = { launch: record.launch.id, process: link, port: Number(address.split(':').at(-1)) }
   await writeFileAtomically(join(folder.path, memberFile.ready), JSON.stringify(ready))
@@ -175,7 +181,10 @@ async function describeEnd(folder: MemberFolder, record: LaunchedRecord): Promis
   return { liveness: 'Absent', failure: { launch: record.launch.id, code: 'ContainerEnded', message } }
 }
 
-/** Kubernetes' programs often do not say which flag has kept them from starting. */
+/**
+ * Returns a hint to check the pool's `serverArgs` if the member never became ready. Kubernetes' programs often do not
+ * say which flag kept them from starting.
+ */
 function flagHint({ everReady, node }: LaunchedRecord): string {
   const names = new Set(node?.serverArgs?.map((arg) => arg.replace(/=.*/, '')))
   return everReady || names.size === 0 ? '' : `; check ${[...names].join(', ')} in spec.cluster.serverArgs`

@@ -1,6 +1,5 @@
 /**
- * The process of a member in a container: `link-process.ts FOLDER attached|detached LAUNCH`. It runs the engine's client, sends the node
- * its code and settings, and forwards a loopback port to the API server. The container ends when this process does.
+ * Runs the link, the helper process of a member in a container. Its arguments are `FOLDER attached|detached LAUNCH`. It runs the engine's client, sends the node its code and settings, and forwards a loopback port to the API server. The container stops when this process does.
  */
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
@@ -31,7 +30,7 @@ import { labelsOf, nodeOf, removeContainers, runArguments } from './node-contain
 import { registryFiles } from './registry-files.ts'
 
 const CHECK_EVERY_MS = 2_000
-/** A container that has not ended by then is removed by force. */
+/** How long a container gets to exit after its stdin is closed, before it is removed by force. */
 const EXIT_GRACE_MS = 5_000
 
 type Client = ChildProcessByStdio<Writable, Readable, null>
@@ -40,7 +39,7 @@ const [path = '', mode, launchId] = process.argv.slice(2)
 const folder = openMemberFolder(path)
 const isAttached = mode === 'attached'
 
-/** The runner shows the last line as the cause. */
+/** Prints the error and exits. The container runner shows the last line of this process's log as the cause. */
 function fail(error: unknown): never {
   process.stderr.write(`${errorMessage(error)}\n`)
   process.exit(1)
@@ -59,13 +58,14 @@ function startClient(record: LaunchedRecord): Client {
   const end = (): void => {
     client.stdin.destroy()
   }
-  // A write fails when the container has ended, and then the client prints the cause.
+  // A write error is not reported. It means that the container has exited, and the engine's client then prints the cause.
   client.stdin
     .on('error', end)
     .once('close', () => setTimeout(() => removeContainers(engine, labelsOf(record)).catch(fail), EXIT_GRACE_MS))
   process.on('SIGTERM', end)
   if (isAttached) process.stdin.on('close', end).resume()
-  // A record that cannot be read just now is no reason to lose the cluster.
+  // The container is stopped once the member's record is gone or names another launch. A read error is ignored, so that
+  // a passing failure does not destroy the cluster.
   setInterval(
     () =>
       ownRecord().then(

@@ -1,4 +1,4 @@
-/** The container of a member with `workloads: containers`: how it is created, and how it is found and removed by its labels. */
+/** Defines how the container of a member with `workloads: containers` is created, and finds and removes it by its labels. */
 
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -27,41 +27,49 @@ export function nodeOf({ name, node }: MemberRecord): NodeSettings {
   return node
 }
 
-/** The container has no bind mount and no published port, so the engine may be on any machine. */
+/**
+ * Returns the arguments of the engine's `run` command for a member. The container has no bind mount and no published
+ * port, so the engine may be on any machine.
+ */
 export function runArguments(record: LaunchedRecord): string[] {
   const { engine, architecture, image, pulls, upstream } = nodeOf(record)
   return [
     ...['run', '--rm', '--interactive', '--pull=never', `--name=${containerName(record)}`, `--hostname=${record.name}`],
     ...labelsOf(record).map((label) => `--label=${label}`),
-    // DOCKER_DEFAULT_PLATFORM may name another platform, for which the engine would refuse the image.
+    // The platform is explicit, because DOCKER_DEFAULT_PLATFORM may name another one, for which the engine would refuse the image.
     ...(architecture ? [`--platform=linux/${architecture}`] : []),
-    // The kubelet and containerd mount file systems, and make namespaces and cgroups.
+    // The kubelet and containerd need privileges to mount file systems and to create namespaces and cgroups.
     '--privileged',
     // The kubelet must see only the node's own cgroups.
     '--cgroupns=private',
-    // An engine that remaps users refuses a privileged container without this.
+    // An engine that remaps user IDs refuses a privileged container without this flag.
     '--userns=host',
-    // The start script moves itself to another cgroup, which it cannot do for an init process of the engine.
+    // The container has no init process, because the start script moves itself to another cgroup and could not move the
+    // engine's init process along.
     '--init=false',
-    // Podman's default would be shared by all pods.
+    // Podman's default limit on processes would be shared by all pods of the node.
     '--pids-limit=-1',
-    // The standard output is the link, which carries all traffic of the API server.
+    // The engine must not log the container's stdout, because it carries all traffic to and from the API server.
     '--log-driver=none',
     '--tmpfs=/run:exec',
     volume(record),
     ...proxyFlags(engine, '--env'),
     ...Object.entries(pulls?.proxies ?? {}).map(([name, value]) => `--env=ENGINE_${name}=${value}`),
     image,
-    // The start script takes the node's index, and the programs that it runs besides those of every node.
+    // The start script's arguments are the node's index and the programs to run in addition to those that every node runs.
     '0',
     ...(upstream ? ['etcd', ...CONTROL_PROGRAMS] : []),
   ]
 }
 
-/** The value of `--mount` is a line of CSV, and a path may have commas. */
+/** Quotes one field of a `--mount` value. That value is a line of CSV, and a path in it may contain commas. */
 const field = (name: string, value: string): string => `"${name}=${value.replaceAll('"', '""')}"`
 
-/** The layers of images cannot be stored on the container's own overlay. `docker rm` leaves a volume, so labels must find it. */
+/**
+ * Returns the flag that puts `/var` on a volume, because image layers cannot be stored on the container's own overlay
+ * file system. Under Docker the volume is labelled, so that it can be found after a plain `docker rm` has left it
+ * behind.
+ */
 function volume(record: LaunchedRecord): string {
   if (nodeOf(record).engine.name === 'podman') return '--volume=/var'
   return `--mount=type=volume,target=/var,${labelsOf(record)
@@ -69,14 +77,21 @@ function volume(record: LaunchedRecord): string {
     .join()}`
 }
 
-/** Resolves when no container or volume has all these labels. @throws EngineError */
+/**
+ * Removes the containers and volumes that have all these labels, and resolves when none is left.
+ * @throws EngineError if the engine does not answer or keeps refusing.
+ */
 export async function removeContainers(engine: Engine, labels: readonly string[]): Promise<void> {
   const filters = ['--quiet', ...labels.map((label) => `--filter=label=${label}`)]
   await removeAll(engine, ['ps', '--all', ...filters], ['rm', '--force', '--volumes'])
   if (engine.name === 'docker') await removeAll(engine, ['volume', 'ls', ...filters], ['volume', 'rm'])
 }
 
-/** Podman cannot label a volume that ends with its container, so its name is kept in case `podman rm` leaves it. @throws EngineError */
+/**
+ * Saves the name of the container's Podman volume in the member's folder, in case `podman rm` leaves the volume behind.
+ * Podman cannot label an anonymous volume.
+ * @throws EngineError if the container cannot be inspected.
+ */
 export async function recordVolume(folder: string, record: LaunchedRecord): Promise<void> {
   const { engine } = nodeOf(record)
   if (engine.name !== 'podman') return
@@ -88,10 +103,13 @@ export async function recordVolume(folder: string, record: LaunchedRecord): Prom
   await writeFileAtomically(join(folder, memberFile.volume), name)
 }
 
-/** Call it once the container is gone. @throws EngineError */
+/**
+ * Removes the Podman volume whose name `recordVolume` has saved. Call it only after the container is gone.
+ * @throws EngineError if the engine does not answer or keeps refusing.
+ */
 export async function removeRecordedVolume(engine: Engine, folder: string): Promise<void> {
   const name = (await readTextIfThere(join(folder, memberFile.volume))) ?? ''
-  // The filter is a pattern, so a damaged name could match the volumes of others.
+  // The name is validated because the filter is a regular expression, so a corrupt name could match other people's volumes.
   if (/^[0-9a-f]{64}$/.test(name))
     await removeAll(engine, ['volume', 'ls', '--quiet', `--filter=name=^${name}$`], ['volume', 'rm'])
 }
@@ -102,7 +120,7 @@ async function removeAll(engine: Engine, list: readonly string[], remove: readon
     try {
       await callEngine(engine, [...remove, ...ids.split('\n')])
     } catch (error) {
-      // The engine refuses while it is removing the container itself.
+      // The removal is retried, because the engine refuses it while it is already removing the container itself.
       if (!(error instanceof EngineError) || performance.now() > deadline) throw error
       await pause(100)
     }

@@ -1,4 +1,7 @@
-/** The files with which a node's containerd follows the mirrors, insecure registries and CAs of the pool and the engine. */
+/**
+ * Generates the containerd configuration files that give a node the registry mirrors, insecure registries and CAs of
+ * its pool and of the container engine.
+ */
 
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +12,10 @@ import type { Engine } from '../container-engine/engine.ts'
 import { remoteAddress } from '../container-engine/engine.ts'
 import type { NodeSettings } from '../records/member-record.ts'
 
-/** containerd reads the layout in which both engines keep the CAs of registries. */
+/**
+ * The folder in which each engine keeps the certificates of registries. containerd reads the same layout, so the files
+ * can be copied as they are.
+ */
 const ENGINE_FOLDERS = { docker: '/etc/docker/certs.d', podman: '/etc/containers/certs.d' }
 const FOLDER = '/etc/containerd/certs.d'
 
@@ -22,7 +28,10 @@ export function registryFiles(node: NodeSettings): Record<string, string> {
   }
 }
 
-/** Client keys are not sent to an engine on another machine. A file that this user may not read is named in the member's log. */
+/**
+ * Reads the engine's registry certificates, keyed by their paths on the node. Client keys are left out if the engine is
+ * on another machine. A file that this user may not read causes a warning in the member's log.
+ */
 function filesOfEngine(engine: Engine): Record<string, string> {
   const cwd = ENGINE_FOLDERS[engine.name]
   const files: Record<string, string> = {}
@@ -36,13 +45,16 @@ function filesOfEngine(engine: Engine): Record<string, string> {
   return files
 }
 
-/** `paths` are the files that the node gets from the engine's folder. */
+/**
+ * Returns a `hosts.toml` for each registry, keyed by its path on the node. `paths` lists the certificate files that the
+ * node gets from the engine.
+ */
 function hostsFiles(
   { pulls, registryMirrors = {} }: Pick<NodeSettings, 'pulls' | 'registryMirrors'>,
   paths: readonly string[],
 ): Record<string, string> {
   const { mirrors = {}, insecure = [] } = pulls ?? {}
-  // Beside a hosts.toml, containerd no longer looks for certificates by itself.
+  // The certificates must be listed explicitly, because containerd does not look for them by itself in a folder that has a hosts.toml.
   const trustOf = (host: string): object => {
     const own = (ending: string): string[] =>
       paths.filter((path) => path.startsWith(`${FOLDER}/${host}/`) && path.endsWith(ending))
@@ -58,7 +70,8 @@ function hostsFiles(
       capabilities: ['pull', 'resolve'],
       override_path: url.pathname.startsWith('/v2'),
     }
-    // With any TLS setting, containerd tries HTTPS at an HTTP address first, and a proxy's refusal ends the pull.
+    // Only HTTPS addresses get TLS settings. With any TLS setting, containerd would first try HTTPS at an HTTP address,
+    // and a proxy's refusal of that attempt would fail the pull.
     return [url.href, ...(insecure.includes(url.host) ? [url.href.replace(/^https/, 'http')] : [])].map((href) => [
       href,
       { ...settings, ...(href.startsWith('https:') && trustOf(url.host)) },

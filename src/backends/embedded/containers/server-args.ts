@@ -1,4 +1,7 @@
-/** Which of a pool's `cluster.serverArgs` upstream's control plane gets. The field was made for k3s, so it may hold any flag of k3s. */
+/**
+ * Decides which of a pool's `cluster.serverArgs` are passed to the upstream control plane. The field is meant for k3s,
+ * so it may contain any flag of k3s.
+ */
 
 import { apiServerFlagsOf, RESERVED_FLAGS } from '../../../api/api-server-flags.ts'
 
@@ -6,26 +9,30 @@ import { apiServerFlagsOf, RESERVED_FLAGS } from '../../../api/api-server-flags.
 const K3S_FLAG = 'kube-apiserver-arg'
 
 interface GivenFlag {
-  /** Undefined for an argument that belongs to no flag. */
+  /** The flag's name, or undefined for an argument that belongs to no flag. */
   readonly name: string | undefined
   readonly value: string | undefined
-  /** Its position in the pool's list. */
+  /** The flag's position in the pool's `serverArgs`. */
   readonly index: number
 }
 
 export interface SortedArgs {
-  /** Each has the form `--NAME=VALUE`. */
+  /** The arguments for kube-apiserver, each in the form `--NAME=VALUE`. */
   readonly passed: string[]
-  /** One sentence for each reason. None has a value, because values may be credentials. */
+  /** One warning for each reason why flags were ignored. The warnings contain no flag values, because those may be credentials. */
   readonly ignored: string[]
 }
 
-/** `version` is an exact version of Kubernetes. */
+/**
+ * Splits a pool's `serverArgs` into the arguments that kube-apiserver gets and warnings about the rest. `version` must
+ * be an exact Kubernetes version.
+ */
 export function sortServerArgs(args: readonly string[], version: string): SortedArgs {
   const passed: string[] = []
   const namesByReason = new Map<string, Set<string>>()
   for (const given of parseFlags(args)) {
-    // The pool may name a flag that is hidden or newer than Kobe's list, so the API server judges this form itself.
+    // A flag given as `--kube-apiserver-arg` is not checked against Kobe's list of known flags, so that a pool can pass
+    // one that is hidden or newer than the list.
     const isExplicit = given.name === K3S_FLAG
     const flag = isExplicit ? parseFlag(given.value ?? '', given.index) : given
     const reason = whyIgnored(flag, isExplicit, version)
@@ -41,14 +48,14 @@ export function sortServerArgs(args: readonly string[], version: string): Sorted
 const labelOf = ({ name, index }: GivenFlag): string => (name ? `--${name}` : `item ${index + 1}`)
 
 function whyIgnored({ name, value }: GivenFlag, isExplicit: boolean, version: string): string | undefined {
-  // A node reads one argument from each line of a file.
+  // A value must not contain a newline, because the node reads its arguments from a file with one on each line.
   if (!name || value?.includes('\n')) return 'write each flag as --NAME=VALUE, on one line'
   if (RESERVED_FLAGS.some((reserved) => reserved === name)) return "the cluster works only with Kobe's own value"
   if (isExplicit || apiServerFlagsOf(version).includes(name)) return undefined
   return `Kobe knows no such flag of kube-apiserver ${version} (--${K3S_FLAG}=NAME=VALUE passes any flag)`
 }
 
-/** A flag without `=` takes the next argument as its value, unless that is a flag too. */
+/** Parses arguments into flags. A flag without `=` takes the next argument as its value, unless that argument is a flag too. */
 function parseFlags(args: readonly string[]): GivenFlag[] {
   const flags: GivenFlag[] = []
   for (const [index, arg] of args.entries()) {
@@ -60,7 +67,7 @@ function parseFlags(args: readonly string[]): GivenFlag[] {
   return flags
 }
 
-/** Kubernetes' programs read an underscore in a name as a hyphen. */
+/** Parses one `--name=value` argument. Underscores in the name become hyphens, because Kubernetes' programs treat them alike. */
 function parseFlag(text: string, index: number): GivenFlag {
   const [, name, value] = /^-{0,2}(\w[\w-]*)(?:=(.*))?$/s.exec(text.trim()) ?? []
   return { name: name?.replaceAll('_', '-'), value, index }

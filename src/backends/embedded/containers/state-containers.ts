@@ -1,4 +1,7 @@
-/** All containers of one state directory. A state that has none never calls an engine. */
+/**
+ * Finds and removes all containers that belong to one state directory. If the directory's records name no container, no
+ * engine is called.
+ */
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { plural } from '../../../base/plural.ts'
@@ -13,18 +16,22 @@ async function recordsIn(stateDir: string): Promise<MemberRecord[]> {
   return records.filter(({ node, launch }) => node !== undefined && launch !== undefined)
 }
 
-/** Call it before the state is deleted. The copy of a state has another path, so it leaves the original's containers alone. */
+/**
+ * Removes the containers and volumes of a state directory. Call it before the directory is deleted. A copy of a state
+ * directory has another path, so removing the copy leaves the original's containers alone.
+ */
 export async function removeContainersOf(stateDir: string): Promise<void> {
   for (const { launch, ...record } of await recordsIn(stateDir)) {
     const node = nodeOf(record)
     if (launch === undefined || node.stateDir !== realpathSync(stateDir)) continue
-    // The state label of an earlier release is only a path, which another Kobe on this engine may have too.
+    // A container without `owner` comes from an earlier release, whose state label is only a path. Another Kobe on this
+    // engine may have the same path, so the launch label must match too.
     await removeContainers(node.engine, node.owner ? [stateLabel(node)] : labelsOf({ ...record, launch }))
     await removeRecordedVolume(node.engine, join(stateDir, 'members', record.name))
   }
 }
 
-/** Returns a sentence about the containers that a stop has left running, if there are any. */
+/** Returns a message about the containers that keep running after Kobe has stopped, or undefined if there are none. */
 export async function describeRunningContainers(stateDir: string): Promise<string | undefined> {
   const clients = await Promise.all(
     (await recordsIn(stateDir)).map(({ launch }) => launch && findByArgument(launch.id)),

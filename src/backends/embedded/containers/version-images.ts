@@ -1,4 +1,7 @@
-/** Fetches and builds each version of Kubernetes once, however many members wait for it. A member that comes after a failure tries anew. */
+/**
+ * Builds the node image for each Kubernetes version once, however many members wait for it. After a failed build, the
+ * next new member starts another attempt.
+ */
 
 import { DEFAULT_KUBERNETES } from '../../../api/kubernetes-versions.ts'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -11,9 +14,9 @@ import type { NodeRuntime } from '../records/member-record.ts'
 type Member = Pick<MemberTarget, 'name' | 'uid'>
 
 interface Attempt {
-  /** Undefined once the image exists. */
+  /** The state to report for the waiting members, or undefined once the image exists. */
   state: MemberState | undefined
-  /** The names of the members that wait for it. */
+  /** The names of the members that wait for this image. */
   readonly members: Set<string>
 }
 
@@ -27,7 +30,10 @@ export class VersionImages {
     this.#onChange = onChange
   }
 
-  /** Returns the member's state for as long as its image is missing. */
+  /**
+   * Starts providing the node image for `version` if necessary. Returns the state to report for the member while the
+   * image is missing, and undefined once it exists.
+   */
   obstacle({ name, uid }: Member, runtime: NodeRuntime, version: string): MemberState | undefined {
     if (version === DEFAULT_KUBERNETES) return undefined
     const attempt = this.#byMember.get(uid) ?? this.#running.get(version) ?? this.#start(runtime, version)

@@ -1,4 +1,4 @@
-/** One health check of a control plane: GET /readyz over verified TLS. */
+/** Checks the health of a control plane with a GET of /readyz over verified TLS. */
 
 import { Agent, type RequestOptions, request } from 'node:https'
 import { codeOf } from '../../../base/error-code.ts'
@@ -9,12 +9,12 @@ import type { Credentials } from '../launcher.ts'
 export const probeTimeoutMs = 5000
 
 export interface HealthProbe {
-  /** `path` is `/readyz` by default. */
+  /** Requests `path`, which is `/readyz` by default, and reports healthy if the status is 200. */
   check(target: Credentials, path?: string): Promise<ProbeResult>
   close(): void
 }
 
-/** Reuses connections, because a handshake costs a member more than the check. */
+/** Creates a health probe that reuses its connections, because a TLS handshake costs a member more than the check itself. */
 export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
   const agent = new Agent({ keepAlive: true, maxCachedSessions: 0 })
   return {
@@ -33,7 +33,10 @@ export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
   }
 }
 
-/** The server may just have closed a reused connection, which does not make it unhealthy. */
+/**
+ * Returns the status code of a GET. It retries once if the server has just closed a reused connection, because that
+ * does not make the server unhealthy.
+ */
 async function statusOf(url: URL, options: RequestOptions): Promise<number> {
   const first = await send(url, options)
   if (typeof first === 'number') return first

@@ -1,37 +1,40 @@
-/** The specification of a member for a launcher to start. */
+/** Defines the specification from which a launcher starts a member. */
 import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
 import type { Isolation, NodeSettings, SimulationSettings, Storage } from '../records/member-record.ts'
 
 export interface LaunchSpec {
-  /** Name of its folder; letters, digits, `-` and `.`. */
+  /** The member's name, which is also the name of its folder. It may contain letters, digits, `-` and `.`. */
   readonly name: string
-  /** A member with the same name and another UID is never touched. */
+  /** The member's UID. An existing member with the same name and another UID is never touched. */
   readonly uid: string
-  /** If its files are gone it fails with code `FilesMissing` instead of being created. */
+  /** If true, a member whose files are gone fails with the code `FilesMissing` instead of being created again. */
   readonly mustExist?: boolean
-  /** Default `process`. */
+  /** Whether the member runs in its own process (the default), in the shared process or in a container. */
   readonly isolation?: Isolation
   readonly storage: Storage
-  /** What `/version` reports, such as `v1.36.3`. */
+  /** The version that `/version` reports, such as `v1.36.3`. */
   readonly version?: string
-  /** Address to listen on. Default `127.0.0.1`. */
+  /** The address to listen on. The default is `127.0.0.1`. */
   readonly host?: string
-  /** Default 0: the system picks one, and the member keeps it. */
+  /** The port to listen on. With the default of 0, the system picks a port, and the member keeps it across restarts. */
   readonly port?: number
   readonly tokens?: readonly TokenRecord[]
-  /** See `MemberRecord`. */
+  /** The number of simulated nodes. With 0, the member simulates no workloads. */
   readonly simulatedNodes?: number
   readonly simulation?: SimulationSettings
-  /** Required to create a member with the isolation `container`. */
+  /** The settings of the member's container. They are required to create a member with the isolation `container`. */
   readonly node?: NodeSettings
-  /** See `MemberRecord`. */
+  /** Makes calls to a webhook behind a Service fail, instead of being skipped. */
   readonly strictWebhooks?: true
-  /** See `MemberRecord`. */
+  /** Enables the admission plugin OwnerReferencesPermissionEnforcement. */
   readonly strictOwners?: true
-  /** See `MemberRecord`. */
+  /**
+   * Whether addons will be applied to the new member. At its first start, the simulation of workloads then waits for a
+   * pause in the writes, so that it does not slow the addons down.
+   */
   readonly awaitsAddons?: true
-  /** A new member starts with this copy, if the file exists. */
+  /** The snapshot that a new member starts with, if its file exists. */
   readonly copy?: { readonly id: string; readonly path: string }
-  /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */
+  /** Further names and addresses for the serving certificate, besides `host`, 127.0.0.1, ::1 and localhost. */
   readonly extraSans?: readonly string[]
 }

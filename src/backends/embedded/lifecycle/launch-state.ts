@@ -1,4 +1,4 @@
-/** Member states reported by a launcher, and the mapping from system errors to them. */
+/** Defines the member states that a launcher reports, and maps system errors to them. */
 
 import { codeOf } from '../../../base/error-code.ts'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -7,7 +7,7 @@ import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
-  /** Describes the state and, if something is wrong, what to do. */
+  /** A description of the state and, if something is wrong, of what to do. */
   readonly message: string
   /** A stable code for why the member is `Failed`, or for why its last start failed while it is `Provisioning`. */
   readonly code?: string
@@ -15,11 +15,11 @@ export interface LaunchState {
   readonly lastCrash?: string
   /** The storage type that the member was created with. Unset if its record could not be read or written. */
   readonly storage?: Storage
-  /** The process that hosts the member, while it is running. */
+  /** The ID of the process that hosts the member. It is set only while the member is running. */
   readonly pid?: number
-  /** `https://host:port`, while the member is running. */
+  /** The member's address as `https://host:port`. It is set only while the member is running. */
   readonly url?: string
-  /** Describes each damaged object. Set only while the member is running and has any. */
+  /** A description of each stored object that is corrupt. It is set only while the member is running and has such objects. */
   readonly damaged?: readonly string[]
   /** The message for the user if the storage has lost acknowledged writes. */
   readonly lostWrites?: string
@@ -51,7 +51,7 @@ const adviceOf: Readonly<Record<string, Advice>> = {
   ENOMEM: () => 'the system has no memory for another process: lower the size of the pools',
 }
 
-/** The machine is out of resources. The member waits and has not failed. */
+/** The error codes which mean that the machine is out of resources. The member then waits as Unschedulable instead of failing. */
 const fullHost: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'EAGAIN', 'ENOMEM'])
 
 export function describeLaunchError(error: unknown, path: string, nodePath: string): LaunchState {
@@ -67,7 +67,7 @@ export function describeLaunchError(error: unknown, path: string, nodePath: stri
       : `${nodePath} cannot be run: install Node.js, or correct the path`
     return { state: 'Failed', code, message }
   }
-  // The folder was just removed. The next call recreates it.
+  // Any other ENOENT means that the member's folder was just removed. The next call recreates it.
   return { state: 'Provisioning', code, message: text }
 }
 

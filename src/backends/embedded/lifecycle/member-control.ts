@@ -1,4 +1,4 @@
-/** Carries out what `planMember` decides. The caller runs the calls on one member one after another. */
+/** Creates and starts embedded members, as `planMember` decides. The caller must serialize the calls for each member. */
 import { randomBytes } from 'node:crypto'
 import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ export interface MemberControl {
   readonly log: Log
   readonly runners: Readonly<Record<Isolation, MemberRunner>>
   readonly wakeups: Wakeups
-  /** Serializes creations, so that concurrent ones cannot exceed the limit. */
+  /** A queue that serializes the creation of members, so that concurrent creations cannot exceed `maxMembers`. */
   readonly admission: KeyedQueue
 }
 
@@ -71,7 +71,7 @@ export async function ensureMember(control: MemberControl, spec: LaunchSpec): Pr
   }
 }
 
-/** Returns undefined if there is no such member. */
+/** Reports a member's state, and restarts it if it has crashed. Returns undefined if there is no such member. */
 export async function inspectMember(
   control: MemberControl,
   name: string,
@@ -89,7 +89,7 @@ export async function inspectMember(
   }
 }
 
-/** As `inspectMember`, but changes nothing: a dead member stays dead. */
+/** Reports a member's state like `inspectMember`, but changes nothing, so a dead member is not restarted. */
 export async function peekMember(control: MemberControl, name: string, uid: string): Promise<LaunchState | undefined> {
   const folder = folderOf(control, name)
   const record = await folder.readRecord()
@@ -97,14 +97,20 @@ export async function peekMember(control: MemberControl, name: string, uid: stri
   return describeStep(planMember(record, await observe(control, folder, record), control.clock.now()))
 }
 
-/** Reports system and file errors as a state. Any other error is a bug and is rethrown. */
+/**
+ * Returns the error if it is a system error or a corrupt record, which the caller reports as a state. Any other error
+ * is a bug and is rethrown.
+ */
 function expected(error: unknown): Error {
   if (error instanceof CorruptRecordError) return error
   if (error instanceof Error && 'syscall' in error) return error
   throw error
 }
 
-/** A deliberately stopped member restarts with the currently requested version and tokens. */
+/**
+ * Returns the record with which a deliberately stopped member starts again. It has the currently requested version,
+ * tokens and port. Any other record is returned unchanged.
+ */
 function wishRunning(record: MemberRecord, spec: LaunchSpec): MemberRecord {
   if (record.desired !== 'Stopped') return record
   const { failure, lastCrash, ...rest } = record
@@ -120,7 +126,10 @@ function wishRunning(record: MemberRecord, spec: LaunchSpec): MemberRecord {
   }
 }
 
-/** Takes effect at the next start, so an older member gets the setting without being replaced. */
+/**
+ * Updates the number of simulated nodes in the record. The change takes effect at the next start, so an existing member
+ * gets the setting without being replaced.
+ */
 function withWorkloads(record: MemberRecord, { simulatedNodes }: LaunchSpec): MemberRecord {
   return simulatedNodes === undefined || simulatedNodes === record.simulatedNodes
     ? record
@@ -172,11 +181,14 @@ async function createMember(
     crashes: 0,
     nextStartAt: 0,
   })
-  // The first launch follows at once and is written with it.
+  // The record is not written yet. The first launch follows at once and writes it.
   return record
 }
 
-/** Without the file the member starts empty, and the `load` that follows reports it. */
+/**
+ * Copies the requested snapshot into the member's folder and returns its ID. If the snapshot's file is missing, the
+ * member starts empty, and the `load` call that follows reports the problem.
+ */
 async function placeCopy(folder: MemberFolder, { copy }: LaunchSpec): Promise<string | undefined> {
   if (copy === undefined) return undefined
   try {
@@ -188,7 +200,10 @@ async function placeCopy(folder: MemberFolder, { copy }: LaunchSpec): Promise<st
   }
 }
 
-/** Creating the folder reserves the slot, because the next creation counts folders. */
+/**
+ * Creates the member's folder, or returns false if `maxMembers` is reached. The folder reserves the slot, because the
+ * next creation counts folders.
+ */
 async function takePlace(control: MemberControl, folder: MemberFolder): Promise<boolean> {
   await mkdir(control.stateDir, { recursive: true, mode: 0o700 })
   if ((await folder.list()) !== undefined) return true
@@ -198,7 +213,10 @@ async function takePlace(control: MemberControl, folder: MemberFolder): Promise<
   return true
 }
 
-/** Loaded on first use: X.509 is slow to load, and most starts of an operator create nothing. */
+/**
+ * Creates the member's CA and certificates. The X.509 code is imported on first use, because it is slow to load and
+ * most starts of an operator create no member.
+ */
 export async function makePki(spec: LaunchSpec): Promise<Pki> {
   const { createPki } = await import('../../../embedded-kubernetes/control-plane/index.ts')
   return createPki({ hosts: sansOf(spec) })
@@ -209,7 +227,10 @@ function sansOf(spec: LaunchSpec): string[] {
   return [...new Set(names)]
 }
 
-/** `written` is the record on disk, if it differs from `record`. */
+/**
+ * Observes a member, plans its next step and carries that step out. `written` is the record that is on disk, which may
+ * differ from `record`.
+ */
 async function stepMember(
   control: MemberControl,
   folder: MemberFolder,
@@ -223,7 +244,7 @@ async function stepMember(
   )
   if (step.action === 'Start') return start(control, folder, step.record)
   if (step.record !== written) await folder.writeRecord(step.record)
-  // The record names the process from its first answer on, so each start is reported once.
+  // Lost writes are logged once for each start, because the record has no `launch.process` only until the member's first answer.
   if (step.lostWrites !== undefined && record.launch?.process === undefined)
     control.log.warn({ member: record.name, lostWrites: true }, step.lostWrites)
   if (step.action === 'Kill' && isLaunched(step.record))
@@ -257,8 +278,8 @@ function troubleOf({ failure, lastCrash, crashes }: MemberRecord, state: MemberS
 }
 
 /**
- * The launch is recorded before its process starts, so the process can be found after a crash. The PID and port are
- * recorded once the member responds.
+ * Starts a member's process. The launch is recorded first, so that the process can be found if the operator crashes.
+ * The PID and port are recorded once the member responds.
  */
 async function start(control: MemberControl, folder: MemberFolder, record: MemberRecord): Promise<LaunchState> {
   const { clock, wakeups } = control
@@ -286,6 +307,6 @@ async function startRefused(
   await folder.writeRecord(next)
   control.wakeups.after(record.name, next.nextStartAt - control.clock.now())
   control.log.warn({ member: record.name, err: error }, 'cannot start a control plane')
-  // The member may be in use, so a transient error does not fail it.
+  // A member that has been ready may be in use, so an error at its restart leaves it Provisioning instead of failing it.
   return record.everReady ? { ...state, state: 'Provisioning' } : state
 }

@@ -1,4 +1,7 @@
-/** Replaces the objects of a member that nobody uses with a copy. The member restarts on the same port with the same keys. */
+/**
+ * Replaces the objects of an unused member with a copy, which is a snapshot or a fork. The member restarts on the same
+ * port with the same keys.
+ */
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { MemberFolder } from '../records/member-folder.ts'
@@ -9,18 +12,24 @@ import { folderOf, inspectMember, isLaunched, type MemberControl } from './membe
 export interface Load {
   readonly name: string
   readonly uid: string
-  /** A member that already has the copy of this ID is not loaded again. */
+  /** The ID of the copy. A member that already has the copy with this ID is not loaded again. */
   readonly id: string
-  /** Writes the copy to a file in the member's own folder, so that it goes with the member. */
+  /** Writes the copy to `path`. That file is in the member's own folder, so that it is deleted with the member. */
   write(path: string): Promise<void>
 }
 
 const stopTimeoutMs = 10_000
 const stopPollMs = 5
-/** The names in a copy take room too, and a server's own writes may exceed the limit. */
+/**
+ * The factor by which a copy's file may exceed the member's storage limit. The file also contains the objects' names,
+ * and the API server's own writes may exceed the limit.
+ */
 const sizeMargin = 1.5
 
-/** The member has the copy once it is `Running`. Returns undefined if there is no such member. */
+/**
+ * Restarts a member with a copy in place of its objects. The copy is loaded once the returned state is `Running`.
+ * Returns undefined if there is no such member.
+ */
 export async function loadMember(control: MemberControl, load: Load): Promise<LaunchState | undefined> {
   const folder = folderOf(control, load.name)
   const record = await folder.readRecord()
@@ -31,7 +40,8 @@ export async function loadMember(control: MemberControl, load: Load): Promise<La
     const limit = STORAGE_LIMIT_BYTES[record.isolation]
     if ((await stat(path)).size > limit * sizeMargin)
       throw new Error(`the copy is larger than the ${limit >> 20} MiB that this member can hold`)
-    // The old process must be gone first: it has the storage file open, and its answers would count as those of the copy.
+    // The old process must be gone first. It has the storage file open, and its answers would be mistaken for those of
+    // the restarted member.
     await endProcess(control, folder, record)
     const { launch, ...stopped } = record
     await folder.writeRecord({ ...stopped, copyOf: load.id, everReady: false, crashes: 0, nextStartAt: 0 })
@@ -48,7 +58,7 @@ async function endProcess(
 ): Promise<void> {
   if (!isLaunched(record)) return
   const deadline = clock.monotonic() + stopTimeoutMs
-  // Its objects are not needed, but a shared process has other members.
+  // A member's own process is killed, because its objects are not needed. A shared process is not, because it also hosts other members.
   const force = record.isolation === 'process'
   while ((await runners[record.isolation].stop(folder, record, force)).length > 0) {
     if (clock.monotonic() > deadline) throw new Error(`${record.name} did not stop within ${stopTimeoutMs / 1000} s`)

@@ -1,15 +1,13 @@
 /**
- * What to do with a member now, as a pure function of its record and of what is observed. Evaluated in this order:
- *
- * 1. given up earlier            -> Failed
- * 2. being destroyed             -> Failed (a destroy wins over an ensure)
- * 3. it answers                  -> Running
- * 4. its process lives           -> Provisioning; stopped when it does not answer within `startTimeoutMs`
- * 5. its process ended           -> the crash is counted once, by taking the launch off the record:
- *      memory lost               -> Failed (also when it was stopped on purpose)
- *      storage corrupt           -> Failed (nothing is deleted)
- *      never answered, 5 crashes -> Failed
- * 6. not running                 -> started when the backoff is over
+ * Decides the next step for an embedded member, as a pure function of its record and of what is observed. The first
+ * case that applies wins:
+ * - The member has failed earlier or is being destroyed: it is Failed.
+ * - It answers: it is Running.
+ * - Its process is alive: it is Provisioning, and is killed if it does not answer within the start timeout.
+ * - Its process has exited: the crash is counted. The member is Failed if its data was only in memory or in a container
+ *   (even after a deliberate stop), if its storage is unusable (nothing is deleted), or if it has crashed five times
+ *   without ever answering and the cause is not temporary.
+ * - Otherwise it is started when its backoff is over.
  */
 
 import { backoffMs } from '../../../base/backoff.ts'
@@ -19,16 +17,16 @@ import { slowStartMessage } from '../member-messages.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 import { NODE_CONTAINER } from '../records/member-record.ts'
 
-/** `Absent` means that no process of the current launch is left. */
+/** The state of a member's process. `Absent` means that no process of the current launch is left. */
 export type Liveness = 'Absent' | 'Starting' | 'Ready'
 
 export interface MemberObservation {
   readonly liveness: Liveness
   readonly ready?: ReadyRecord
   readonly failure?: FailureRecord
-  /** What its start waits for, such as `etcd`. */
+  /** The component that the member's start is waiting for, such as `etcd`. */
   readonly awaited?: string | undefined
-  /** Last line of its log. */
+  /** The last line of the member's log. */
   readonly lastLogLine?: string
 }
 
@@ -38,27 +36,33 @@ export interface MemberStep {
   readonly action: 'None' | 'Start' | 'Kill'
   /** The record to write. It is the same object if nothing changed. */
   readonly record: MemberRecord
-  /** As in `ReadyRecord`. */
+  /** A description of each stored object that the member found corrupt at its start. */
   readonly damaged?: readonly string[]
   readonly lostWrites?: string
-  /** When to check again if no event arrives. */
+  /** The time at which to check the member again if no event arrives, in epoch milliseconds. */
   readonly lookAgainAt?: number
 }
 
 /** A process that is not ready within this time is stuck. */
 export const startTimeoutMs = 30_000
-/** The steps of a faster start are not worth a write to the status, or a line in a job's log. */
+/**
+ * The time after which a member's message names the step that its start is waiting for. The steps of a faster start are
+ * not worth a status write or a line in a job's log.
+ */
 const slowStartMs = 15_000
 /** A launch that runs this long resets the crash count. */
 export const lastedAfterMs = 60_000
-/** A restart would fail the same way, and must not touch the file. */
+/**
+ * The failures after which a member is not restarted. A restart would fail in the same way, and must not touch an
+ * unusable storage file.
+ */
 const lastingCodes: ReadonlySet<FailureCode> = new Set(['StorageCorrupt', 'StorageTooNew', 'ContainerEnded'])
-/** The cause is external and may go away. */
+/** The failures whose cause is external and may go away, so the member is restarted without limit. */
 const passingCodes: ReadonlySet<FailureCode> = new Set(['PortTaken', 'NoSpace', 'StorageLocked'])
 const maxCrashesBeforeReady = 5
 const maxBackoffMs = 30_000
 
-/** The first restart is immediate, because the member may be in use. */
+/** Returns the delay before a crashed member is restarted. The first restart is immediate, because the member may be in use. */
 export function restartDelayMs(crashes: number): number {
   return backoffMs(crashes - 1, { baseMs: 500, maxMs: maxBackoffMs })
 }
@@ -113,7 +117,7 @@ function ended(record: MemberRecord, observed: MemberObservation, now: number): 
   return planStart(withCrash(record, crashOf(record, observed), now), now)
 }
 
-/** A restart would silently lose the data that was in memory, or in a container. */
+/** Reports whether a restart would silently lose the member's data, because that data was only in memory or in a container. */
 function losesData({ everReady, storage, isolation }: MemberRecord): boolean {
   return everReady && (storage === 'memory' || isolation === 'container')
 }
@@ -130,7 +134,10 @@ function crashOf(record: MemberRecord, observed: MemberObservation): NonNullable
   return { code: 'StartFailed', message: `its process ended ${said}` }
 }
 
-/** Removes the launch from the record, so that its crash is counted only once. */
+/**
+ * Returns the record with a crash counted and the next start scheduled. The launch is removed from the record, so that
+ * the same crash is not counted again.
+ */
 export function withCrash(
   record: MemberRecord,
   lastCrash: NonNullable<MemberRecord['lastCrash']>,
@@ -147,14 +154,14 @@ function planStart(record: MemberRecord, now: number): MemberStep {
   if (lastCrash !== undefined && isHopeless(record))
     return failed(record, lastCrash.code, `gave up after ${crashes} starts: ${lastCrash.message}`)
   const waitMs = record.nextStartAt - now
-  // A wait longer than the longest backoff comes from a clock that was set back.
+  // A wait that exceeds the maximum backoff means that the clock was set back, so the member starts at once.
   if (waitMs <= 0 || waitMs > maxBackoffMs)
     return { state: 'Provisioning', message: startingMessage(record), action: 'Start', record }
   const message = `starts again in ${Math.ceil(waitMs / 1000)} s after ${plural(crashes, 'crash', 'crashes')}; the last one: ${lastCrash?.message}`
   return { state: 'Provisioning', message, action: 'None', record, lookAgainAt: record.nextStartAt }
 }
 
-/** The member has never been used, and the cause is permanent. */
+/** Reports whether to give up on a member: it has never been ready, has crashed too often, and the last cause was not temporary. */
 function isHopeless({ everReady, crashes, lastCrash }: MemberRecord): boolean {
   const passing = lastCrash === undefined || passingCodes.has(lastCrash.code)
   return !everReady && !passing && crashes >= maxCrashesBeforeReady

@@ -1,4 +1,7 @@
-/** Stops members gracefully, then by force, and reports them gone only after observing it. */
+/**
+ * Stops and destroys embedded members, first gracefully and then by force. A member is reported as gone only after that
+ * has been observed.
+ */
 
 import type { MemberFolder } from '../records/member-folder.ts'
 import { CorruptRecordError, type MemberRecord } from '../records/member-record.ts'
@@ -9,15 +12,21 @@ import { folderOf, isLaunched, type MemberControl } from './member-control.ts'
 const killAfterMs = 5000
 
 export interface Removals {
-  /** Members whose stop could not be recorded (a full disk); they must not be restarted as if they had crashed. */
+  /**
+   * The members whose stop could not be recorded, for example because the disk is full. They must not be restarted as
+   * if they had crashed.
+   */
   readonly unrecordedStops: Set<string>
   stop(name: string, uid: string): Promise<RemovalState>
-  /** An undefined `uid` matches any member; used to finish a removal already in progress. */
+  /**
+   * Stops a member and deletes its folder. An undefined `uid` matches any member with this name, which serves to finish
+   * a removal that is already in progress.
+   */
   destroy(name: string, uid: string | undefined): Promise<RemovalState>
 }
 
 export function createRemovals(control: MemberControl): Removals {
-  /** When each member was asked to stop, in monotonic milliseconds. */
+  /** The time at which each member was first asked to stop, in monotonic milliseconds. */
   const askedAt = new Map<string, number>()
   const endProcess = async (folder: MemberFolder, record: MemberRecord): Promise<readonly string[]> => {
     if (!isLaunched(record)) return []
@@ -37,7 +46,7 @@ export function createRemovals(control: MemberControl): Removals {
   }
 }
 
-/** After a SIGKILL the system needs a moment. */
+/** The minimum delay before a stopping member is checked again. Even after SIGKILL, a process takes a moment to disappear. */
 const lookAgainMs = 100
 
 interface Removal {
@@ -70,7 +79,10 @@ async function stop(
   return removed
 }
 
-/** A container cannot be started again, so one whose cluster is to survive a restart of Kobe keeps running. */
+/**
+ * Reports whether a stop leaves the member running. A container cannot be started again, so it keeps running if its
+ * cluster must survive a restart of Kobe, which storage `sqlite` requests.
+ */
 const outlivesStops = ({ isolation, storage, desired }: MemberRecord): boolean =>
   isolation === 'container' && storage === 'sqlite' && desired === 'Running'
 
@@ -93,7 +105,10 @@ async function destroy(control: MemberControl, { name, uid, endProcess }: Remova
   return removed
 }
 
-/** A damaged record does not identify its member, so the folder is left for an administrator. */
+/**
+ * Reads a member's record, or returns the error message if it is corrupt. A corrupt record does not show whose folder
+ * this is, so the folder is left for an administrator.
+ */
 async function readRecordOrProblem(folder: MemberFolder): Promise<MemberRecord | string | undefined> {
   try {
     return await folder.readRecord()
@@ -103,13 +118,13 @@ async function readRecordOrProblem(folder: MemberFolder): Promise<MemberRecord |
   }
 }
 
-/** A folder without a record belongs to a member that never ran. */
+/** Removes a folder that has no record. Such a folder belongs to a member that never ran. */
 async function removeHalfCreated(folder: MemberFolder): Promise<RemovalState> {
   if ((await folder.list()) === undefined || (await folder.remove())) return removed
   return { gone: false, remaining: [folder.path] }
 }
 
-/** Records the intent first, so that the member is not restarted if the operator crashes. */
+/** Records that the member is being destroyed, so that it is not restarted if the operator crashes before the removal is done. */
 async function markDestroyed(
   control: MemberControl,
   folder: MemberFolder,
@@ -120,7 +135,7 @@ async function markDestroyed(
   try {
     await folder.writeRecord(marked)
   } catch (error) {
-    // A full disk must not keep a member alive: removing it is what frees the space.
+    // The removal continues if the write fails. On a full disk, removing the member is what frees the space.
     control.log.warn({ member: record.name, err: error }, 'cannot write down that a member is being destroyed')
   }
   return marked

@@ -1,4 +1,4 @@
-/** How members of one isolation are started, observed and stopped. */
+/** Defines the interface through which members are started, observed and stopped. Each isolation mode has its own implementation. */
 
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
@@ -13,11 +13,11 @@ export interface MemberRunner {
   start(folder: MemberFolder, record: LaunchedRecord): Promise<ProcessIdentity>
   observe(folder: MemberFolder, record: LaunchedRecord): Promise<MemberObservation>
   /**
-   * Asks it to end, or ends it (`force`). Returns what is left of it, for a person; empty: it was observed that nothing is.
-   * Called again until then.
+   * Asks the member to stop, or kills it if `force` is set. Returns readable descriptions of what is still running, or
+   * an empty list once nothing is. The caller repeats the call until then.
    */
   stop(folder: MemberFolder, record: LaunchedRecord, force: boolean): Promise<readonly string[]>
-  /** Stops supervising the members and leaves them running. */
+  /** Stops supervising the members. Those that run in detached processes keep running. */
   close(): Promise<void>
 }
 

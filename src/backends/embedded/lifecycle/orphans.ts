@@ -1,4 +1,4 @@
-/** Orphans: members in the state folder whose ClusterInstance was deleted while no operator was watching. */
+/** Finds and destroys orphans, which are members in the state folder whose ClusterInstance was deleted while no operator was watching. */
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
@@ -8,15 +8,15 @@ import type { EmbeddedBackend } from '../embedded-backend.ts'
 interface OrphanSweep {
   readonly backend: Pick<EmbeddedBackend, 'members' | 'destroyMember'>
   readonly client: KubeClient
-  /** The namespace of the instances. */
+  /** The namespace of the ClusterInstances. */
   readonly namespace: string
   readonly log: Log
 }
 
 /**
- * Starts destroying them and returns their names; the launcher finishes in the background. IMPORTANT: list members
- * before instances. An instance exists before its member, so a member missing from the second list cannot have been
- * created between the two.
+ * Starts destroying the orphans and returns their names. The launcher finishes the removal in the background.
+ * IMPORTANT: the members must be listed before the ClusterInstances. A ClusterInstance exists before its member, so in
+ * this order a member that is created meanwhile cannot be mistaken for an orphan.
  */
 export async function destroyOrphans({ backend, client, namespace, log }: OrphanSweep): Promise<readonly string[]> {
   const members = await backend.members()
@@ -36,7 +36,10 @@ export async function destroyOrphans({ backend, client, namespace, log }: Orphan
   return orphans
 }
 
-/** Whether there are members and the host knows none of them. A host that Kobe never used does not have the CRD. */
+/**
+ * Reports whether the state folder has members and the host cluster has a ClusterInstance for none of them. That
+ * includes a host that Kobe has never used, which lacks the CRD.
+ */
 export async function hasOnlyOrphans({ backend, client }: OrphanSweep): Promise<boolean> {
   const uids = new Set((await backend.members()).map(({ uid }) => uid))
   if (uids.size === 0) return false
@@ -49,7 +52,10 @@ export async function hasOnlyOrphans({ backend, client }: OrphanSweep): Promise<
   }
 }
 
-/** A damaged instance is missing from lists, but its cluster may still be in use. */
+/**
+ * Reports whether reading a ClusterInstance fails with an error other than NotFound. A corrupt ClusterInstance is
+ * missing from lists, but its cluster may still be in use.
+ */
 async function isUnreadable(client: KubeClient, ref: { name: string; namespace: string }): Promise<boolean> {
   try {
     await client.get(CLUSTER_INSTANCES, ref)

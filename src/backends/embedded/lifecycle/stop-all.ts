@@ -1,15 +1,15 @@
-/** Ends every member of a launcher and keeps its files, so that a later start finds them again. */
+/** Stops every member of a launcher and keeps its files, so that a later start can resume it. */
 import type { Clock } from '../../../kube/clock.ts'
 import type { Launcher } from '../launcher.ts'
 
-/** SIGTERM, SIGKILL after 5 s, and time for the system to clean up. */
+/** How long to wait for a member to stop. It covers SIGTERM, the SIGKILL that follows after 5 s, and the system's cleanup. */
 const STOP_TIMEOUT_MS = 15_000
 const POLL_MS = 25
 
 export interface StopReport {
-  /** How many were running. */
+  /** The number of members that were running. */
   readonly running: number
-  /** Names of those that could not be stopped in time; normally none. */
+  /** The names of the members that could not be stopped in time. Normally there are none. */
   readonly stuck: readonly string[]
 }
 

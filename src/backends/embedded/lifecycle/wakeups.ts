@@ -1,4 +1,4 @@
-/** Keeps one pending recheck per name. A new one replaces the previous one. */
+/** Schedules timers that trigger another check of a member. Each name has at most one timer, and a new one replaces the previous one. */
 import type { Clock } from '../../../kube/clock.ts'
 
 export interface Wakeups {

@@ -1,11 +1,14 @@
-/** A clone runs its `dist`, which starts in half the time, while no source has changed since the build. Otherwise it runs the sources. */
+/**
+ * Checks whether `dist` in a git clone of Kobe is up to date. If so, members run from `dist`, which starts in half the
+ * time. Otherwise they run from the sources.
+ */
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Lists the size and the modification time of every input of `dist`, by its path in the clone. */
+/** The file that lists the path, size and modification time of every input of `dist` at the time of the build. */
 export const BUILD_RECORD = join('.cache', 'build.txt')
 
-/** Returns the line of the record for a file. */
+/** Returns a file's line in the build record: its path, size and modification time. */
 export function describeFile(root: string, path: string): string {
   const stats = statSync(`${root}/${path}`, { throwIfNoEntry: false })
   return `${path}\t${stats?.size}\t${stats?.mtimeMs}`
@@ -16,7 +19,7 @@ export function isBuildCurrent(root: string): boolean {
     const lines = readFileSync(join(root, BUILD_RECORD), 'utf8').split('\n')
     return lines.every((line) => line === describeFile(root, line.slice(0, line.indexOf('\t'))))
   } catch {
-    // The sources can always run.
+    // A missing or unreadable record counts as an outdated build, because running from the sources always works.
     return false
   }
 }

@@ -14,10 +14,13 @@ import { identify, isSameStart, type ProcessIdentity, startTimes } from './proce
 export interface DetachedProcessOptions {
   /** The Node.js executable. Defaults to the current one. */
   readonly nodePath?: string
-  /** Where Node keeps compiled code. Default: no cache; a start then takes several times as long. */
+  /** The folder in which Node.js caches compiled code. By default there is no cache, and a start then takes several times as long. */
   readonly compileCacheDir?: string
   readonly nodeFlags?: readonly string[]
-  /** Where an installed package is copied to, for processes to run from. Default: they run from the package itself. */
+  /**
+   * The folder into which Kobe's installed package is copied for the processes to run from. By default they run from
+   * the package itself.
+   */
   readonly packageCopies?: string | undefined
   /** How often adopted processes are polled, in milliseconds. Defaults to 1000. */
   readonly pollEveryMs?: number
@@ -34,7 +37,10 @@ interface SpawnRequest {
 export interface DetachedProcesses {
   /** Resolves once the process is spawned, before it is ready. Rejects with the system error if spawning fails. */
   spawn(request: SpawnRequest): Promise<ProcessIdentity>
-  /** Calls `onExit` once when a process that we did not start ends. Children, and processes watched already, are left alone. */
+  /**
+   * Calls `onExit` once when an adopted process exits. It does nothing for a child of this process, or for a process
+   * that is already watched.
+   */
   watch(identity: ProcessIdentity, onExit: () => void): void
   close(): void
 }
@@ -67,7 +73,7 @@ export function createDetachedProcesses(options: DetachedProcessOptions = {}): D
     async spawn(request) {
       const child = await startChild(await programPath(request.program), request, options, children)
       const pid = child.pid ?? 0
-      // If the process has already exited, returns an identity that matches no process.
+      // If the process has already exited, the result is an identity that matches no process.
       return (await identify(pid)) ?? { pid, startTime: 'ended' }
     },
     watch({ pid, startTime }, onExit) {
@@ -125,7 +131,7 @@ function keepTrack(child: ChildProcess, request: SpawnRequest, children: Map<num
   })
 }
 
-/** Lets this process exit while the child and its pipe remain open. */
+/** Lets this process exit even while the child is running, and calls `onReady` when the child writes to its readiness pipe. */
 function detach(child: ChildProcess, onReady: () => void): void {
   child.unref()
   const pipe = child.stdio[readyDescriptor]

@@ -1,6 +1,6 @@
 /**
- * Members load most of their code at its first use, and those of `kobe operator` outlive it. They run from a copy of the package,
- * so that they keep working when a new release is installed over it.
+ * Copies Kobe's package for members to run from. Members load most code on first use, and under `kobe operator` they
+ * outlive the operator. With their own copy, they keep working when a new release is installed over the package.
  */
 import { existsSync } from 'node:fs'
 import { cp, mkdir, mkdtemp, readdir, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -13,7 +13,10 @@ export type Program = (typeof PROGRAMS)[number]
 export const programIn = (root: string, program: Program): string =>
   join(root, 'dist', 'backends', 'embedded', 'programs', `${program}.js`)
 
-/** The returned function yields the root of a copy in `folder`. It copies again after a failure, or if somebody deleted the copy. */
+/**
+ * Returns a function that provides the root of a copy of the package in `folder`. That function copies again after a
+ * failure, or if somebody has deleted the copy.
+ */
 export function packageCopier(root: string, folder: string): () => Promise<string> {
   const copy = (): Promise<string> => copyPackage(root, folder)
   let latest: Promise<string> | undefined
@@ -23,16 +26,20 @@ export function packageCopier(root: string, folder: string): () => Promise<strin
   }
 }
 
-/** Copies that no process runs are removed first, since a crash may have damaged them. */
+/**
+ * Copies the package into `place` and returns the copy's root. Copies that no process runs from are removed first,
+ * because a crash may have left them corrupt.
+ */
 async function copyPackage(root: string, place: string): Promise<string> {
   await mkdir(place, { recursive: true, mode: 0o700 })
-  // Processes are found by the text of their path, and the next operator may come through another symbolic link.
+  // Symbolic links are resolved, because processes are found by the text of their program's path, and the next operator
+  // may reach this folder through another link.
   const folder = await realpath(place)
   for (const name of await readdir(folder)) {
     const users = await Promise.all(PROGRAMS.map((program) => findByArgument(programIn(join(folder, name), program))))
     if (!users.some(Boolean)) await rm(join(folder, name), { recursive: true, force: true })
   }
-  // Two builds may have one version, so the name tells installations apart.
+  // The copy is named after the inode and change time of `main.js`, because two different builds may have the same version.
   const { ino, ctimeNs } = await stat(join(root, 'dist', 'main.js'), { bigint: true })
   const copy = join(folder, `${ino}-${ctimeNs}`)
   if (existsSync(copy)) return copy

@@ -7,14 +7,18 @@ import { promisify } from 'node:util'
 export interface ProcessIdentity {
   readonly pid: number
   /**
-   * Opaque; differs for every process that ever had this PID. Linux: boot id and field 22 of `/proc/<pid>/stat` (clock
-   * ticks since boot); elsewhere the `lstart` of `ps` in UTC, so that it survives a change of the time zone.
+   * An opaque value that differs for every process that ever had this PID. On Linux it is the boot ID and field 22 of
+   * `/proc/<pid>/stat` (clock ticks since boot). Elsewhere it is the `lstart` of `ps`, in UTC so that it survives a
+   * change of time zone.
    */
   readonly startTime: string
 }
 
 const onLinux = process.platform === 'linux'
-/** Fields of `/proc/<pid>/stat` counted after the name, which is in brackets and may hold blanks: state is the first. */
+/**
+ * The index of the start time among the fields of `/proc/<pid>/stat` that follow the process name. Counting starts
+ * after the name, which is in parentheses and may contain spaces.
+ */
 const startTimeField = 19
 const IN_UTC = ' UTC'
 const QUARTER_HOUR_MS = 900_000
@@ -27,7 +31,10 @@ function linuxBootId(): string {
   return bootId
 }
 
-/** A zombie holds no memory, file or port; only its parent can remove it. It counts as gone. */
+/**
+ * Reports whether a process state means that the process has exited. A zombie counts as gone, because it holds no
+ * memory, file or port, and only its parent can remove it.
+ */
 function isEnded(state: string | undefined): boolean {
   return state === undefined || state.startsWith('Z') || state.startsWith('X')
 }
@@ -44,7 +51,7 @@ function readIfThere(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    // ESRCH: the process ended between open and read.
+    // ESRCH means that the process exited between the open and the read.
     if (error instanceof Error && 'code' in error && ['ENOENT', 'ESRCH'].includes(String(error.code))) return undefined
     throw error
   }
@@ -61,7 +68,7 @@ async function psStartTimes(pids: readonly number[]): Promise<Map<number, string
 }
 
 async function psOutput(args: readonly string[]): Promise<string> {
-  // Imported on demand, because members on Linux do not need it.
+  // `node:child_process` is imported on demand, because members on Linux do not need it.
   const { execFile } = await import('node:child_process')
   try {
     const { stdout } = await promisify(execFile)('ps', args, {
@@ -76,7 +83,7 @@ async function psOutput(args: readonly string[]): Promise<string> {
   }
 }
 
-/** Start times of those of `pids` that are alive. */
+/** Returns the start time of each of these processes that is alive, keyed by PID. */
 export async function startTimes(pids: readonly number[]): Promise<Map<number, string>> {
   if (pids.length === 0) return new Map()
   if (!onLinux) return psStartTimes(pids)
@@ -88,13 +95,16 @@ export async function startTimes(pids: readonly number[]): Promise<Map<number, s
   return found
 }
 
-/** Identity of a living process; undefined when there is none with this PID. */
+/** Returns the identity of the living process with this PID, or undefined if there is none. */
 export async function identify(pid: number): Promise<ProcessIdentity | undefined> {
   const startTime = (await startTimes([pid])).get(pid)
   return startTime === undefined ? undefined : { pid, startTime }
 }
 
-/** Earlier releases recorded `lstart` in local time without naming the zone, so such a record may be off by any zone's offset. */
+/**
+ * Reports whether a recorded start time matches the current one. A record from an earlier Kobe release has the `lstart`
+ * of `ps` in local time without a zone, so it may differ by any time zone's offset.
+ */
 export function isSameStart(recorded: string, found: string | undefined): boolean {
   if (!found?.endsWith(IN_UTC) || recorded.endsWith(IN_UTC)) return recorded === found
   const offset = Math.abs(Date.parse(`${recorded}${IN_UTC}`) - Date.parse(found))
@@ -117,8 +127,8 @@ export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Si
 }
 
 /**
- * Finds a living process by one of its arguments. A parent that is killed between starting a child and writing down
- * its PID leaves a child that only this can find.
+ * Finds a living process by one of its command-line arguments. This is the only way to find a child whose parent was
+ * killed before it could record the child's PID.
  */
 export async function findByArgument(argument: string): Promise<ProcessIdentity | undefined> {
   const pid = onLinux ? findInProc(argument) : await findWithPs(argument)

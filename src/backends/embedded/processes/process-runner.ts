@@ -1,4 +1,4 @@
-/** `isolation: process`: each member in a detached process of its own. */
+/** Runs each member with `isolation: process` in its own detached process. */
 import { join } from 'node:path'
 import type { LaunchedRecord, MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
 import type { MemberFolder } from '../records/member-folder.ts'
@@ -42,10 +42,13 @@ export function createProcessRunner(processes: DetachedProcesses, onChange: OnCh
   }
 }
 
-/** The processes that this launcher started, by launch ID, until they exit. */
+/** The processes that this launcher has started and that have not exited yet, keyed by launch ID. */
 type StartingProcesses = Map<string, ProcessIdentity>
 
-/** Also finds a process whose PID was never written down, because its launcher was killed before it answered. */
+/**
+ * Returns the process of the member's current launch if it is alive. It also finds a process whose PID was never
+ * recorded, because the launcher was killed before the member answered.
+ */
 export async function livingProcess(
   starting: StartingProcesses,
   folder: MemberFolder,

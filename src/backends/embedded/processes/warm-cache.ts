@@ -1,10 +1,13 @@
-/** Fills the compile cache of members, so that the first real one starts as fast as the later ones. */
+/** Fills the members' compile cache, so that the first real member starts as fast as later ones. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startHost } from '../host-process.ts'
 
-/** Starts one control plane in a temporary folder and destroys it. For set-up time; takes about a second. */
+/**
+ * Fills the compile cache by starting one control plane in a temporary folder and destroying it. This takes about a
+ * second and is meant to run during setup.
+ */
 export async function warmMemberCache(compileCacheDir: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kobe-warm-'))
   try {

@@ -1,14 +1,14 @@
 /**
- * Entry of a member's own process: `node member-process.ts <folder> <launch id>`.
- *
- * It outlives the program that started it. It ends by itself when its folder is gone or asks for another launch, and ends
- * cleanly on SIGTERM. Exit codes: 0 told to end, 1 could not start, 2 wrong use.
+ * The entry point of a member's own process: `node member-process.ts <folder> <launch id>`.
+ * The process outlives the program that started it. It exits by itself when its folder is gone or the record there
+ * names another launch, and shuts down cleanly on SIGTERM. The exit code is 0 after a requested stop, 1 if it could not
+ * start or close, and 2 for wrong arguments.
  */
 
 import { SupersededError, startMemberServer } from './member-server.ts'
 import { announceReady, keepLogBounded, logError, logLine, ownIdentity } from './own-process.ts'
 
-/** A member whose folder is removed by hand lives at most this much longer. */
+/** How often the process checks its folder. A member whose folder is removed by hand keeps running for at most this long. */
 const checkEveryMs = 2000
 
 const [folder, launchId] = process.argv.slice(2)
@@ -31,7 +31,7 @@ async function main(folder: string, launchId: string): Promise<void> {
   }
   process.on('SIGTERM', () => end('told to'))
   process.on('SIGINT', () => end('told to'))
-  // Only after signal handlers are installed: a process that sees this may signal us immediately.
+  // Readiness is announced only after the signal handlers are installed, because the parent may send a signal immediately afterwards.
   announceReady()
   setInterval(() => {
     keepLogBounded(folder)

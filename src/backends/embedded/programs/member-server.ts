@@ -1,6 +1,6 @@
 /**
- * One member inside its process: reads its folder, starts the control plane, says so in `ready.json`.
- * Loaded by every member: only what a running member needs may be imported here.
+ * Runs one member inside its process: it reads the member's folder, starts the control plane and writes `ready.json`.
+ * Every member loads this file, so it may import only what a running member needs.
  */
 
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -32,7 +32,7 @@ import { type ObjectsState, type RunningWorkloads, runWorkloadsOnDemand } from '
 
 export interface MemberServer {
   readonly port: number
-  /** False once the folder is gone or belongs to another launch: this server must end. */
+  /** Returns false once the member's folder is gone or its record names another launch. The server must then stop. */
   isCurrent(): boolean
   close(): Promise<void>
 }
@@ -44,13 +44,13 @@ interface MemberServerOptions {
   readonly onError: (error: unknown, context: string) => void
 }
 
-/** The member's record names another launch, or none. */
+/** The error for a start whose launch is not the one in the member's record. */
 export class SupersededError extends Error {
   override readonly name = 'SupersededError'
   readonly code = 'Superseded'
 }
 
-/** On failure, writes the reason to `failure.json` and throws. */
+/** Starts a member's control plane. On failure, it writes the reason to `failure.json` and throws. */
 export async function startMemberServer(options: MemberServerOptions): Promise<MemberServer> {
   const { folder, launchId } = options
   const record = readCurrentRecord(folder, launchId)
@@ -92,7 +92,7 @@ async function startWithWorkloads(record: MemberRecord, options: MemberServerOpt
     failOnReferences: record.simulation?.failOnReferences,
     notice: record.version && versionNotice(record.version),
   })
-  // The host runs as a member too, and its objects must not be replaced.
+  // The host API server of `kobe up` is launched like a member, but without `simulatedNodes`. Its objects must never be replaced.
   const isHost = record.simulatedNodes === undefined
   const controlPlane = await startControlPlane({
     ...controlPlaneOptions(record, options, () => workloads?.review),
@@ -141,7 +141,8 @@ function controlPlaneOptions(
 ): ControlPlaneOptions {
   const pki = pkiReader(options.folder)
   const path = join(options.folder, memberFile.data)
-  // The member may be in use, so starting with an empty store would silently lose its data.
+  // A member that has been ready must find its database file. It may be in use, and starting with an empty store would
+  // silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
   const loadsCopy = record.copyOf !== undefined && !record.everReady
   const nodes = memberNodes(record.simulatedNodes ?? 0, record.version, record.simulation)
@@ -161,7 +162,8 @@ function controlPlaneOptions(
       ...(record.simulation?.strict && { ServiceAccount: true }),
     },
     webhooks: {
-      // A member outlives its operator, and must not keep an address that the next one no longer allows.
+      // The allowed addresses are read from the record on each call. A member outlives its operator, and must not keep
+      // an address that the next operator does not allow.
       get allow() {
         return readCurrentRecord(options.folder, options.launchId)?.webhookAllow ?? []
       },
@@ -194,7 +196,7 @@ function writeFailure({ folder, launchId }: MemberServerOptions, record: MemberR
   writeWhole(join(folder, memberFile.failure), failure)
 }
 
-/** The file is not synced, because a power cut also ends the process that it describes. */
+/** Writes a JSON file atomically. The file is not synced, because a power cut also ends the process that it describes. */
 function writeWhole(path: string, value: object): void {
   writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: 0o600 })
   renameSync(`${path}.tmp`, path)

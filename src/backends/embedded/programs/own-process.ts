@@ -1,11 +1,11 @@
-/** The identity, readiness and log of a member's own process. */
+/** Lets a member's process find its own identity, announce that it is ready, and write its log. */
 
 import { closeSync, copyFileSync, ftruncateSync, statSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { identify, type ProcessIdentity } from '../processes/process-identity.ts'
 import { memberFile } from '../records/member-record.ts'
 
-/** The parent holds the other end of this descriptor, if it still lives. */
+/** The file descriptor of the pipe on which this process tells its parent that it is ready. The parent may have exited by then. */
 export const readyDescriptor = 3
 
 export async function ownIdentity(): Promise<ProcessIdentity> {
@@ -20,7 +20,7 @@ export function announceReady(): void {
     writeSync(readyDescriptor, 'ready\n')
     closeSync(readyDescriptor)
   } catch (error) {
-    // EPIPE: the parent died. EBADF: started by hand.
+    // Nobody is listening: EPIPE means that the parent has died, and EBADF that the process was started by hand.
     if (error instanceof Error && 'code' in error && (error.code === 'EPIPE' || error.code === 'EBADF')) return
     throw error
   }
@@ -35,11 +35,14 @@ export function logError(error: unknown, context: string): void {
   logLine(`${context}: ${stack ?? error}`)
 }
 
-/** A member holds at most twice this, with the previous log. */
+/** The size at which the log is rotated. With the previous log, a member keeps about twice this much. */
 const maxLogBytes = 1024 * 1024
 const stdout = 1
 
-/** The descriptor was opened for appending, so the next line goes to the new end. A line written meanwhile may be lost. */
+/**
+ * Rotates the log when it is too large, by copying and then truncating it. This works because stdout was opened for
+ * appending. A line that is written between the two steps may be lost.
+ */
 export function keepLogBounded(folder: string): void {
   const path = join(folder, memberFile.log)
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0

@@ -1,9 +1,9 @@
 /**
- * Entry of the process that hosts many members: `node shared-process.ts <folder> <launch id> <socket>`.
- *
- * It outlives the program that started it. It ends by itself when its last member was stopped, when it had no member for
- * `emptyForMs`, and when its folder is gone or asks for another launch. SIGTERM stops its members first.
- * Exit codes: 0 told to end, 1 could not start, 2 wrong use.
+ * The entry point of the process that hosts many members: `node shared-process.ts <folder> <launch id> <socket>`.
+ * The process outlives the program that started it. It exits by itself when its last member is stopped, when it has had
+ * no member for `emptyForMs`, and when its folder is gone or the record there names another launch. On SIGTERM it stops
+ * its members first. The exit code is 0 after a normal stop, 1 if it could not start or close, and 2 for wrong
+ * arguments.
  */
 import { once } from 'node:events'
 import { readFileSync, rmdirSync, rmSync } from 'node:fs'
@@ -65,7 +65,10 @@ async function main(folder: string, launchId: string, socket: string): Promise<v
   setInterval(() => check().catch((error: unknown) => logError(error, 'checking')), checkEveryMs)
 }
 
-/** Leaves nothing behind. The record goes last: while it is there, nobody starts another process for this folder. */
+/**
+ * Removes the process's files and exits. The record is removed last, because no other process is started for this
+ * folder while the record exists.
+ */
 function leave(
   paths: { readonly folder: string; readonly launchId: string; readonly socket: string },
   exitCode: number,
@@ -84,7 +87,7 @@ function removeEmptyFolder(folder: string): void {
   try {
     rmdirSync(folder)
   } catch (error) {
-    // ENOTEMPTY: the next process of this folder is being started.
+    // The error is only logged. ENOTEMPTY is expected if the next process for this folder is already being started.
     logError(error, 'removing the folder')
   }
 }

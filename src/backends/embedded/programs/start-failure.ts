@@ -15,7 +15,7 @@ const codeOfError: Readonly<Record<string, FailureCode>> = {
   EACCES: 'NoPermission',
   EPERM: 'NoPermission',
   EROFS: 'NoPermission',
-  // StoreError of the control plane.
+  // The following keys are the codes of the control plane's StoreError.
   Corrupt: 'StorageCorrupt',
   TooNew: 'StorageTooNew',
   Unreadable: 'NoPermission',
@@ -23,7 +23,7 @@ const codeOfError: Readonly<Record<string, FailureCode>> = {
   WriteFailed: 'NoSpace',
 }
 
-/** Primary result codes of SQLite: https://www.sqlite.org/rescode.html. */
+/** Maps SQLite's primary result codes (https://www.sqlite.org/rescode.html) to failure codes. */
 const codeOfSqliteError: ReadonlyMap<number, FailureCode> = new Map([
   [3, 'NoPermission'],
   [8, 'NoPermission'],
@@ -40,7 +40,7 @@ export function describeStartFailure(error: unknown, record: MemberRecord, folde
   return { code, message: messageOf(code, record, folder) ?? errorMessage(error) }
 }
 
-/** Returns the code of the first cause that has a known one. */
+/** Returns the failure code of the first error in the `cause` chain that has a known code. */
 function failureCode(error: unknown): FailureCode {
   for (let cause: unknown = error; cause instanceof Error; cause = cause.cause) {
     const known = ownFailureCode(cause)

@@ -1,4 +1,7 @@
-/** Loads `workloads.ts` when a member first has work for it, so that an idle member pays nothing for it. */
+/**
+ * Loads the simulation of workloads (`workloads.ts`) when a member first has an object that needs it, so that an idle
+ * member pays nothing for it.
+ */
 import { extname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { FINAL_WAIT_MS, type Findings, NO_FINDINGS } from '../../../api/simulation-report.ts'
@@ -18,7 +21,10 @@ const TRIGGERS = [
   'jobs.batch',
   'cronjobs.batch',
 ]
-/** Only for members with initial objects. A member of an earlier release would gain nodes from these. */
+/**
+ * Further resources that start the simulation, but only in members that were created with initial objects. A member
+ * from an earlier release has none, and would suddenly gain nodes.
+ */
 const FURTHER_TRIGGERS = [
   'nodes',
   'replicationcontrollers',
@@ -31,22 +37,30 @@ const REST_MS = 1_000
 const PAUSE_MS = 100
 /** How long a final report waits for the simulation to start. */
 const START_TIMEOUT_MS = 15_000
-/** From the member's start. Later writes may be those of its holder, who does not expect to wait. */
+/**
+ * How long after the member's start the simulation may wait for addons to be applied. Later writes may come from the
+ * lease's holder, who does not expect to wait.
+ */
 const FILLING_MS = 5_000
 
 /**
- * - `inUse`: the simulation starts at once.
- * - `atRest` is for the objects of a file. They rarely need anything, and the start would delay the holder's first reads, so it waits
- *   for a write. The wait is limited, because the file may have been saved in the middle of a rollout.
- * - `beingFilled` is for addons. The simulation shares the server's thread and has several times their work, so it waits for a pause
- *   in the writes. Whatever needs a workload to go on makes such a pause.
+ * Where a member's objects come from, which decides when the simulation starts:
+ * - `inUse`: the simulation starts as soon as an object needs it.
+ * - `atRest`: the objects were loaded from a file. They rarely need the simulation, and its start would delay the
+ *   holder's first reads, so it waits for a write. The wait is limited, because the file may have been saved in the
+ *   middle of a rollout.
+ * - `beingFilled`: addons are being applied. The simulation shares the API server's thread and causes several times
+ *   their work, so it waits for a pause in the writes. An addon that waits for a workload causes such a pause.
  */
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
 export interface RunningWorkloads {
-  /** Absent without simulated nodes. */
+  /** The checks of the cluster's objects for the simulation report. It is undefined if the member has no simulated nodes. */
   readonly review: ClusterReview | undefined
-  /** A final report first waits until the simulation has acted on the last writes. */
+  /**
+   * Returns the findings for the simulation report. For a final report, it first waits until the simulation has acted
+   * on the last writes.
+   */
   findings(isFinal: boolean): Promise<Findings>
   stop(): Promise<void>
 }
@@ -57,7 +71,7 @@ export function runWorkloadsOnDemand(
   objects: ObjectsState = 'inUse',
 ): RunningWorkloads {
   let world: SimulatedWorld | undefined
-  // The objects of a file have been checked before.
+  // Objects that were loaded from a file have been checked before, so they count as unchanged until the first write.
   let hasChanged = objects !== 'atRest'
   const started = Promise.withResolvers<void>()
   const onStarted = (current: SimulatedWorld): void => {
@@ -108,7 +122,10 @@ export function runWorkloadsOnDemand(
   }
 }
 
-/** @internal */
+/**
+ * Resolves once the server has had no write for `PAUSE_MS`, or when the monotonic `deadline` has passed.
+ * @internal
+ */
 export async function pauseInWrites(
   server: Pick<ControlPlane, 'nextWrite'>,
   clock: Clock,
@@ -120,7 +137,10 @@ export async function pauseInWrites(
   }
 }
 
-/** Never rejects: the API server goes on serving whatever happens to the simulation. */
+/**
+ * Runs the simulation and restarts it after an error. It never rejects, so that the API server keeps serving whatever
+ * happens to the simulation.
+ */
 async function keepRunning(options: WorkloadsRun, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
@@ -133,5 +153,5 @@ async function keepRunning(options: WorkloadsRun, signal: AbortSignal): Promise<
   }
 }
 
-/** Computed, which keeps the module out of the member's own bundle. */
+/** Returns the URL of `workloads.ts`. It is computed so that the bundler leaves that module out of the member's own bundle. */
 const moduleUrl = (): string => new URL(`./workloads${extname(import.meta.url)}`, import.meta.url).href

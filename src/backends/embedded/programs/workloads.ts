@@ -1,6 +1,6 @@
 /**
- * Handles a member's workloads as an API client: runs the simulated world, or emits an Event explaining why nothing
- * runs.
+ * Handles a member's workloads as a client of its API server. With simulated nodes, it runs the simulation. Without
+ * them, it gives each workload an Event that explains why nothing runs.
  */
 import { once } from 'node:events'
 import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../api/builtin/apps.ts'
@@ -29,13 +29,16 @@ import type { SimulationSettings } from '../records/member-record.ts'
 import { MAX_PODS, memberNodes } from './member-nodes.ts'
 
 export interface WorkloadsOptions {
-  /** The kubeconfig of the member's administrator. */
+  /** Returns the kubeconfig of the member's administrator. */
   kubeconfig(): string
-  /** The member's CA, for CertificateSigningRequests. */
+  /** Returns the member's CA, which signs CertificateSigningRequests. */
   readonly authority: () => Authority
   readonly simulatedNodes: number
   readonly simulation?: SimulationSettings | undefined
-  /** False for a member of an earlier release, which gets its nodes with its first workload. */
+  /**
+   * Whether the member was created with its nodes and other initial objects. A member from an earlier release was not,
+   * and gets its nodes with its first workload.
+   */
   readonly hasInitialObjects: boolean
   readonly version: string | undefined
   readonly onError: (error: unknown, context: string) => void
@@ -70,12 +73,12 @@ interface Run {
   readonly signal: AbortSignal
 }
 
-/** Resolves after the signal has aborted and everything has stopped. */
+/** Handles the member's workloads until `signal` aborts, and resolves once everything has stopped. */
 export async function runWorkloads(options: WorkloadsRun, signal: AbortSignal): Promise<void> {
   const client = createKubeClient({ kubeconfig: options.kubeconfig(), userAgent: COMPONENT })
   const report = (fields: object, message: string) => {
     const error = 'err' in fields ? fields.err : JSON.stringify(fields)
-    // A refused write is a mistake in the holder's objects, which get an Event for it.
+    // A refused write is not logged as an error of Kobe. It comes from a mistake in the user's objects, which get an Event for it.
     if (!isKubeError(error, 'Invalid', 'Forbidden', 'BadRequest')) options.onError(error, message)
   }
   const log: Log = { ...silentLog, warn: report, error: report, child: () => log }
@@ -93,7 +96,7 @@ async function simulate(
 ): Promise<void> {
   const world = await startSimulatedWorld({
     ...run,
-    // A node that the holder has deleted must not come back.
+    // No nodes are created if they were among the initial objects, so that a node which the user has deleted does not come back.
     nodes: hasInitialObjects ? [] : memberNodes(simulatedNodes, version),
     controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS, ...(hasInitialObjects ? NEW_CLUSTER_CONTROLLERS : [])],
     timings: { nodeReadyDelayMs: 0 },

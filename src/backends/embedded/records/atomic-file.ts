@@ -4,7 +4,7 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
 
-/** Marks temporary files. Those that a crash leaves are ignored and removed with their folder. */
+/** The suffix of temporary files. Those that a crash leaves behind are ignored, and are removed with their folder. */
 const temporarySuffix = '.tmp'
 
 /** Writes a temporary file, syncs it, renames it and syncs the folder. The mode is 0600, because some files hold keys. */
@@ -57,7 +57,7 @@ export async function readTextIfThere(path: string): Promise<string | undefined>
   try {
     return await readFile(path, 'utf8')
   } catch (error) {
-    // ENOTDIR: a file stands where its folder would be.
+    // ENOTDIR means that a part of the path is a file instead of a folder.
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return undefined
     throw error
   }

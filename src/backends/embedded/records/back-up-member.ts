@@ -1,4 +1,7 @@
-/** Copies the folder of a member or a host that may be running. Its process holds an exclusive lock, so SQLite's own backup cannot be used. */
+/**
+ * Backs up the folder of a member or of the host API server, even while it is running. SQLite's own backup cannot be
+ * used, because the running process holds an exclusive lock on the database.
+ */
 
 import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdir, open, rm, stat } from 'node:fs/promises'
@@ -10,10 +13,13 @@ import { memberFile } from './member-record.ts'
 
 const ATTEMPTS = 20
 const WAL = `${memberFile.data}-wal`
-/** It has a salt that changes whenever SQLite begins to overwrite the log. */
+/**
+ * The size of the header of SQLite's write-ahead log. The header contains a salt that changes whenever SQLite starts to
+ * overwrite the log.
+ */
 const WAL_HEADER_BYTES = 32
 
-/** The copy is that of a stopped member. Nothing is copied of a member that is being created or destroyed. */
+/** Copies a member's folder, and records the copy as a stopped member. A member that is being created or destroyed is skipped. */
 export async function backUpMember(from: string, to: string): Promise<void> {
   for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
     await rm(to, { recursive: true, force: true })
@@ -27,13 +33,17 @@ export async function backUpMember(from: string, to: string): Promise<void> {
   throw new Error(`${from} is written too fast to be copied; stop Kobe first`)
 }
 
-/** Whether a start from this folder would lose writes. A running server does not notice damage to its log. */
+/**
+ * Reports whether the write-ahead log in this folder is corrupt, so that a start from it would lose writes. A running
+ * server does not notice such corruption.
+ */
 export const hasDamagedLog = async (folder: string): Promise<boolean> =>
   existsSync(join(folder, WAL)) && (await isDamagedLog(readFileSync(join(folder, WAL))))
 
 /**
- * Returns whether the copy is consistent. IMPORTANT: the database comes before its log. Every page that a checkpoint changes meanwhile is
- * then in the copy of the log, unless the log was restarted.
+ * Copies a member's files, and returns whether the copy is consistent.
+ * IMPORTANT: the database must be copied before its write-ahead log. Every page that a checkpoint changes meanwhile is
+ * then in the copy of the log, unless SQLite has restarted the log, which this function detects.
  */
 async function copyFiles(from: string, to: string): Promise<boolean> {
   try {

@@ -1,4 +1,4 @@
-/** The launcher's side of a member's folder: see `member-record.ts` for the files. */
+/** Lets the launcher read and write the files in a member's folder. `member-record.ts` describes those files. */
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
@@ -23,16 +23,16 @@ export interface MemberFolder {
   /** Creates the folder with its keys, replacing the remains of an interrupted attempt. */
   create(makePki: () => Promise<Pki>): Promise<void>
   readPki(): Promise<Pki>
-  /** The readiness that belongs to this launch. */
+  /** Returns the content of `ready.json` if the file was written for this launch. */
   readReady(launchId: string): Promise<ReadyRecord | undefined>
   readFailure(launchId: string): Promise<FailureRecord | undefined>
-  /** Last line that the member printed, for messages. */
+  /** Returns the last line of the member's log, for use in messages. */
   lastLogLine(): Promise<string | undefined>
-  /** Names of the files that are there; undefined when there is no folder. */
+  /** Returns the names of the files in the folder, or undefined if the folder does not exist. */
   list(): Promise<string[] | undefined>
   /**
-   * Removes everything; the record goes last, so that an interrupted removal is continued. False: something was written
-   * meanwhile, and is still there.
+   * Removes the folder. The record is removed last, so that an interrupted removal is resumed. Returns false if a file
+   * was written meanwhile, so that the folder still exists.
    */
   remove(): Promise<boolean>
 }

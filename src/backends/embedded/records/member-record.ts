@@ -1,18 +1,15 @@
 /**
- * What is written down about a member, in its own folder:
- *
- * | file | written by | what |
- * |---|---|---|
- * | `member.json` | launcher | what it is and which launch is the present one: the truth |
- * | `pki/*.pem` | launcher | keys and certificates |
- * | `ready.json` | the member | it answers: process and port. Valid only for the launch that it names |
- * | `failure.json` | the member | why the launch that it names could not start |
- * | `data.sqlite*` | the member | its objects, storage `sqlite` |
- * | `copy.txt` | launcher | the objects that it starts with, until it has answered |
- * | `announcement.txt` | a member in a container | the port of its link, once it is ready; the launcher then writes `ready.json` |
- * | `log.txt`, `log.1.txt` | the member | what it printed; bounded |
- *
- * This file is loaded by the members too: it imports nothing heavy.
+ * Defines the files in a member's folder. Members load this module too, so it imports nothing heavy.
+ * The launcher writes:
+ * - `member.json`: the member's settings and its current launch. This is the source of truth.
+ * - `pki/*.pem`: the keys and certificates.
+ * - `copy.txt`: the objects that the member starts with. It is kept until the member has answered.
+ * The member writes:
+ * - `ready.json`: its process and port, once it answers. The file is valid only for the launch that it names.
+ * - `failure.json`: why the launch that it names could not start.
+ * - `data.sqlite*`: its objects, with storage `sqlite`.
+ * - `announcement.txt`: for a container, its forwarded port once it is ready. The launcher then writes `ready.json`.
+ * - `log.txt` and `log.1.txt`: its output, limited in size.
  */
 
 import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
@@ -24,51 +21,63 @@ export type Isolation = 'process' | 'shared' | 'container'
 export type Storage = 'sqlite' | 'memory'
 
 export interface Launch {
-  /** A random ID on the process's command line. The process exits when the record names another one. */
+  /**
+   * A random ID of this start, which is passed on the process's command line. The process exits when the member's
+   * record names another ID.
+   */
   readonly id: string
-  /** Epoch milliseconds. */
+  /** The time of the start, in epoch milliseconds. */
   readonly at: number
-  /** The process that hosts the member. Recorded when it first becomes ready. */
+  /** The process that hosts the member. It is recorded when the member becomes ready. */
   readonly process?: ProcessIdentity
 }
 
-/** The fields of `spec.backend.embedded` with these names, unless they have their default. */
+/**
+ * The simulation's settings, copied from the fields of `spec.backend.embedded` with the same names. Fields at their
+ * defaults are left out.
+ */
 export interface SimulationSettings {
   readonly strict?: true
   readonly assumePresent?: readonly string[]
   readonly assumeReady?: readonly string[]
   readonly declaredOnly?: true
   readonly failOnReferences?: true
-  /** Set only in a strict cluster, because any other skips by default. */
+  /**
+   * Makes a strict cluster skip webhooks that no pod serves. It is set only in a strict cluster, because other clusters
+   * skip them by default.
+   */
   readonly unservedWebhooks?: 'skip'
   readonly nodeLabels?: Readonly<Record<string, string>>
   readonly nodeResources?: Readonly<Record<string, string>>
 }
 
-/** Where a member with the isolation `container` runs. */
+/** The container engine and image with which a member of the isolation `container` runs. */
 export interface NodeRuntime {
   readonly engine: Engine
-  /** The engine's own. Records of earlier releases have none. */
+  /** The engine's CPU architecture. Records from earlier releases have none. */
   readonly architecture?: string
   /** The name of the node image. */
   readonly image: string
   readonly pulls?: PullSettings
-  /** A random ID, because two Kobes on one engine may have the same state path. Records of earlier releases have none. */
+  /**
+   * A random ID that separates the containers of two Kobe installations which use one engine and have the same state
+   * path. Records from earlier releases have none.
+   */
   readonly owner?: string
 }
 
 export interface NodeSettings extends NodeRuntime {
-  /** The real path of the state directory, which labels the container. */
+  /** The real path of the state directory. The container is labelled with it. */
   readonly stateDir: string
-  /** Those of the pool, which come before the engine's. */
+  /** The pool's registry mirrors, which are tried before the engine's. */
   readonly registryMirrors?: PullSettings['mirrors']
-  /** Set if the control plane is Kubernetes' own. */
+  /** The number of worker nodes. It is set only if the member runs the upstream Kubernetes control plane. */
   readonly upstream?: { readonly workers: number } | undefined
-  /** The pool's flags for that control plane's API server, each as `--NAME=VALUE`. */
+  /** The pool's flags for the upstream kube-apiserver, each as `--NAME=VALUE`. */
   readonly serverArgs?: readonly string[] | undefined
 }
 
-/** What the launcher and the program in such a container agree on. */
+/** The API port and start timeout of a member's container. Both the launcher and the program in the container use them. */
 export const NODE_CONTAINER = { apiPort: 6443, startTimeoutMs: 300_000 } as const
 
 export interface MemberRecord {
@@ -77,36 +86,45 @@ export interface MemberRecord {
   readonly uid: string
   readonly isolation: Isolation
   readonly storage: Storage
-  /** What `/version` reports, such as `v1.36.3`. */
+  /** The version that `/version` reports, such as `v1.36.3`. */
   readonly version?: string
   readonly host: string
-  /** 0 until the member is first ready. The port is then kept, because kubeconfigs contain it. */
+  /**
+   * The member's port. If the system is to pick it, it is 0 until the member is first ready. The port is then kept,
+   * because kubeconfigs contain it.
+   */
   readonly port: number
   readonly tokens: readonly TokenRecord[]
-  /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
+  /**
+   * The number of nodes that simulate the member's workloads. With 0, a workload only gets an Event that explains why
+   * nothing runs. If the field is absent, as for the host API server, workloads are ignored.
+   */
   readonly simulatedNodes?: number
   readonly simulation?: SimulationSettings
   readonly node?: NodeSettings
-  /** A webhook behind a Service fails instead of being passed over. */
+  /** Makes calls to a webhook behind a Service fail, instead of being skipped. */
   readonly strictWebhooks?: true
-  /** The admission plugin OwnerReferencesPermissionEnforcement is on. */
+  /** Enables the admission plugin OwnerReferencesPermissionEnforcement. */
   readonly strictOwners?: true
-  /** Until `everReady`, its simulation lets the addons be applied first. */
+  /**
+   * Whether addons will be applied to the new member. At its first start, the simulation of workloads then waits for a
+   * pause in the writes, so that it does not slow the addons down.
+   */
   readonly awaitsAddons?: true
-  /** The addresses and CIDR ranges at which it may call webhooks. A running member reads it again for each call. */
+  /** The addresses and CIDR ranges at which the member may call webhooks. A running member reads this field again for each call. */
   readonly webhookAllow?: readonly string[]
-  /** Names the copy that its objects came from. Until `everReady`, each start loads that copy again. */
+  /** The ID of the snapshot or fork that the member's objects came from. Until `everReady` is true, each start loads that copy again. */
   readonly copyOf?: string
   readonly desired: 'Running' | 'Stopped' | 'Destroyed'
   readonly launch?: Launch
-  /** The member has been ready, so it may be in use and hold data. */
+  /** Whether the member has ever been ready, in which case it may be in use and hold data. */
   readonly everReady: boolean
   /** The number of crashes since the last stable launch. */
   readonly crashes: number
-  /** Not started again before this time, epoch milliseconds. */
+  /** The earliest time of the next start, in epoch milliseconds. */
   readonly nextStartAt: number
   readonly lastCrash?: { readonly code: FailureCode; readonly message: string }
-  /** Set once the member has failed permanently. */
+  /** The reason why the member has failed permanently, if it has. */
   readonly failure?: { readonly code: string; readonly message: string }
 }
 
@@ -114,7 +132,7 @@ export interface ReadyRecord {
   readonly launch: string
   readonly process: ProcessIdentity
   readonly port: number
-  /** Describes each damaged object, if there are any. */
+  /** A description of each stored object that is corrupt, if there are any. */
   readonly damaged?: readonly string[]
   /** The message for the user if the storage has lost acknowledged writes. */
   readonly lostWrites?: string
@@ -145,14 +163,17 @@ export const memberFile = {
   damagedLog: 'data.sqlite.damaged-log',
   copy: 'copy.txt',
   announcement: 'announcement.txt',
-  /** The name of a Podman container's volume. */
+  /** The file that holds the name of a Podman container's volume. */
   volume: 'volume',
   log: 'log.txt',
   previousLog: 'log.1.txt',
   pki: 'pki',
 } as const
 
-/** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
+/**
+ * The maximum size of a member's objects, for each isolation. Objects are held in memory with either storage type. The
+ * limit for `shared` is lower, because a shared process that runs out of memory takes all its members down.
+ */
 export const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20, container: 1024 << 20 } as const
 
 export const pkiFile = {
@@ -164,7 +185,7 @@ export const pkiFile = {
   adminKey: 'admin.key.pem',
 } as const
 
-/** A member's file has unexpected content, so something else has changed it. */
+/** The error for a member's file with unexpected content, which means that something other than Kobe has changed it. */
 export class CorruptRecordError extends Error {
   override readonly name = 'CorruptRecordError'
   readonly code = 'CorruptRecord'

@@ -1,6 +1,7 @@
 /**
- * What both ends of the link to a node agree on. The link is HTTP/2 on the standard streams of the engine's client. One POST brings a
- * `NodeStart`, and is answered when the node is Ready. Each CONNECT is a connection to the API server.
+ * Defines the protocol of the link between Kobe and a node's container. The link is HTTP/2 over the stdin and stdout of
+ * the engine's client. One POST carries a `NodeStart` and is answered when the node is Ready. Each CONNECT request is a
+ * connection to the API server.
  */
 import type { Http2Session, Http2Stream, SessionOptions } from 'node:http2'
 import type { Duplex, Readable } from 'node:stream'
@@ -10,30 +11,39 @@ import type { MemberRecord } from './member-record.ts'
 export interface NodeStart {
   readonly record: MemberRecord
   readonly pki: Pki
-  /** Settings and CAs for registries, by their path in the container. */
+  /** The registry settings and CA certificates, keyed by their path in the container. */
   readonly files: Readonly<Record<string, string>>
-  /** The node ends when the link falls silent. */
+  /** Whether the node exits when it has heard nothing from Kobe for `MAX_SILENCE_SECONDS`. */
   readonly isAttached: boolean
   readonly hasMysqlProfile: boolean
 }
 
 export const LINK_OPTIONS: SessionOptions = { settings: { initialWindowSize: 1 << 20 }, maxSessionMemory: 1024 }
 
-/** Until the node answers the start request, informational responses name in this header what it waits for. */
+/**
+ * The header in which the node names the step that its start is waiting for. It is sent in informational responses
+ * until the start request is answered.
+ */
 export const AWAITED_HEADER = 'kobe-awaited'
-/** The link announces each such step in a line that begins like this, and then its port. */
+/** The prefix of the lines in which the link process announces the steps of a start. Its last line is the port instead. */
 export const WAITING_FOR = 'waiting for '
 
-/** On a slow machine, frequent checks take the processor from the start itself. Rarer ones delay each step by 1% of the time so far. */
+/**
+ * Returns the polling interval during a start: 1 percent of the time so far, but at least `shortestMs`. On a slow
+ * machine, frequent checks would take CPU time from the start itself.
+ */
 export const startPollMs = (shortestMs: number, elapsedMs: number): number => Math.max(shortestMs, elapsedMs / 100)
 
 export const MAX_SILENCE_SECONDS = 60
 const BEAT_SECONDS = 5
 
-/** A stream whose reader is slow must not use up the window of all others. */
+/** Enlarges the session's flow-control window, so that one stream with a slow reader cannot block all others. */
 export const widenWindow = (session: Http2Session): void => session.setLocalWindowSize(1 << 30)
 
-/** Counts beats instead of reading a clock, so that a sleep of the machine is one beat. Returns the function that stops it. */
+/**
+ * Calls `onSilence` if nothing arrives for `MAX_SILENCE_SECONDS`, and returns a function that stops watching. It counts
+ * timer ticks instead of reading a clock, so that a suspended machine loses only one tick.
+ */
 export function watchSilence(session: Http2Session, incoming: Readable, onSilence: () => void): () => void {
   let missed = 0
   incoming.on('data', () => {
@@ -47,11 +57,14 @@ export function watchSilence(session: Http2Session, incoming: Readable, onSilenc
   return () => clearInterval(timer)
 }
 
-/** Passes on the end of each direction by itself. A failure of either side, as when a client leaves a watch, closes both. */
+/**
+ * Pipes a socket and an HTTP/2 stream into each other. Each direction can end separately. A failure of either side, as
+ * when a client drops a watch, closes both.
+ */
 export function joinStreams(socket: Duplex, stream: Http2Stream): void {
   const close = (): void => {
     socket.destroy()
-    // Without an error, the other end would take this for the end of one direction.
+    // The stream is destroyed with an error, because the other end would otherwise see only the normal end of one direction.
     stream.destroy(new Error('the connection was reset'))
   }
   socket.on('error', close).pipe(stream).on('error', close).on('aborted', close).pipe(socket)

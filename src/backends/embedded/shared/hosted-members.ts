@@ -1,4 +1,4 @@
-/** The members inside a shared process. Requests about one folder run one after another. */
+/** Starts and stops the members inside a shared process. Requests for the same member folder are serialized. */
 import { createKeyedQueue } from '../../../base/keyed-queue.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import { type MemberServer, startMemberServer } from '../programs/member-server.ts'
@@ -8,9 +8,9 @@ export interface HostedMemberSet {
   start(request: MemberRequest): Promise<void>
   stop(request: MemberRequest): Promise<void>
   list(): HostedMembers
-  /** True if no member is running or starting. */
+  /** Returns true if no member is running or starting. */
   isEmpty(): boolean
-  /** Stops the members whose folder is gone or names another launch. */
+  /** Stops the members whose folder is gone or whose record names another launch. */
   dropSuperseded(): Promise<void>
   close(): Promise<void>
 }

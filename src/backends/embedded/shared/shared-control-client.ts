@@ -1,15 +1,18 @@
-/** The launcher's side of `shared-protocol.ts`. */
+/** Sends the launcher's requests to the process that hosts shared members. `shared-protocol.ts` defines the requests. */
 import { text } from 'node:stream/consumers'
 import { nodeHttp } from '../../../net/node-http.ts'
 import type { MemberRequest } from './shared-protocol.ts'
 
 interface SharedControlClient {
-  /** Returns the HTTP status. Rejects when there is no answer. */
+  /** Sends a request and returns the HTTP status. Rejects if there is no answer. */
   post(socket: string, path: '/start' | '/stop', body: MemberRequest): Promise<number>
   close(): void
 }
 
-/** Starting a member takes milliseconds; a process that is silent for so long hangs. */
+/**
+ * The time after which a request counts as unanswered. Starting a member takes only milliseconds, so a process that is
+ * silent this long has probably hung.
+ */
 const defaultTimeoutMs = 10_000
 
 export function createSharedControlClient(timeoutMs = defaultTimeoutMs): SharedControlClient {

@@ -10,7 +10,7 @@ import { parseMemberRequest } from './shared-protocol.ts'
 interface ControlServerOptions {
   readonly members: HostedMemberSet
   readonly isEnding: () => boolean
-  /** Called after an answered `/stop`. */
+  /** Called after the response to a `/stop` request has been sent. */
   readonly onStopped: () => void
   readonly onError: (error: unknown, context: string) => void
 }

@@ -30,7 +30,7 @@ interface HostProcessOptions {
   readonly clock: Clock
 }
 
-/** `sun_path` holds 104 bytes on some systems, with the closing zero. */
+/** The maximum length of a Unix socket's path. On some systems `sun_path` holds only 104 bytes, including the terminating zero. */
 const maxSocketPathBytes = 100
 const listenTimeoutMs = 20_000
 const retryEveryMs = 10
@@ -82,7 +82,10 @@ async function readHostRecord(sharedDir: string): Promise<HostRecord | undefined
   return text === undefined ? undefined : parseHostRecord(text, path)
 }
 
-/** Also finds a process whose PID was never written down, because its launcher was killed just then. */
+/**
+ * Returns the shared process if it is alive. It also finds a process whose PID was never recorded, because the launcher
+ * was killed right after spawning it.
+ */
 async function livingHost(sharedDir: string): Promise<ProcessIdentity | undefined> {
   const record = await readHostRecord(sharedDir)
   if (record === undefined) return undefined
@@ -90,7 +93,7 @@ async function livingHost(sharedDir: string): Promise<ProcessIdentity | undefine
   return known !== undefined && (await isAlive(known)) ? known : undefined
 }
 
-/** Nothing is left behind after the last member. */
+/** Removes the folder and socket of the shared process once that process has exited. */
 async function removeEnded(sharedDir: string): Promise<void> {
   if ((await livingHost(sharedDir)) !== undefined) return
   const record = await readHostRecord(sharedDir)
@@ -103,7 +106,7 @@ async function removeSocket(socket: string, sharedDir: string): Promise<void> {
   await rm(folder === sharedDir ? socket : folder, { recursive: true, force: true })
 }
 
-/** The socket is beside the record, or in the temporary directory if that path would be too long. */
+/** Returns the path of the control socket. It is in `sharedDir`, or in the temporary directory if that path would be too long. */
 async function socketPath(sharedDir: string): Promise<string> {
   const beside = join(sharedDir, 'control.sock')
   if (Buffer.byteLength(beside) <= maxSocketPathBytes) return beside
@@ -119,7 +122,7 @@ async function isListening(path: string): Promise<boolean> {
     await once(socket, 'connect')
     return true
   } catch {
-    // ENOENT and ECONNREFUSED mean that it is not listening yet.
+    // ENOENT and ECONNREFUSED mean that the process is not listening yet.
     return false
   } finally {
     socket.destroy()

@@ -1,7 +1,7 @@
 /**
- * `isolation: shared`: one detached process hosts many members, each with its own store, CA and port. It is started for the
- * first member and ends after the last one. It is found again by PID and start time, and when it dies its members are
- * started in a new one like any member whose process died.
+ * Runs the members with `isolation: shared` in one detached process, each with its own store, CA and port. The process
+ * is started for the first member and exits after the last one. A restarted operator finds it by its PID and start
+ * time. If it dies, its members are restarted in a new one, like any member whose process has died.
  */
 
 import type { Clock } from '../../../kube/clock.ts'
@@ -20,13 +20,16 @@ interface SharedRunnerOptions {
   readonly onChange: OnChange
   readonly clock: Clock
   readonly log: Log
-  /** Default 10000. */
+  /** The timeout of a request to the shared process. The default is 10 s. */
   readonly sharedRequestTimeoutMs?: number
 }
 
 /** After this many unanswered requests, the process and its members count as hung. */
 const maxUnanswered = 2
-/** A silent host may only be busy, swapped out or paused. Members in memory would die with it, so they get this long. */
+/**
+ * How long an unresponsive shared process is spared from SIGKILL while it hosts members with storage `memory`, whose
+ * data would be lost. It may only be busy, swapped out or paused.
+ */
 const graceForMemoryMs = 10 * 60_000
 
 export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
@@ -56,7 +59,7 @@ export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
       if (ready !== undefined) return { liveness: 'Ready', ready }
       const failure = await folder.readFailure(record.launch.id)
       if (failure !== undefined) return { liveness: 'Absent', failure }
-      // The launcher that wrote the launch down may have died before it asked.
+      // The start request is repeated, because the launcher that recorded the launch may have died before it sent the request.
       requests.send('/start', folder, record)
       return { liveness: 'Starting' }
     },
@@ -91,11 +94,11 @@ async function livingHost(
 }
 
 interface Requests {
-  /** Sends the request in the background, one at a time per launch, and then reports a change. */
+  /** Sends the request in the background and then calls `onChange`. Requests for the same launch are sent one at a time. */
   send(path: '/start' | '/stop', folder: MemberFolder, record: LaunchedRecord): void
-  /** The host answered that nothing of this launch is left. */
+  /** Reports whether the shared process has confirmed that this launch is stopped. It returns true only once for each confirmation. */
   wasStopped(record: LaunchedRecord): boolean
-  /** Several requests in a row to this process had no answer, the first of them at least `forMs` ago. */
+  /** Reports whether several requests in a row to this process went unanswered, the first of them at least `forMs` ago. */
   isSilent(process: ProcessIdentity, forMs: number): boolean
   close(): Promise<void>
 }
@@ -125,7 +128,8 @@ function createRequests({ client, host, onChange, clock, log }: RequestsOptions)
     send(path, folder, record) {
       const key = `${path} ${record.launch.id}`
       if (pending.has(key)) return
-      // IMPORTANT: these must not run concurrently. A stop that overtook its start would succeed while the member comes up.
+      // IMPORTANT: a stop must wait for the pending start of the same launch. If it overtook the start, it would
+      // succeed while the member is still coming up.
       const before = pending.get(`/start ${record.launch.id}`) ?? Promise.resolve()
       const done = before
         .then(() => ask(path, folder, record))

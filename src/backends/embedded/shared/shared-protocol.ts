@@ -1,18 +1,16 @@
 /**
- * How the launcher talks to the process that hosts members with isolation `shared`: HTTP with JSON over a socket that only
- * this user can open. All three requests may be repeated.
- *
- * | request | body | answer |
- * |---|---|---|
- * | `POST /start` | MemberRequest | 200 when it answers; 422 with `failure.json` written; 503 while the process ends |
- * | `POST /stop` | MemberRequest | 200 when nothing of that launch is left |
- * | `GET /members` | | 200, HostedMembers |
+ * Defines how the launcher talks to the process that hosts members with isolation `shared`. The protocol is HTTP with
+ * JSON, over a socket that only this user can open. All requests may be repeated, and get 503 while the process is
+ * exiting.
+ * - `POST /start` takes a MemberRequest. It returns 200 once the member answers, or 422 after writing `failure.json`.
+ * - `POST /stop` takes a MemberRequest. It returns 200 once nothing of that launch is left.
+ * - `GET /members` returns HostedMembers.
  */
 import { CorruptRecordError, type Launch } from '../records/member-record.ts'
 export interface MemberRequest {
   /** The member's folder. */
   readonly folder: string
-  /** Launch id. */
+  /** The ID of the member's launch. */
   readonly launch: string
 }
 
@@ -33,12 +31,12 @@ export function parseMemberRequest(text: string): MemberRequest {
   return { folder: String(value.folder), launch: String(value.launch) }
 }
 
-/** `host.json` of the folder of the process that hosts shared members: which launch is the present one. */
+/** The files in the folder of the shared process. `host.json` records which launch of that process is the current one. */
 export const hostFile = { record: 'host.json', log: 'log.txt' } as const
 
 export interface HostRecord {
   readonly launch: Launch
-  /** Where the process listens for the launcher. */
+  /** The path of the socket on which the process listens for the launcher. */
   readonly socket: string
 }
 

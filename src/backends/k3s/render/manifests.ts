@@ -1,4 +1,4 @@
-/** What the k3s backend applies for one member besides its Secrets, in the order in which it is applied. */
+/** Renders all objects of a k3s member except its Secrets, in the order in which they are applied. */
 import { stringify } from 'yaml'
 import { type Manifest, metadataOf } from '../../parts/render/manifest.ts'
 import { agentDisruptionBudget, agentStatefulSet } from './agents.ts'
@@ -19,7 +19,10 @@ export function k3sWorkload(input: K3sInput): Manifest[] {
   return parts.filter((part) => part !== undefined)
 }
 
-/** With logins, the file is in a Secret instead. */
+/**
+ * Returns the ConfigMap with `registries.yaml` for a member with registry mirrors. If the pool sets
+ * `backend.k3s.registries`, the file may contain logins and is in a Secret instead.
+ */
 function registriesConfigMap(input: K3sInput): Manifest | undefined {
   if (!hasMirrors(input) || hasRegistries(input)) return undefined
   return {

@@ -1,4 +1,7 @@
-/** A member may reach its own pods, DNS, public addresses and what its pool names. Others may reach only its API port. */
+/**
+ * Renders the NetworkPolicy that isolates a k3s member. The member may reach its own pods, DNS, public addresses and
+ * the destinations that its pool names. Other pods may reach only its API port.
+ */
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { type Manifest, metadataOf } from '../../parts/render/manifest.ts'
 import { ruleFor, toAllowed, toHostDns, toPublic } from '../../parts/render/network-rules.ts'
@@ -8,7 +11,7 @@ export function networkPolicy(input: K3sInput): Manifest | undefined {
   const { networkPolicy: enabled, allowEgress = [], blockEgress, registries = [] } = settingsOf(input)
   if (!enabled) return undefined
   const podSelector = { matchLabels: { [Label.cluster]: input.name } }
-  // Sorted, because the order of a map's keys must not change the spec hash.
+  // The mirrors are sorted, because the order of a map's keys must not change the spec hash.
   const mirrors = Object.values(input.cluster.registryMirrors ?? {})
     .flat()
     .sort()

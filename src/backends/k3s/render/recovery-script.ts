@@ -1,16 +1,17 @@
-/** The part of the start script that acts on the log of the container's previous run. */
+/** Renders the part of a k3s node's start script that reacts to the log of the container's previous run. */
 import type { K3sRole } from './input.ts'
 import { ADMIN_KUBECONFIG, KUBELET_DIR } from './volumes.ts'
 
-/** It lies on a volume that outlives the container, but not the pod. */
+/** The folder of k3s's log file. It is on a volume that survives a restart of the container, but not the deletion of the pod. */
 const LOG_DIR = `${KUBELET_DIR}/k3s-log`
 
 const READ_CAUSE = `cause=$(grep -E 'level=fatal|Shutdown request received: ' ${LOG_DIR}/k3s.log 2>/dev/null | tail -n 1)
 rm -rf ${LOG_DIR}`
 
 /**
- * When one of its parts fails, k3s logs the cause and exits with 0, and Kubernetes copies no log after that code. A crash loop
- * repeats its cause, so this run reports that of the last one, unless it lasts.
+ * Shell lines that copy the cause of the previous run's shutdown into this run's termination message. When a component
+ * fails, k3s logs the cause and exits with 0, and Kubernetes copies no log after that exit code. In a crash loop, the
+ * previous cause is also the current one. The message is cleared if this run lasts five minutes.
  */
 const REPORT_CAUSE = `case $cause in *'Shutdown request received: '*)
   printf '%s\\n' "$cause" >/dev/termination-log
@@ -18,9 +19,10 @@ const REPORT_CAUSE = `case $cause in *'Shutdown request received: '*)
 esac`
 
 /**
- * A replaced pod has a new address. k3s ends if its network policy controller reads the old one from the Node, and a server takes
- * with it the controllers that would correct that. So it runs without that controller until the Node is right. It listens on
- * loopback meanwhile, because an agent that joined would leave the controller out too.
+ * Shell lines that recover a server whose Node still has the address of a replaced pod. k3s exits if its network policy
+ * controller reads that old address, which also stops the controllers that would correct it. The script therefore runs
+ * k3s without that controller until the Node has the new address. Meanwhile k3s listens only on loopback, because an
+ * agent that joined would disable the controller too.
  */
 const UPDATE_NODE_ADDRESS = `case $cause in *'failed to find interface with specified node ip'*)
   k3s server "$@" --disable-network-policy --bind-address=127.0.0.1 &
@@ -34,7 +36,7 @@ const UPDATE_NODE_ADDRESS = `case $cause in *'failed to find interface with spec
   wait $! || true
 esac`
 
-/** These lines come last, because they start k3s with its final arguments. */
+/** Returns the recovery lines of the start script. They must come last, because they may run k3s and so need its final arguments. */
 export const recoveryScript = (role: K3sRole): string[] => [
   READ_CAUSE,
   REPORT_CAUSE,

@@ -1,14 +1,18 @@
-/** The guest's kubelet sees the whole host node. Reserving all that is above the limits keeps its scheduler from overbooking. */
+/**
+ * Renders the script lines that make a guest node advertise only the member's resource limits. Its kubelet sees the
+ * whole host node, so everything above the limits is declared as `system-reserved`. Otherwise the guest's scheduler
+ * would overcommit the member.
+ */
 import { quantityOf } from '../../../api/quantity.ts'
 import type { K3sInput, K3sRole } from './input.ts'
 import { KUBELET_DIR } from './volumes.ts'
 
-/** k3s and containerd live within the same limit as the guest's pods. KiB. */
+/** The memory that is set aside for k3s and containerd, in KiB. They share the pod's memory limit with the guest's pods. */
 const OWN_MEMORY = { server: 768 * 1024, agent: 256 * 1024 }
 
 const amountOf = (limit: string | number, scale: number): number => Math.ceil(quantityOf(String(limit)) * scale)
 
-/** Returns lines of the start script. */
+/** Returns the start script lines that reserve all of the host's capacity above the pod's limits. */
 export function reserveHostCapacity({ resources, cluster }: K3sInput, role: K3sRole): string[] {
   const { cpu, memory, 'ephemeral-storage': storage } = resources?.limits ?? {}
   const lines: string[] = []
@@ -22,10 +26,11 @@ export function reserveHostCapacity({ resources, cluster }: K3sInput, role: K3sR
   if (memory !== undefined) {
     const limit = amountOf(memory, 1 / 1024)
     lines.push('read -r _ total _ </proc/meminfo')
-    // A small member must still have room for its DNS server.
+    // At most half of the limit is set aside for k3s itself, so that a small member still has room for its DNS server.
     reserve('memory', 'total', limit - Math.min(OWN_MEMORY[role], Math.floor(limit / 2)), 'Ki')
   }
-  // k3s holds back 5% for evictions. If the user holds back more, the sum could exceed the disk, and the kubelet would not start.
+  // k3s already reserves 5% of the disk for evictions. If the pool's arguments may reserve more, no disk space is
+  // reserved here, because the sum could exceed the disk and keep the kubelet from starting.
   const holdsBack =
     role === 'server' && cluster.serverArgs.some((arg) => /eviction-hard|kube-reserved|config/.test(arg))
   if (storage !== undefined && !holdsBack) {

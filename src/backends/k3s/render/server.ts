@@ -1,4 +1,4 @@
-/** The servers of a k3s member: StatefulSet, Service, disruption budget. */
+/** Renders the StatefulSet, Service and PodDisruptionBudget of a k3s member's servers. */
 
 import { dataClaim, usesClaim } from '../../parts/render/claim.ts'
 import { type Block, disruptionBudget, type Manifest, metadataOf, selectorOf } from '../../parts/render/manifest.ts'
@@ -17,12 +17,13 @@ import {
 import { nodeStatefulSet } from './node.ts'
 import { ADMIN_KUBECONFIG } from './volumes.ts'
 
-/** `/readyz` needs a credential in k3s, so the operator asks it itself. */
+/** The kubelet's HTTP probes use `/ping`, because `/readyz` needs a credential in k3s. The operator checks `/readyz` itself. */
 const PING = { httpGet: { scheme: 'HTTPS', path: '/ping', port: API_PORT }, timeoutSeconds: 5 }
 
 /**
- * k3s answers `/ping` before its API server is up. With several servers, that one would get requests, and the budget would let
- * the next one go. A single server has no such probe, because the budget does not protect a pod that is not ready.
+ * The readiness probe for a member with several servers. k3s answers `/ping` before its API server is up, so without
+ * this probe a starting server would get requests, and the PodDisruptionBudget would allow the next server's eviction
+ * too early. A single server has no readiness probe, because the budget does not protect a pod that is not Ready.
  */
 const API_READY = {
   exec: { command: ['kubectl', `--kubeconfig=${ADMIN_KUBECONFIG}`, '--request-timeout=8s', 'get', '--raw=/readyz'] },
@@ -46,7 +47,8 @@ export function serverStatefulSet(input: K3sInput): Manifest {
       `--service-cidr=${serviceCidr}`,
       `--cluster-cidr=${clusterCidr}`,
       ...input.cluster.serverArgs,
-      // k3s passes repeated arguments on in their order, and the kubelet takes the last.
+      // This overrides the pool's `cgroups-per-qos=false`, with which pods would escape the member's limits. k3s passes
+      // repeated arguments on in order, and the kubelet uses the last.
       ...(disablesPodCgroups(input) ? ['--kubelet-arg=cgroups-per-qos=true'] : []),
     ],
     env: usesDatastore(input) ? [datastoreEnv(input)] : [],
@@ -61,7 +63,10 @@ export function serverStatefulSet(input: K3sInput): Manifest {
   })
 }
 
-/** The URL holds a password, and everybody on the node can read a command line. */
+/**
+ * Passes the datastore's URL as an environment variable from a Secret. The URL contains a password, and everybody on
+ * the node can read a command line.
+ */
 const datastoreEnv = ({ name }: K3sInput): Block => ({
   name: 'K3S_DATASTORE_ENDPOINT',
   valueFrom: { secretKeyRef: { name: `${name}-datastore`, key: 'endpoint' } },
@@ -76,14 +81,18 @@ export function serverService(input: K3sInput): Manifest {
     spec: {
       type: exposeType,
       selector: selectorOf(input, K3S_ROLES.server),
-      // Lets agents and the operator in sooner. With several servers it would send requests to one that is down.
+      // A single server is published before it is Ready, so that agents and the operator reach it sooner. With several
+      // servers, that would send requests to one that is down.
       publishNotReadyAddresses: input.cluster.servers === 1,
       ports: [{ name: 'api', port: API_PORT, targetPort: 'api', nodePort }],
     },
   }
 }
 
-/** One server may be evicted at a time, unless that would wipe a cluster that somebody has leased. */
+/**
+ * Returns `minAvailable` for the servers' PodDisruptionBudget. One server may be evicted at a time, but none if the
+ * member is leased and the eviction would wipe its data.
+ */
 export const minAvailableServers = (input: K3sInput): number =>
   input.cluster.servers - (input.leased && isEphemeral(input) ? 0 : 1)
 

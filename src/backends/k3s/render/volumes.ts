@@ -1,11 +1,11 @@
-/** Volumes of the pods of a k3s member, each with where it is mounted. */
+/** Renders the volumes and volume mounts of a k3s member's pods. */
 import { usesClaim } from '../../parts/render/claim.ts'
 import type { Block } from '../../parts/render/manifest.ts'
 import { hasMirrors, hasRegistries, type K3sInput, type K3sRole, settingsOf } from './input.ts'
 
 interface Mounted {
   readonly mount: Block
-  /** Absent if the volume comes from a claim template, or is mounted twice. */
+  /** The pod's volume. It is absent if the volume comes from a claim template, or if another entry already declares it. */
   readonly volume?: Block
 }
 
@@ -35,7 +35,10 @@ const token = ({ name }: K3sInput): Mounted => ({
   },
 })
 
-/** k3s refuses a node that comes back under the same name with another password. */
+/**
+ * Mounts the node password from a Secret, so that it survives the pod. k3s refuses a node that comes back under the
+ * same name with another password.
+ */
 const nodePassword = ({ name }: K3sInput): Mounted => ({
   mount: { name: 'node-password', mountPath: '/etc/rancher/node/password', subPath: 'password', readOnly: true },
   volume: {
@@ -56,13 +59,16 @@ const authorities = ({ name }: K3sInput): Mounted => ({
   },
 })
 
-/** Agents need one too: containerd cannot put its overlays on the overlay that is the container's root. */
+/**
+ * Returns the volume for k3s's data folder. Agents need it too, because containerd cannot put its overlays on the
+ * overlay file system that is the container's root.
+ */
 function data(input: K3sInput, role: K3sRole): Mounted {
   const mount = { name: 'data', mountPath: DATA_DIR }
   return role === 'server' && usesClaim(input) ? { mount } : { mount, volume: { name: 'data', emptyDir: {} } }
 }
 
-/** Holds the emptyDir volumes of guest pods, which should survive a restart of the container. */
+/** The volume for the kubelet's folder. It holds the emptyDir volumes of guest pods, which should survive a restart of the container. */
 const KUBELET: Mounted = {
   mount: { name: 'kubelet', mountPath: KUBELET_DIR },
   volume: { name: 'kubelet', emptyDir: {} },

@@ -1,4 +1,4 @@
-/** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. Pure. */
+/** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. The functions are pure. */
 
 import type { KubeEvent } from '../../../api/builtin/core.ts'
 import type { Container, ContainerStatus, Pod } from '../../../api/builtin/pod.ts'
@@ -10,27 +10,33 @@ import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { isFatal, lastLogLine } from '../../../core/instance/last-log-line.ts'
 import type { MemberProblem } from '../../backend.ts'
 
-/** A replacement would meet the same obstacle, so the member waits instead of timing out. */
+/** Returns a problem that keeps the member waiting without a timeout, because a replacement would have the same problem. */
 export const held = (reason: Reason, message: string): MemberProblem => ({ state: 'Unschedulable', reason, message })
-/** The host keeps trying until the pool's `creatingTimeout`. */
+/** Returns a problem that may resolve itself. The member stays Provisioning until the pool's `creatingTimeout`. */
 export const retrying = (reason: Reason, message: string): MemberProblem => ({ state: 'Provisioning', reason, message })
 export const failed = (reason: Reason, message: string): MemberProblem => ({ state: 'Failed', reason, message })
 
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
-/** A pod is Pending while its sidecars start, and their probes fail until they have. */
+/**
+ * Reasons of Warning Events that do not indicate a problem with the pod's sandbox. For example, a pod is still Pending
+ * while its sidecars start, and their probes fail until they are up.
+ */
 const NO_SANDBOX_EVENTS = new Set(['FailedScheduling', 'Unhealthy', 'BackOff'])
-/** Every dynamically provisioned claim is pending for a while. */
+/** How long a claim may be pending before that is reported as a problem. Every dynamically provisioned claim is pending for a while. */
 const PROVISIONING_GRACE_MS = 60_000
 
 export const isReady = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined && hasReadyCondition(pod)
 
-/** What the status of a pod shows to be wrong with it. */
+/** Returns the problem that a pod's status shows, if there is one. */
 export function podCause(pod: Pod): MemberProblem | undefined {
   const causes = causesOf(pod).filter(({ kind }) => kind !== 'Ended' || pod.status?.phase === 'Failed')
   return causes.length === 0 ? nodeCause(pod) : causes.map((cause) => problemOf(pod, cause)).find(Boolean)
 }
 
-/** The node controller marks the pods of a lost node unready, and leaves the rest of their status as it was. */
+/**
+ * Returns a problem if the pod's host node is not ready. The node controller then marks the pod as not Ready, but
+ * leaves its ContainersReady condition true.
+ */
 function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
   const ready = findCondition(status?.conditions, 'Ready')
   if (ready?.status !== 'False' || ready.reason === 'ReadinessGatesNotReady') return undefined
@@ -39,10 +45,13 @@ function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
   return retrying(Reason.MemberUnreachable, `host node ${spec?.nodeName} of pod ${metadata.name} is not ready. ${fix}`)
 }
 
-/** A kubelet ends a pod within its grace period. */
+/**
+ * How long a deleted pod may outlast its grace period before its node counts as lost. A working kubelet stops a pod
+ * within the grace period.
+ */
 const OVERDUE_MS = 60_000
 
-/** Whether a deleted pod stays because its node does not answer. */
+/** Reports whether a deleted pod still exists because its node does not answer. */
 export function isOnLostNode(pod: Pod, now: number): boolean {
   const { deletionTimestamp, finalizers = [] } = pod.metadata
   if (deletionTimestamp === undefined || finalizers.length > 0) return false
@@ -50,8 +59,8 @@ export function isOnLostNode(pod: Pod, now: number): boolean {
 }
 
 /**
- * Why the host removed a pod; undefined if somebody just deleted it, or no trace is left. `pod`: as long as it exists.
- * `events`: newest first.
+ * Returns why the host removed a pod, or undefined if somebody simply deleted it or no evidence is left. `pod` is
+ * undefined if the pod is already gone. `events` must be sorted newest first.
  */
 export function removalCause(pod: Pod | undefined, events: readonly KubeEvent[]): string | undefined {
   if (pod !== undefined && nodeCause(pod) !== undefined) return `host node ${pod.spec?.nodeName} is not ready`
@@ -61,7 +70,8 @@ export function removalCause(pod: Pod | undefined, events: readonly KubeEvent[])
     (disruption?.status === 'True' ? disruption.message : undefined) ??
     events.find(({ reason }) => reason === 'Evicted' || reason === 'Preempted')?.message
   if (said !== undefined) return said.trim().replace(/\.$/, '')
-  // A node that came back would have left newer Events, at the latest for stopping the pod.
+  // The node is still not ready if NodeNotReady is the latest Event. A node that came back would have recorded newer
+  // Events, at the latest when it stopped the pod.
   const last = events.find(({ reason }) => reason !== 'TaintManagerEviction')
   return last?.reason === 'NodeNotReady' ? 'its host node is not ready' : undefined
 }
@@ -70,7 +80,7 @@ function problemOf(pod: Pod, cause: PodCause): MemberProblem | undefined {
   const { kind, reason, message, container = {} } = cause
   const { name } = pod.metadata
   if (hasNoNode(cause)) {
-    // The rest is about preemption and dynamic resources, which nobody asked for.
+    // The rest of the scheduler's message is cut off, because its remarks on preemption and dynamic resources do not help the user.
     const why = message?.split(/\.? (?:no new claims|preemption:)/)[0] ?? reason
     const fix = 'Add capacity, or change spec.resources or spec.cluster.placement'
     return held(Reason.Unschedulable, `no room on the host for pod ${name}: ${why}. ${fix}`)
@@ -78,7 +88,8 @@ function problemOf(pod: Pod, cause: PodCause): MemberProblem | undefined {
   if (kind === 'Ended') return retrying(Reason.HostRefused, `the host ended pod ${name} (${reason}): ${message}`)
   if (kind === 'CannotStart') return retrying(Reason.HostRefused, `the host cannot start pod ${name}: ${message}`)
   if (kind !== 'ImagePull') return exitCause(pod, cause)
-  // The kubelet alternates between the error and a back-off that wraps it; both give the same sentence.
+  // The kubelet alternates between the pull error and a back-off message that wraps it. Stripping the prefixes gives
+  // the same text for both.
   const why =
     message?.replace(/^.*ErrImagePull: /, '').replace(/^.*failed to resolve reference "[^"]*": /, '') ?? reason
   const fix = 'Check spec.cluster.version, and the image and pull secrets in spec.backend'
@@ -107,8 +118,9 @@ function exitCause(pod: Pod, { container = {}, exit }: PodCause): MemberProblem 
 }
 
 /**
- * The runtime misses an OOM kill when the guest's kubelet has moved the process out of the container's cgroup. The first process
- * of k3s then exits with 255, as programs also do after a fatal error.
+ * Returns a hint if the exit code suggests an OOM kill that the container runtime did not report. The runtime misses
+ * one when the guest's kubelet has moved the process out of the container's cgroup. k3s then exits with 255, but it
+ * also does so after a fatal error, so the last log line is checked too.
  */
 function killHint(exitCode: number, line: string | undefined, limit: string | number | undefined): string {
   const mayBeKill = exitCode === 255 && limit !== undefined && !isFatal(line ?? '')
@@ -116,7 +128,10 @@ function killHint(exitCode: number, line: string | undefined, limit: string | nu
   return limit === undefined ? ' (killed, perhaps for memory)' : ` (killed, perhaps for its memory limit of ${limit})`
 }
 
-/** Kubernetes copies the end of the log only after a failure. */
+/**
+ * Describes the end of a crashed container's log. After exit code 0 it points to `kubectl logs`, because Kubernetes
+ * copies the log into the pod's status only after a failure.
+ */
 function logText({ metadata: { name, namespace } }: Pod, exitCode: number, line: string | undefined): string {
   if (line !== undefined) return `last log line: ${line}`
   return exitCode === 0 ? `kubectl -n ${namespace} logs ${name} --previous shows why` : 'its log is empty'
@@ -128,7 +143,10 @@ const subjectOf = ({ metadata, spec }: Pod, { name }: Partial<ContainerStatus>):
 const specOf = ({ spec }: Pod, { name }: Partial<ContainerStatus>): Container | undefined =>
   [...(spec.initContainers ?? []), ...spec.containers].find((container) => container.name === name)
 
-/** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
+/**
+ * Returns the problem of a pod whose containers have not been created, which only its Events show. The Events must be
+ * sorted newest first.
+ */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {
   if (latest?.type !== 'Warning' || latest.reason === undefined || NO_SANDBOX_EVENTS.has(latest.reason))
     return undefined
@@ -136,7 +154,10 @@ export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]):
   return retrying(reason, `the host cannot start pod ${metadata.name}: ${latest.message}`)
 }
 
-/** Undefined while the claim merely waits for its pod to be scheduled: then the pod has the cause. */
+/**
+ * Returns why a claim is not bound. Returns undefined while the claim only waits for its pod to be scheduled, because
+ * the pod then shows the cause.
+ */
 export function claimCause(
   { metadata }: PersistentVolumeClaim,
   events: readonly KubeEvent[],
@@ -152,7 +173,10 @@ export function claimCause(
   return held(Reason.VolumePending, `volume claim ${metadata.name} is pending: ${why}. Check spec.cluster.persistence`)
 }
 
-/** Pod Security, quotas and admission webhooks reject a pod before it exists: only its StatefulSet gets an Event. */
+/**
+ * Returns why the host refuses to create a StatefulSet's pod. Pod Security, quotas and admission webhooks reject a pod
+ * before it exists, so only the StatefulSet gets an Event.
+ */
 export function admissionCause([latest]: readonly KubeEvent[], namespace: string): MemberProblem | undefined {
   if (latest?.reason !== 'FailedCreate') return undefined
   const why = latest.message?.replace(/^.*? failed error: /, '')

@@ -12,10 +12,10 @@ import type { HostNamespace } from './host-namespace.ts'
 const FIRST_RETRY_MS = 15_000
 const MAX_RETRY_MS = 240_000
 
-/** Undefined when every pod of every StatefulSet of the member is ready. */
+/** Returns why a member's pods are not ready, or undefined if every pod of all its StatefulSets is ready. */
 export async function diagnosePods(host: HostNamespace, uid: string, now: number): Promise<MemberProblem | undefined> {
   const pods = host.cached(PODS, uid)
-  // Reversed, servers come before agents, whose trouble usually follows from theirs.
+  // Reversing the order by name puts servers before agents, whose problems usually follow from those of the servers.
   const unready = pods.filter((pod) => !isReady(pod)).reverse()
   const short = host.cached(STATEFUL_SETS, uid).filter((set) => podsOf(set, pods).length < (set.spec.replicas ?? 1))
   const unbound = host.cached(VOLUME_CLAIMS, uid).filter(({ status }) => status?.phase !== 'Bound')
@@ -41,10 +41,11 @@ async function diagnoseAdmission(host: HostNamespace, set: StatefulSet, now: num
   const cause = admissionCause(await host.events(set), host.name)
   const { uid, annotations, creationTimestamp } = set.metadata
   const lastTry = Date.parse(annotations?.[Annotation.retriedAt] ?? creationTimestamp ?? '')
-  // Waiting as long again as it has been refused doubles the intervals, and needs no counter.
+  // Each wait is as long as the StatefulSet's age at the last retry, which doubles the intervals without a counter.
   const waitMs = Math.min(Math.max(lastTry - Date.parse(creationTimestamp ?? ''), FIRST_RETRY_MS), MAX_RETRY_MS)
   if (cause !== undefined && now - lastTry >= waitMs) {
-    // The StatefulSet controller backs off for up to 16 minutes and does not watch policies. Any update wakes it.
+    // Updating an annotation makes the StatefulSet controller retry at once. Otherwise it backs off for up to 16
+    // minutes, and does not notice that a quota or policy has changed.
     const metadata = { uid, annotations: { [Annotation.retriedAt]: new Date(now).toISOString() } }
     await host.client.patch(STATEFUL_SETS, refOf(set), { type: 'merge', body: { metadata } })
   }

@@ -1,4 +1,4 @@
-/** How the operator reaches the API server of a member. */
+/** Connects the operator to the API server of a member that runs in pods. */
 import { isIPv6 } from 'node:net'
 import { NAMESPACES, type Namespace, SECRETS, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
@@ -9,13 +9,17 @@ import { findOwn, GUEST_KIND, type HostMember, recorded, secretValue } from './m
 
 const REQUEST_TIMEOUT_MS = 5000
 
-/** @throws BackendError NotFound, or NotReady while the Service has no address */
+/**
+ * Returns the URL of a member's API server and its admin kubeconfig.
+ * @throws BackendError with the code NotFound if the member's objects are missing, or NotReady while its Service has no
+ * address.
+ */
 export async function guestAccess(member: HostMember): Promise<{ server: string; kubeconfig: string }> {
   const { name } = member.target
   const authorities = await findOwn(member, SECRETS, 'authorities')
   const service = await findOwn(member, SERVICES, member.driver.apiService)
   if (authorities === undefined || service === undefined) throw new BackendError('NotFound', `${name} does not exist`)
-  // Once recorded the URL stays, so that probes test the address that leases use.
+  // The URL in the creation manifest takes precedence, so that probes test the same address that leases use.
   const server = recorded(member, GUEST_KIND)[0]?.name ?? serverUrl(member, service)
   if (server === undefined) {
     const message = `the host has not given ${service.spec?.type} Service ${service.metadata.name} an address yet`
@@ -24,7 +28,8 @@ export async function guestAccess(member: HostMember): Promise<{ server: string;
   const kubeconfig = renderKubeconfig({
     name,
     server,
-    // The address is assigned after the certificate's names are chosen.
+    // The certificate is verified against the Service's DNS name, because the address is assigned only after the
+    // certificate's names are chosen.
     tlsServerName: `${service.metadata.name}.${member.host.name}.svc`,
     caCert: secretValue(authorities, 'server-ca.crt'),
     clientCert: secretValue(authorities, 'admin.crt'),
@@ -37,7 +42,7 @@ function serverUrl({ host, target, inCluster }: HostMember, { spec, status }: Se
   const type = inCluster ? 'ClusterIP' : spec?.type
   const [port] = spec?.ports ?? []
   if (type === 'NodePort') {
-    // Servers are sorted last by name.
+    // The last pod by name is a server, because "server" sorts after "agent".
     return urlOf(host.cached(PODS, target.uid).at(-1)?.status?.hostIP, port?.nodePort)
   }
   const [ingress] = status?.loadBalancer?.ingress ?? []
@@ -49,8 +54,8 @@ function urlOf(host: string | undefined, port: number | undefined): string | und
 }
 
 /**
- * The guest's `kube-system`. Its UID changes exactly when the guest's data is lost.
- * @throws KubeError unless the API server is ready
+ * Returns the guest cluster's `kube-system` namespace. Its UID changes exactly when the guest's data is lost.
+ * @throws KubeError if the API server is not ready.
  */
 export async function systemNamespace(kubeconfig: string): Promise<Namespace> {
   const client = createGuestClient(kubeconfig, REQUEST_TIMEOUT_MS)

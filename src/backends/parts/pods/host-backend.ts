@@ -1,4 +1,4 @@
-/** A backend whose members run in pods of the host cluster. */
+/** Implements what the `k3s` and `vkobe` backends share. Their members run in pods of the host cluster. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { Backend, DestroyState, MemberState, MemberTarget, ProbeResult } from '../../backend.ts'
@@ -11,19 +11,22 @@ import { findLoss, observe } from './observe.ts'
 import { teardown } from './teardown.ts'
 import { reachablePods } from './unsupported.ts'
 
-/** The network of the operator's pod, which is that of every pod of the host. */
+/** The IP addresses and name servers of the operator's own pod. They show what the host's pod network looks like. */
 export interface OwnPod {
   readonly addresses: readonly string[]
   readonly resolvers: readonly string[]
 }
 
 export interface HostBackendOptions extends HostDeps {
-  /** The operator runs in a pod of the host cluster. */
+  /** Whether the operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
   readonly ownPod?: OwnPod | undefined
 }
 
-/** Sends no request until it is asked about a member, so an operator without such pools needs no rights for them. */
+/**
+ * Creates a backend from a driver. It sends no request until it is asked about a member, so an operator without such
+ * pools needs no RBAC rights for them.
+ */
 export function createHostBackend(driver: HostDriver, options: HostBackendOptions): Backend {
   const { type, fingerprint, defaultGates, capabilities, unsupported, ignoredSettings, kinds } = driver
   const { clock, log, inCluster, ownPod: { addresses = [], resolvers = [] } = {} } = options
@@ -62,7 +65,8 @@ export function createHostBackend(driver: HostDriver, options: HostBackendOption
 
 async function ensure(member: HostMember): Promise<MemberState> {
   const { host, target, driver } = member
-  // A pool is stalled before it gets here; a standalone instance is not. A member that has run is never given up for this.
+  // A pool with unsupported settings creates no members, but a ClusterInstance without a pool still has to be checked
+  // here. A member that has already run is never failed for its settings.
   const [setting] = target.creationManifest === undefined ? driver.unsupported(target) : []
   if (setting !== undefined)
     return failed(Reason.Unsupported, `${driver.type} cannot provide ${setting.what} (${setting.path})`)
@@ -74,7 +78,7 @@ async function ensure(member: HostMember): Promise<MemberState> {
     return await observe(member)
   } catch (error) {
     if (error instanceof MemberProblemError) return error.problem
-    // A ServerError is what an unreachable webhook causes.
+    // A ServerError counts as a refusal too, because an unreachable admission webhook causes one.
     if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound', 'ServerError')) throw error
     const fix = `. Check the quotas of namespace ${host.name}, and ${driver.rightsHint}`
     return held(Reason.HostRefused, `the host refuses: ${error.message}${error.code === 'Forbidden' ? fix : ''}`)
@@ -91,7 +95,8 @@ async function destroy(member: HostMember): Promise<DestroyState> {
   try {
     await member.host.start()
   } catch (error) {
-    // `ensure` stops at the same check, so nothing was created: a mistyped namespace must not leave members stuck.
+    // Without rights in the namespace, `ensure` failed at this same call and created nothing. The member counts as
+    // gone, so that a mistyped namespace does not leave members stuck in deletion.
     const neverCreated = isKubeError(error, 'Forbidden') && member.target.creationManifest === undefined
     if (neverCreated) return { gone: true, remaining: [] }
     throw error

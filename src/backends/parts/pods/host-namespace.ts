@@ -1,4 +1,7 @@
-/** Cached reads of member objects in one namespace of the host. The cache is disposable: all state is on the host. */
+/**
+ * Provides cached reads of members' objects in one namespace of the host cluster. The cache can be discarded at any
+ * time, because all state is on the host.
+ */
 import { EVENTS, type KubeEvent } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
@@ -45,7 +48,10 @@ export class HostNamespace {
     }
   }
 
-  /** Fills the caches on first use. @throws KubeError, Forbidden when the operator has no rights in the namespace */
+  /**
+   * Starts the informers on the first call, and waits until their caches are filled.
+   * @throws KubeError if a list fails, such as Forbidden when the operator has no rights in the namespace.
+   */
   start(): Promise<void> {
     this.#starting ??= this.#start().catch((error: unknown) => {
       this.#starting = undefined
@@ -55,7 +61,7 @@ export class HostNamespace {
   }
 
   async #start(): Promise<void> {
-    // Informers retry for ever, so a missing permission has to be found before they start.
+    // Each kind is listed once before the informers start, because they would retry a missing permission forever.
     for (const type of this.#kinds) await this.client.list(type, { namespace: this.name, limit: 1 })
     await Promise.all([...this.#informers.values()].map((informer) => informer.start(this.#stop.signal)))
   }
@@ -65,31 +71,31 @@ export class HostNamespace {
     await Promise.all([...this.#informers.values()].map((informer) => informer.stopped()))
   }
 
-  /** The object of that name, whoever owns it. A cache miss is confirmed with the API server. */
+  /** Returns the object with this name, without checking who owns it. A cache miss is confirmed with the API server. */
   async find<T extends KubeObject>(type: ResourceType<T>, name: string): Promise<T | undefined> {
     const cached = this.#informer(type).get(this.name, name)
     return cached ?? (await getIfPresent(this.client, type, { namespace: this.name, name }))
   }
 
-  /** The member's objects of one kind, by name. May lag behind the API server. */
+  /** Returns the member's cached objects of one kind, sorted by name. The result may lag behind the API server. */
   cached<T extends KubeObject>(type: ResourceType<T>, instanceUid: string): T[] {
     const objects = this.#informer(type).byIndex(BY_INSTANCE, instanceUid)
     return objects.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name))
   }
 
-  /** Every object of the member, read from the API server. */
+  /** Returns every object of the member in this namespace, read directly from the API server. */
   async listAll(instanceUid: string): Promise<KubeObject[]> {
     const options = { namespace: this.name, labelSelector: `${Label.instanceUid}=${instanceUid}` }
     const lists = await Promise.all(this.#kinds.map((type) => this.client.list(type, options)))
     return lists.flatMap(({ items }) => items)
   }
 
-  /** Events about the object, newest first. */
+  /** Returns the Events about an object, newest first. */
   async events({ metadata }: KubeObject): Promise<KubeEvent[]> {
     const fieldSelector = `involvedObject.uid=${metadata.uid}`
     const { items } = await this.client.list(EVENTS, { namespace: this.name, fieldSelector })
     const time = (event: KubeEvent) => Date.parse(event.lastTimestamp ?? event.eventTime ?? '') || 0
-    // Names end in a nanosecond timestamp, so list order breaks ties within a second.
+    // Events within the same second keep the order of the list, which is correct because their names end in a nanosecond timestamp.
     return items.toSorted((a, b) => time(a) - time(b)).reverse()
   }
 

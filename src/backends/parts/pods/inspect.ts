@@ -1,4 +1,7 @@
-/** Finds what is left of a member on the host: recorded objects by UID, others by their label or through a claim. */
+/**
+ * Finds what is left of a member on the host. Objects in its creation manifest are looked up by UID, and others are
+ * found by their label or through a volume claim.
+ */
 
 import { PERSISTENT_VOLUMES, type PersistentVolumeClaim, VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
 import type { KubeObject } from '../../../api/resource.ts'
@@ -19,7 +22,7 @@ export async function inspect(member: HostMember): Promise<Inspection> {
   const known = await Promise.all(
     manifest.filter(({ kind }) => kind !== GUEST_KIND).map((entry) => lookUp(member, entry)),
   )
-  // After the lookups, so that a pod which was replaced meanwhile is seen by one of the two.
+  // The search by label runs after the lookups by UID, so that a pod which is replaced meanwhile is seen by one of the two.
   const labelled = await host.listAll(target.uid)
   const found = [...labelled, ...(await volumesOf(member, labelled))].map(entryOf)
   const unrecorded = [...found, ...(await member.driver.findOutside(member))].filter(
@@ -56,14 +59,20 @@ async function volumesOf(member: HostMember, objects: readonly KubeObject[]): Pr
   return volumes.filter((volume) => volume !== undefined)
 }
 
-/** The guest's address may already serve somebody else, so it is judged by the pods that ran it. */
+/**
+ * Reports whether the guest's API server may still run, judging by the member's pods. Its address is not probed,
+ * because that may already belong to another cluster.
+ */
 function guestState(entry: ManifestEntry, parts: Inspection): SubjectState {
   const mayRun = parts.some((part) => part.entry?.kind === 'Pod' && part.state !== 'absent')
   const how = mayRun ? 'not all of its pods are proven gone' : 'all of its pods are gone'
   return { subject: 'apiServer', entry, state: mayRun ? 'present' : 'absent', how }
 }
 
-/** By kind and the word after the member's name, or by kind alone. */
+/**
+ * The name under which each object appears in an inspection. A key is a kind followed by the object's suffix after the
+ * member's name, or a kind alone.
+ */
 const SUBJECTS: Readonly<Record<string, string>> = {
   'StatefulSet server': 'serverStatefulSet',
   'StatefulSet agent': 'agentStatefulSet',

@@ -1,4 +1,4 @@
-/** The kinds that make up a member on its host cluster. */
+/** Lists the kinds of object that make up a member on its host cluster. */
 import { STATEFUL_SETS } from '../../../api/builtin/apps.ts'
 import { CONFIG_MAPS, NAMESPACES, SECRETS, SERVICE_ACCOUNTS, SERVICES } from '../../../api/builtin/core.ts'
 import { CILIUM_POLICIES, NETWORK_POLICIES } from '../../../api/builtin/networking.ts'
@@ -19,7 +19,7 @@ export const MEMBER_KINDS: readonly ResourceType[] = [
   CONFIG_MAPS,
 ]
 
-/** Only vkobe members have these. */
+/** The further kinds that only vkobe members have. */
 const FURTHER_KINDS: readonly ResourceType[] = [
   SERVICE_ACCOUNTS,
   NAMESPACES,

@@ -1,4 +1,4 @@
-/** One member that runs in pods of the host, as every step of its backend sees it. */
+/** Defines the context that every step of a backend gets for a member that runs in pods of the host. */
 import type { Secret } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { ManifestEntry } from '../../../api/v1alpha1/cluster-instance.ts'
@@ -8,29 +8,41 @@ import { secretText } from '../../../kube/secret-data.ts'
 import type { Backend, MemberProblem, MemberTarget } from '../../backend.ts'
 import { type HostNamespace, instanceUidOf } from './host-namespace.ts'
 
-/** What differs between the backends whose members are pods. Each has a StatefulSet `<member>-server` and a Secret `<member>-authorities`. */
+/**
+ * The parts that differ between the backends whose members run in pods. Every such member has a StatefulSet
+ * `<member>-server` and a Secret `<member>-authorities`.
+ */
 export interface HostDriver
   extends Required<
     Pick<Backend, 'type' | 'fingerprint' | 'defaultGates' | 'capabilities' | 'unsupported' | 'ignoredSettings'>
   > {
   /** The kinds of a member's objects in the namespace of its pods. */
   readonly kinds: readonly ResourceType[]
-  /** What follows the member's name in that of its API server's Service. */
+  /** The suffix of the API server's Service, which is named `<member>-<suffix>`. */
   readonly apiService: string
-  /** Says how the operator gets its rights on the host, after "Check the quotas of namespace x, and". */
+  /** Advice on how the operator gets its rights on the host. It completes the message "Check the quotas of namespace x, and ...". */
   readonly rightsHint: string
   namespaceOf(target: MemberTarget): string
-  /** The cluster's data lives only as long as its server pod. */
+  /** Reports whether the cluster's data is lost with its server pod. */
   isEphemeral(target: MemberTarget): boolean
-  /** Creates what is missing. @throws MemberProblemError */
+  /**
+   * Creates the member's missing objects.
+   * @throws MemberProblemError if a problem prevents that, such as a name that is taken.
+   */
   provision(member: HostMember): Promise<void>
-  /** Checks the parts that lie outside the namespace of the member's pods. */
+  /** Checks the member's parts that lie outside the namespace of its pods. */
   checkOutside?(member: HostMember): Promise<MemberProblem | undefined>
-  /** What the member reports about itself on its `kube-system`. No event of the host tells of it. */
+  /**
+   * Returns the problem that the guest cluster reports about itself on its `kube-system` namespace. No watch on the
+   * host reveals such a problem.
+   */
   reportedProblem?(system: KubeObject): MemberProblem | undefined
-  /** Finds those parts, without a cache. */
+  /** Finds the member's parts that lie outside the namespace of its pods, without using a cache. */
   findOutside(member: HostMember): Promise<ManifestEntry[]>
-  /** Removes them once the pods are gone, and describes what remains. `objects` are those in the namespace. */
+  /**
+   * Removes the member's parts outside the namespace of its pods, and describes what remains. It is called once the
+   * pods are gone. `objects` are the member's objects that are still in that namespace.
+   */
   removeOutside(member: HostMember, objects: readonly KubeObject[]): Promise<string[]>
 }
 
@@ -42,11 +54,11 @@ export interface HostMember {
   readonly log: Log
   /** The name servers of the host's pods, if the operator runs in one. */
   readonly resolvers: readonly string[]
-  /** The operator runs in a pod of the host, so it can reach ClusterIPs. */
+  /** Whether the operator runs in a pod of the host, and can therefore reach ClusterIPs. */
   readonly inCluster: boolean
 }
 
-/** Ends the reconcile of a member early; `ensure` returns the problem. */
+/** An error that ends the provisioning of a member early. `ensure` catches it and returns its `problem`. */
 export class MemberProblemError extends Error {
   override readonly name = 'MemberProblemError'
   readonly problem: MemberProblem
@@ -56,7 +68,7 @@ export class MemberProblemError extends Error {
   }
 }
 
-/** The object `<member>-<suffix>`, unless it is missing or belongs to another member of the same name. */
+/** Returns the object `<member>-<suffix>`, or undefined if it is missing or belongs to another member with the same name. */
 export async function findOwn<T extends KubeObject>(
   { host, target }: HostMember,
   type: ResourceType<T>,
@@ -66,7 +78,10 @@ export async function findOwn<T extends KubeObject>(
   return object !== undefined && instanceUidOf(object) === target.uid ? object : undefined
 }
 
-/** Kind of the manifest entry for the guest itself: its URL as the name, and the UID of its `kube-system`. */
+/**
+ * The kind of the creation manifest's entry for the guest cluster itself. That entry's name is the API server's URL,
+ * and its UID is that of the guest's `kube-system`.
+ */
 export const GUEST_KIND = 'Cluster'
 
 export const recorded = ({ target }: HostMember, kind: string): ManifestEntry[] =>

@@ -1,4 +1,7 @@
-/** The state of a member whose objects exist: its pods first, then its API server, then whether it is still the same cluster. */
+/**
+ * Determines the state of a member whose objects exist. It checks the pods, then the API server, and then whether the
+ * cluster still has its original data.
+ */
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
 import type { ManifestEntry } from '../../../api/v1alpha1/cluster-instance.ts'
@@ -14,12 +17,18 @@ import { guestAccess, systemNamespace } from './guest.ts'
 import { typeOf } from './kinds.ts'
 import { GUEST_KIND, type HostMember, recorded } from './member.ts'
 
-/** On a busy node, a server answers its ping long before it serves requests, and kube-proxy is slow to route to it. */
+/**
+ * How long after a change of its pods an unreachable API server still counts as starting. On a busy node, a server
+ * passes its probe long before it serves requests, and kube-proxy is slow to route to it.
+ */
 const STARTING_GRACE_MS = 120_000
-/** Usually kube-proxy routes to a new pod within a second or two, and no event tells when. */
+/**
+ * For `withinMs` after a pod changes, an unreachable API server is retried every `pollMs`. kube-proxy usually routes to
+ * a new pod within a second or two, and no event says when.
+ */
 const ROUTE = { withinMs: 4000, pollMs: 200 }
 
-/** Whether something is gone that cannot be created again without making it another cluster. */
+/** Returns a failure if a part of the member is gone that cannot be recreated without making it a different cluster. */
 export async function findLoss(member: HostMember): Promise<MemberProblem | undefined> {
   const { host, target } = member
   const pod = recorded(member, PODS.kind).find(({ name }) => name === `${target.name}-server-0`)
@@ -27,14 +36,17 @@ export async function findLoss(member: HostMember): Promise<MemberProblem | unde
   if (loss !== undefined) return loss
   for (const entry of [...recorded(member, 'Secret'), ...recorded(member, 'Service')]) {
     if ((await host.find(typeOf(entry), entry.name)) !== undefined) continue
-    // Not DataLost, which ends a lease: the cluster may still work, and the object may be restored.
+    // The reason is not DataLost, which would end a lease, because the cluster may still work and the object may be restored.
     const message = `${entry.kind} ${entry.name} was deleted from the host. Restore it, or lease another cluster`
     return failed(Reason.UnhealthyMember, message)
   }
   return await member.driver.checkOutside?.(member)
 }
 
-/** Undefined while the recorded pod runs. On a lost node, a deleted pod stays until somebody removes the Node. */
+/**
+ * Returns a DataLost failure if the server pod that held the cluster's data is gone, failed or terminating. A
+ * terminating pod counts as lost, because on a lost node it stays until somebody removes the Node.
+ */
 async function podLoss({ host }: HostMember, { name, uid }: ManifestEntry): Promise<MemberProblem | undefined> {
   const found = await host.find(PODS, name)
   const pod = found?.metadata.uid === uid ? found : undefined
@@ -72,18 +84,27 @@ export async function observe(member: HostMember): Promise<MemberState> {
   return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest, ...validity(member) }
 }
 
-/** The pods come first, but what a member reports about itself explains why its pod is not ready. */
+/**
+ * Chooses which problem to report. That of the pods usually wins, unless it has no reason and the guest reports a
+ * refusal by the host, which then explains why its pod is not ready.
+ */
 const firstCause = (ofPods: MemberProblem | undefined, ofGuest: MemberProblem): MemberProblem =>
   ofGuest.reason === Reason.HostRefused && ofPods?.reason === undefined ? ofGuest : (ofPods ?? ofGuest)
 
-/** An idle member is probed anyway. */
+/**
+ * Asks for another check in 30 s if the member is leased and can report problems about itself. An idle member needs
+ * none, because it is probed anyway.
+ */
 const validity = ({ driver, target }: HostMember) =>
   driver.reportedProblem && target.leased ? { validForMs: 30_000 } : {}
 
-/** The one container of a vkobe member with the embedded control plane. */
+/** The name of the only container of a vkobe member with the embedded control plane. */
 export const CONTROL_PLANE_CONTAINER = 'control-plane'
 
-/** The API server of a vkobe member answers while the syncer refuses to start, as that does over an empty store. */
+/**
+ * Reports whether a pod's API server may answer. The pod need not be Ready: a vkobe member's API server also answers
+ * while its syncer refuses to start, as the syncer does on an empty store.
+ */
 function mayServe(pod: Pod): boolean {
   const { initContainerStatuses: sidecars = [], containerStatuses: [first] = [] } = pod.status ?? {}
   const isRunning = first?.name === CONTROL_PLANE_CONTAINER && first.state?.running !== undefined

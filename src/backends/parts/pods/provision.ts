@@ -1,7 +1,7 @@
 /**
- * Creates the objects of a member that are missing. Those that exist are never rendered again: a newer operator would
- * restart the pods of a leased cluster. A changed rendering reaches a pool as drift instead. Network policies are the
- * exception, because changing them restarts nothing.
+ * Creates the objects of a member that are missing. Existing objects are not applied again, because a newer operator
+ * would then restart the pods of a leased cluster. A pool applies a changed rendering by replacing its members instead.
+ * Network policies are updated in place, because changing them restarts nothing.
  */
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../../api/builtin/core.ts'
 import { NETWORK_POLICIES } from '../../../api/builtin/networking.ts'
@@ -21,12 +21,14 @@ import { instanceUidOf } from './host-namespace.ts'
 import { typeOf } from './kinds.ts'
 import { findOwn, type HostMember, MemberProblemError } from './member.ts'
 
-/** A member's settings, with the place and the owner of its objects. */
+/** A member's settings, together with the namespace and the owner reference for its objects. */
 export type Anchored = HostMember['target'] & PodInput
 
 /**
- * The anchor owns all other objects and is itself owned by the instance, with two exceptions. Owner references cannot
- * cross namespaces. And a foreground deletion, as GitOps tools do it, ignores the finalizer that protects a lease.
+ * Creates the anchor, a ConfigMap that owns all other objects of the member. The ClusterInstance owns the anchor,
+ * except in two cases. The anchor may be in another namespace, which an owner reference cannot cross. Or the member is
+ * leased: a foreground deletion, as GitOps tools do it, would delete its objects despite the finalizer that protects
+ * the lease.
  */
 export async function ensureAnchor(member: HostMember): Promise<Anchored> {
   const { target, host } = member
@@ -46,7 +48,10 @@ export async function ensureAnchor(member: HostMember): Promise<Anchored> {
 
 type SecretValues = Record<string, string>
 
-/** Created rather than applied: when two replicas race, both must end up with the values of the first. */
+/**
+ * Returns the Secret `<member>-<suffix>`, and creates it if it is missing. It uses create rather than apply, so that
+ * two racing operator replicas both end up with the first one's values.
+ */
 export function ensureSecret(
   member: HostMember,
   input: RenderTarget,
@@ -58,7 +63,7 @@ export function ensureSecret(
   )
 }
 
-/** `preflight` runs only if the object is missing. */
+/** Applies a manifest only if its object does not exist yet. In that case `preflight` runs first. */
 export function applyIfMissing(
   member: HostMember,
   manifest: Manifest,
@@ -74,8 +79,9 @@ export function applyIfMissing(
 }
 
 /**
- * Creates or updates the NetworkPolicy of the member's pods, and its further policies. The first records what was applied, so the
- * others need no cache. A refusal stops only a member that has no policy yet; the next pass tries again.
+ * Creates or updates the NetworkPolicy of the member's pods (`own`) and its further policies (`others`). An annotation
+ * on `own` records a digest of what was applied, so the others need no cache. A refusal throws only if the member has
+ * no NetworkPolicy yet. Otherwise it is logged, and the next reconcile tries again.
  */
 export async function applyPolicies(
   member: HostMember,
@@ -126,7 +132,10 @@ function requireOwn({ target, host }: HostMember, object: KubeObject | undefined
   throw new MemberProblemError(failed(Reason.ProvisioningFailed, message))
 }
 
-/** A StatefulSet adopts claims by name, and with them the data of a predecessor. */
+/**
+ * Throws if one of these volume claims exists and belongs to another member. A StatefulSet adopts claims by name, so
+ * the new member would get its predecessor's data.
+ */
 export async function requireOwnClaims(member: HostMember, names: readonly string[]): Promise<void> {
   for (const name of names) requireOwn(member, await member.host.find(VOLUME_CLAIMS, name))
 }

@@ -1,6 +1,7 @@
 /**
- * Deletes a member in stages, each object by its UID: StatefulSets, stray pods, what lies outside their namespace, everything
- * else. The network policy therefore outlives the pods, and the Secret of a datastore outlives the data that it stands for.
+ * Deletes a member in stages, each object by its UID: first the StatefulSets, then remaining pods, then the parts
+ * outside their namespace, then everything else. The NetworkPolicy therefore outlives the pods, and a datastore's
+ * Secret outlives its database.
  */
 
 import { STATEFUL_SETS } from '../../../api/builtin/apps.ts'
@@ -20,7 +21,7 @@ import { type HostMember, recorded } from './member.ts'
 export async function teardown(member: HostMember): Promise<DestroyState> {
   const { host, target, driver } = member
   const cached = driver.kinds.flatMap((type) => host.cached(type, target.uid))
-  // The cache is good enough to go on waiting, but not to delete from or to call the member gone.
+  // The cache is used only to decide to keep waiting. Deleting objects or reporting the member as gone needs a fresh list.
   if (cached.length > 0 && nextStage(cached).every(isDeleting)) return remains(member, cached)
   const objects = await host.listAll(target.uid)
   const outside = objects.some(isWorkload) ? [] : await driver.removeOutside(member, objects)
@@ -39,7 +40,10 @@ function nextStage(objects: readonly KubeObject[]): readonly KubeObject[] {
   return stages.find((stage) => stage.length > 0) ?? objects
 }
 
-/** A volume with reclaim policy Retain is meant to stay. */
+/**
+ * Describes the member's PersistentVolumes that are still to be deleted. A volume with the reclaim policy Retain is
+ * meant to stay, and is not listed.
+ */
 async function remainingVolumes(member: HostMember): Promise<string[]> {
   const remaining: string[] = []
   for (const { name, uid } of recorded(member, PERSISTENT_VOLUMES.kind)) {

@@ -1,8 +1,11 @@
-/** Settings that the schema accepts and no member in pods of the host can have. */
+/** Finds the settings that the schema accepts but that no backend with members in pods of the host supports. */
 import type { MemberTarget, UnsupportedSetting } from '../../backend.ts'
 import { isPublic } from '../render/network-rules.ts'
 
-/** Pods of a StatefulSet carry a label `<name>-server-<10 characters>`, and labels end at 63. */
+/**
+ * The maximum length of a member's name. A StatefulSet's pods have a label with the value `<name>-server-<10
+ * characters>`, and a label value may have at most 63 characters.
+ */
 const MAX_NAME_LENGTH = 45
 const SERVICE_TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer']
 
@@ -27,7 +30,10 @@ export function unsupportedForPods({
 export const ignoredForPods = ({ cluster }: Pick<MemberTarget, 'cluster'>): string[] =>
   cluster.expose?.ingressClassName ? ['spec.cluster.expose.ingressClassName has no effect: no Ingress is made'] : []
 
-/** `addresses` are those of one pod of the host. */
+/**
+ * Returns a warning if the host's pods have addresses that count as public, so that the member's NetworkPolicy does not
+ * block them. `addresses` are those of any one pod of the host.
+ */
 export function reachablePods({ backend }: Pick<MemberTarget, 'backend'>, addresses: readonly string[]): string[] {
   const { networkPolicy = true, blockEgress } = (backend.type === 'k3s' ? backend.k3s : backend.vkobe) ?? {}
   const address = networkPolicy ? addresses.find((one) => isPublic(one, blockEgress)) : undefined

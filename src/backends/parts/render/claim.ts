@@ -1,4 +1,4 @@
-/** The volume claim that keeps a server's data. */
+/** Renders the volume claim template that holds a server's data. */
 import { type Block, labelsOf, type PodInput } from './manifest.ts'
 
 const DEFAULT_CLAIM_SIZE = '10Gi'
@@ -18,6 +18,6 @@ export function dataClaim(input: PodInput): Block {
   }
 }
 
-/** The claims that the StatefulSet controller makes from `dataClaim`. */
+/** Returns the names of the claims that the StatefulSet controller creates from `dataClaim`. */
 export const claimNames = (input: PodInput): string[] =>
   Array.from({ length: usesClaim(input) ? input.cluster.servers : 0 }, (_, n) => `data-${input.name}-server-${n}`)

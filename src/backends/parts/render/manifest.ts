@@ -1,10 +1,13 @@
-/** The manifests that a backend applies to the host cluster, as plain values: rendering reads nothing and decides nothing. */
+/**
+ * Provides types and helpers for the manifests that a backend applies to the host cluster. Manifests are plain values,
+ * and rendering them does no I/O.
+ */
 import type { DraftObject, ObjectMeta, OwnerReference } from '../../../api/resource.ts'
 import type { ClusterTemplate } from '../../../api/v1alpha1/cluster-pool.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 
-/** A part of a manifest. Members that are `undefined` are left out on the wire. */
+/** A part of a manifest. Properties that are `undefined` are left out of the JSON that is sent. */
 export type Block = Readonly<Record<string, unknown>>
 
 export interface Manifest extends DraftObject {
@@ -16,16 +19,19 @@ export interface Manifest extends DraftObject {
   readonly [field: string]: unknown
 }
 
-/** Whose manifests are rendered, and where they go. */
+/** The member whose manifests are rendered, and the namespace for its objects. */
 export interface RenderTarget {
-  /** Name of the ClusterInstance. */
+  /** The name of the ClusterInstance. */
   readonly name: string
   readonly namespace: string
-  /** UID of the ClusterInstance. */
+  /** The UID of the ClusterInstance. */
   readonly uid?: string
-  /** Lets the garbage collector delete the objects if the operator never does. */
+  /** The owner of the rendered objects, which lets the garbage collector delete them if the operator never does. */
   readonly owner?: OwnerReference
-  /** Leaves out what members get without their pool being rolled for it. */
+  /**
+   * Whether the manifests are rendered for the spec hash. Details that must not cause a pool's members to be replaced
+   * are then left out.
+   */
   readonly forFingerprint?: boolean
 }
 
@@ -38,7 +44,7 @@ export interface PodInput extends RenderTarget {
 /** The role of the pods that run a member's API server. */
 export const SERVER_ROLE = 'server'
 
-/** Replaces every name in a fingerprint, so that a template gives the same text for every member. */
+/** The placeholder for the member's name and namespace in the spec hash, so that a template gives the same hash for every member. */
 export const FINGERPRINT_NAME = 'kobe-render-fingerprint'
 export const FINGERPRINT_TARGET: RenderTarget = {
   name: FINGERPRINT_NAME,
@@ -53,7 +59,7 @@ export const labelsOf = ({ name, uid }: RenderTarget, role?: string): Record<str
   ...(role === undefined ? {} : { [Label.role]: role }),
 })
 
-/** Selects the pods of one role. */
+/** Returns the labels that select a member's pods of one role. */
 export const selectorOf = ({ name }: RenderTarget, role: string): Record<string, string> => ({
   [Label.cluster]: name,
   [Label.role]: role,

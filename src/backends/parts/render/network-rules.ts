@@ -1,4 +1,4 @@
-/** The rules that the network policies of all backends share. */
+/** Renders the egress rules that the network policies of the `k3s` and `vkobe` backends share. */
 
 import { isIP } from 'node:net'
 import type { EgressRule } from '../../../api/v1alpha1/backend-k3s.ts'
@@ -7,7 +7,7 @@ import { unbracketed } from '../../../base/unbracketed.ts'
 import { inRange } from '../../../net/in-range.ts'
 import type { Block, PodInput, RenderTarget } from './manifest.ts'
 
-/** The spec hashes of stored pools contain these. */
+/** The blocked ranges that enter the spec hash. Existing pools were hashed with this list, so changing it would replace their members. */
 const HASHED_RANGES = [
   '10.0.0.0/8',
   '100.64.0.0/10',
@@ -16,39 +16,45 @@ const HASHED_RANGES = [
   '172.16.0.0/12',
   '192.168.0.0/16',
 ]
-/** They hold the host's API server, nodes and pods, and the metadata services of clouds. */
+/**
+ * The ranges that members may not reach by default. They contain the host's API server, nodes and pods, and the
+ * metadata services of clouds.
+ */
 const PRIVATE_RANGES = [...HASHED_RANGES, '198.18.0.0/15', '240.0.0.0/4']
 const PUBLIC_RANGES = ['0.0.0.0/0', '2000::/3']
 
 export const DNS = ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 }))
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443, 'postgres:': 5432 }
-/** The ports of metadata services, API servers and kubelets are never opened to every address. */
+/** The ports of metadata services, API servers and kubelets. A rule that is derived from a URL never opens them to every address. */
 const SENSITIVE_PORTS = new Set([80, 443, 6443, 8443, 10_250])
 
 export const rangeOf = (address: string): string => `${address}/${isIP(address) === 4 ? 32 : 128}`
 
 export const namespaceNamed = (name: string): Block => ({ matchLabels: { 'kubernetes.io/metadata.name': name } })
 
-/** Selects the pods of a namespace, except those of members. */
+/** Returns a network policy peer that selects the pods of a namespace, except the pods of members. */
 export const podsOf = (namespace: string): Block => ({
   namespaceSelector: namespaceNamed(namespace),
   podSelector: { matchExpressions: [{ key: Label.cluster, operator: 'DoesNotExist' }] },
 })
 
-/** Policies know no host names, so this is the narrowest rule that the URL alone allows. */
+/**
+ * Returns the narrowest egress rule that can be derived from a URL alone, given that a NetworkPolicy cannot match host
+ * names. Returns undefined if the URL is invalid or no safe rule exists.
+ */
 export function ruleFor(text: string): EgressRule | undefined {
   const url = URL.parse(text)
   const port = url && (Number(url.port) || DEFAULT_PORTS[url.protocol])
   if (!url || !port) return undefined
   const host = unbracketed(url.hostname)
   if (isIP(host) !== 0) return { cidr: rangeOf(host), ports: [port] }
-  // A policy matches the target port of a Service, which the URL does not contain.
+  // A Service's namespace is opened on all ports, because a policy matches the Service's target port, which the URL does not contain.
   const namespace = /\.([^.]+)\.svc(\.|$)/.exec(host)?.[1]
   if (namespace !== undefined) return { namespace }
   return SENSITIVE_PORTS.has(port) ? undefined : { ports: [port] }
 }
 
-/** Whether members may reach the address without a rule of their pool. */
+/** Reports whether members may reach this address without an egress rule in their pool. */
 export function isPublic(address: string, blockEgress: readonly string[] = []): boolean {
   const holds = (range: string): boolean => inRange(address, range)
   return PUBLIC_RANGES.some(holds) && ![...PRIVATE_RANGES, ...blockEgress].some(holds)
@@ -64,8 +70,9 @@ export function toPublic({ forFingerprint }: RenderTarget, blockEgress: readonly
 }
 
 /**
- * Port 53 of every address is not enough. The Amazon VPC CNI lets an excepted range deny every port, unless a narrower range is
- * allowed. The DNS pods of OpenShift listen on 5353.
+ * Returns the egress rules for the host's DNS. Allowing port 53 to every address is not enough. With the Amazon VPC
+ * CNI, a range in `except` denies every port unless a narrower range is allowed. OpenShift's DNS pods listen on port
+ * 5353.
  */
 export function toHostDns({ forFingerprint, resolvers = [] }: PodInput): Block[] {
   if (forFingerprint) return [{ ports: DNS }]

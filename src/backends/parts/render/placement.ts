@@ -1,4 +1,4 @@
-/** Where in the host cluster the pods of a member run. */
+/** Renders the node selectors, tolerations and affinities that decide where in the host cluster a member's pods run. */
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { type Block, type PodInput, SERVER_ROLE, selectorOf } from './manifest.ts'
 
@@ -7,13 +7,16 @@ const OS_LABEL = 'kubernetes.io/os'
 export const ARCH_LABEL = 'kubernetes.io/arch'
 export const LINUX = { [OS_LABEL]: 'linux' }
 
-/** Fields of the pod spec of a server. `arch` is that of its image, and counts unless the pool selects nodes itself. */
+/**
+ * Returns the scheduling fields of a server's pod spec. `arch` is the CPU architecture of its image, and becomes a node
+ * selector unless the pool has its own selector.
+ */
 export function serverPlacement(input: PodInput, arch?: string): Block {
   const podAntiAffinity = antiAffinity(input)
   return { ...nodeFields(input, arch), ...affinity({ nodeAffinity: nodeAffinity(input), podAntiAffinity }) }
 }
 
-/** Fields of the pod spec of an agent. */
+/** Returns the scheduling fields of an agent's pod spec. */
 export function agentPlacement(input: PodInput): Block {
   const { intraInstance } = input.cluster.placement ?? {}
   const podAffinity =

@@ -22,7 +22,10 @@ function parseKeys(text: string, profile: string): Keys | undefined {
   return omitUndefined({ accessKeyId, secretAccessKey, sessionToken: value('session_token') })
 }
 
-/** @throws SnapshotError */
+/**
+ * Reads the bucket's access keys from the storage location's credential Secret.
+ * @throws SnapshotError if the Secret has no keys for the configured profile.
+ */
 export async function readKeys(host: VeleroHost, { credential, config }: Place): Promise<Keys> {
   const profile = config['profile'] || 'default'
   const keys = parseKeys(await readSecretKey(host, credential), profile)
@@ -35,7 +38,7 @@ export async function readKeys(host: VeleroHost, { credential, config }: Place):
 async function withS3<T>(host: VeleroHost, place: Place, use: (s3: S3) => Promise<T>): Promise<T> {
   const { config, objectStorage } = place
   const credentials = await readKeys(host, place)
-  // The AWS SDK is slow to load.
+  // The AWS SDK is imported on demand, because it is slow to load.
   const sdk = await import('@aws-sdk/client-s3')
   const { caCert, bucket } = objectStorage
   const extraCa = Buffer.from(caCert ?? '', 'base64').toString()
@@ -45,7 +48,7 @@ async function withS3<T>(host: VeleroHost, place: Place, use: (s3: S3) => Promis
     region: config['region'] || 'us-east-1',
     followRegionRedirects: true,
     forcePathStyle: config['s3ForcePathStyle'] === 'true',
-    // The operator's own AWS settings must not send these keys elsewhere.
+    // An endpoint URL in the operator's own AWS configuration is ignored, so that it cannot send these keys to another server.
     ignoreConfiguredEndpointUrls: true,
     requestHandler: awsRequestHandler('storage', { extraCa, skipVerification }),
   })
@@ -58,13 +61,20 @@ async function withS3<T>(host: VeleroHost, place: Place, use: (s3: S3) => Promis
   }
 }
 
-/** @throws SnapshotError unless the folder can be listed */
+/**
+ * Checks that the snapshot's folder in the bucket can be listed.
+ * @throws SnapshotError if the listing fails.
+ */
 export async function checkBucket(host: VeleroHost, place: Place): Promise<void> {
   const { bucket: Bucket, prefix } = place.objectStorage
   await withS3(host, place, (s3) => s3.listObjectsV2({ Bucket, Prefix: `${prefix}/`, MaxKeys: 1 }))
 }
 
-/** `below` is empty, or ends with a slash. @throws SnapshotError */
+/**
+ * Deletes the files in the snapshot's folder of the bucket. `below` limits that to a subfolder, and must be empty or
+ * end with a slash.
+ * @throws SnapshotError if the bucket cannot be used.
+ */
 export function removeFiles(host: VeleroHost, place: Place, below = ''): Promise<void> {
   const { bucket: Bucket, prefix } = place.objectStorage
   return withS3(host, place, async (s3) => {
@@ -84,7 +94,10 @@ interface Results {
   readonly errors?: { velero?: string[]; cluster?: string[]; namespaces?: Record<string, string[]> }
 }
 
-/** The errors in the results file of a backup or restore. @throws SnapshotError */
+/**
+ * Returns the errors that are listed in the results file of a Velero backup or restore.
+ * @throws SnapshotError if the file cannot be read.
+ */
 export function readErrors(host: VeleroHost, place: Place, file: string): Promise<string[]> {
   const { bucket: Bucket, prefix } = place.objectStorage
   return withS3(host, place, async (s3) => {

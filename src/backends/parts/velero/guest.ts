@@ -1,4 +1,4 @@
-/** What Velero needs inside a member, and its removal. The bucket's keys are never among it. */
+/** Creates and removes the objects that Velero needs inside a member. The bucket's keys are never put into a member. */
 import { DEPLOYMENTS } from '../../../api/builtin/apps.ts'
 import { CONFIG_MAPS, SECRETS, SERVICE_ACCOUNTS, SERVICES } from '../../../api/builtin/core.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../api/builtin/extensions.ts'
@@ -20,7 +20,10 @@ export async function apply<T extends DraftObject>(guest: KubeClient, type: Reso
   await guest.patch(type, refOf(object), { type: 'apply', body }, { force: true })
 }
 
-/** Objects that hold a cluster's CA or addresses, and have no label to tell them by. */
+/**
+ * Objects that contain a cluster's own CA or addresses, and must stay out of a backup. They are listed by name, because
+ * no label identifies them.
+ */
 export const OWN_OBJECTS = [
   [CONFIG_MAPS, inGuest('extension-apiserver-authentication')],
   [CONFIG_MAPS, inGuest('kube-apiserver-legacy-service-account-token-tracking')],
@@ -29,7 +32,11 @@ export const OWN_OBJECTS = [
   [SERVICES, { namespace: 'default', name: 'kubernetes' }],
 ] as const
 
-/** Keeps the identity of a golden member out of its backup. @throws SnapshotError */
+/**
+ * Prepares the golden member, from which a snapshot is saved. It labels the objects with that member's identity, so
+ * that Velero leaves them out of the backup.
+ * @throws SnapshotError if the member already has Velero's CRDs.
+ */
 export async function prepareGolden(guest: KubeClient): Promise<void> {
   if (await getIfPresent(guest, CUSTOM_RESOURCE_DEFINITIONS, { name: `${BACKUPS.plural}.${BACKUPS.group}` }))
     throw new SnapshotError(
@@ -41,7 +48,10 @@ export async function prepareGolden(guest: KubeClient): Promise<void> {
     await ignoreNotFound(guest.patch(type as ResourceType, ref, { type: 'merge', body }))
 }
 
-/** Returns a token for Velero's pod. It ends after `seconds`, or with `removeHelper`. */
+/**
+ * Creates a cluster-admin ServiceAccount in the member, and returns its token for Velero's pod. The token is valid for
+ * `seconds`, or until `removeHelper` deletes the account.
+ */
 export async function installHelper(guest: KubeClient, seconds: number): Promise<string> {
   await apply(guest, SERVICE_ACCOUNTS, { metadata: helperMetadata(HELPER) })
   await apply(guest, CLUSTER_ROLE_BINDINGS, {
@@ -54,7 +64,7 @@ export async function installHelper(guest: KubeClient, seconds: number): Promise
 
 export async function prepareRestore(guest: KubeClient, image: string): Promise<void> {
   await apply(guest, CONFIG_MAPS, { metadata: helperMetadata(HELPER), data: { 'rules.yaml': UNBIND_CLAIMS } })
-  // Velero restores nothing unless it finds this Deployment. As it is paused, it gets no ReplicaSet.
+  // Velero restores nothing unless it finds its own Deployment, so this creates a placeholder. It is paused, so it gets no ReplicaSet.
   const template = { metadata: { labels: HELPER_LABELS }, spec: { containers: [{ name: 'velero', image }] } }
   const spec = { replicas: 0, paused: true, selector: { matchLabels: HELPER_LABELS }, template }
   await apply(guest, DEPLOYMENTS, { metadata: helperMetadata('velero'), spec })
@@ -65,11 +75,14 @@ const HELPER_OBJECTS: readonly (readonly [ResourceType, ObjectRef])[] = [
   [SERVICE_ACCOUNTS, inGuest(HELPER)],
   [CONFIG_MAPS, inGuest(HELPER)],
   [DEPLOYMENTS, inGuest('velero')],
-  // Velero creates it at every start.
+  // Velero itself creates this Secret at every start.
   [SECRETS, inGuest('velero-repo-credentials')],
 ]
 
-/** Removes all that was Velero's, after its pod has ended. Returns whether nothing is left. */
+/**
+ * Removes Velero's CRDs and helper objects from the member, and returns true once the CRDs are gone. Call it only after
+ * Velero's pod has stopped.
+ */
 export async function removeHelper(guest: KubeClient, restore: string): Promise<boolean> {
   await ignoreNotFound(
     guest.patch(RESTORES, inGuest(restore), { type: 'merge', body: { metadata: { finalizers: [] } } }),

@@ -1,4 +1,7 @@
-/** What a restored member lacks of an object that a manifest declares. Pure. */
+/**
+ * Warns about objects in a pool's manifests that a member which is restored from a snapshot would lack, in whole or in
+ * part. The functions are pure.
+ */
 import type { DraftObject, ResourceType } from '../../../api/resource.ts'
 import { OWN_OBJECTS } from './guest.ts'
 import { EXCLUDED_LABELS, excludedResources, type Flavour, HELPER_LABELS } from './requests.ts'
@@ -17,7 +20,7 @@ export function lossOf(type: ResourceType, object: DraftObject, flavour: Flavour
 function isLeftOut({ plural, group }: ResourceType, { metadata }: DraftObject, flavour: Flavour): boolean {
   const { name, namespace, labels = {} } = metadata
   const resource = group === '' ? plural : `${plural}.${group}`
-  // Kobe copies declared Secrets and all namespaces itself.
+  // Secrets and namespaces are not lost, because Kobe copies the declared Secrets and all namespaces itself.
   if (resource === 'secrets' || resource === 'namespaces') return false
   return (
     excludedResources(flavour).some((entry) => entry === resource || entry === `*.${group}`) ||

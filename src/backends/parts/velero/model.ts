@@ -1,9 +1,9 @@
-/** Velero's kinds, with the fields that Kobe uses, and what all steps of a backup or restore share. */
+/** Defines Velero's kinds, with the fields that Kobe uses, and the types that all steps of a backup or restore share. */
 import { type KubeObject, kindsOf } from '../../../api/resource.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 
 export interface VeleroSettings {
-  /** The only namespace in which the operator reads locations and their keys, and runs Velero. */
+  /** The only namespace in which the operator reads storage locations and their keys, and runs Velero. */
   readonly namespace: string
   readonly image: string
   readonly pluginImage: string
@@ -27,7 +27,7 @@ export interface StorageLocation extends KubeObject {
     readonly objectStorage: {
       readonly bucket: string
       readonly prefix?: string
-      /** PEM in base64. */
+      /** The CA certificate of the object store, as base64-encoded PEM. */
       readonly caCert?: string
       readonly caCertRef?: SecretKey
     }
@@ -35,7 +35,7 @@ export interface StorageLocation extends KubeObject {
   readonly status?: { readonly phase?: string; readonly message?: string }
 }
 
-/** A Backup or a Restore. */
+/** A Velero Backup or Restore. */
 export interface VeleroRequest extends KubeObject {
   readonly spec: object
   readonly status?: {
@@ -50,7 +50,7 @@ export const STORAGE_LOCATIONS = velero<StorageLocation>('BackupStorageLocation'
 export const BACKUPS = velero<VeleroRequest>('Backup', 'backups')
 export const RESTORES = velero<VeleroRequest>('Restore', 'restores')
 
-/** A problem that waiting does not solve. The backup or restore fails with its message. */
+/** An error that a retry would not solve. The backup or restore fails with its message. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError'
 }

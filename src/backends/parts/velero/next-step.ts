@@ -1,6 +1,7 @@
 /**
- * Decides the next step of a backup or restore from the objects alone, so that a restarted operator continues it. In order: the
- * pod starts, Velero checks the location, it works on the request, and the request ends. Pure.
+ * Decides the next step of a backup or restore from the observed objects alone, so that a restarted operator can
+ * continue it. First Velero's pod starts, then Velero checks the storage location, and then it works on the Backup or
+ * Restore until that ends. The functions are pure.
  */
 import type { ContainerState, Pod } from '../../../api/builtin/pod.ts'
 import { causesOf, isFailure } from '../../../api/pod-causes.ts'
@@ -9,7 +10,7 @@ import type { StorageLocation, VeleroRequest } from './model.ts'
 
 export interface ObservedRun {
   readonly pod: Pod | undefined
-  /** The location and the request are those in the guest. */
+  /** The BackupStorageLocation in the member. The Backup or Restore in `request` is also in the member, not on the host. */
   readonly location: StorageLocation | undefined
   readonly request: VeleroRequest | undefined
 }
@@ -61,7 +62,7 @@ function podStep({ metadata, status = {} }: Pod): RunStep {
 
 function describeExit(exit: NonNullable<ContainerState['terminated']> | undefined): string {
   if (exit === undefined) return 'it was stopped'
-  // The error of a Velero command may span several lines.
+  // The error of a Velero command may span several lines, so they are joined into one.
   const error = exit.message?.match(/^An error occurred: .*/ms)?.[0].replace(/\s+/g, ' ')
   return `${exit.reason}, exit code ${exit.exitCode}: ${lastLogLine(error ?? exit.message) ?? 'its log is empty'}`
 }

@@ -1,4 +1,7 @@
-/** The pod on the host that runs Velero for one member. It has the bucket's keys and a token of the guest, and none of the host. */
+/**
+ * Manages the pod on the host that runs Velero for one member. The pod has the bucket's keys and a token for the
+ * member, but no token for the host cluster.
+ */
 import { parse } from 'yaml'
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -12,7 +15,7 @@ import { LINUX } from '../render/placement.ts'
 import type { SecretKey, VeleroHost } from './model.ts'
 import { GUEST_NAMESPACE, RESTORE_ORDER } from './requests.ts'
 
-/** The pod and its token end after this time even if the operator is gone. */
+/** The time after which the pod is stopped and its token expires, even if the operator is gone. */
 export const LIFETIME_SECONDS = 3600
 
 const RESTRICTED = {
@@ -36,12 +39,13 @@ const SERVER_ARGS = [
   '--metrics-address=127.0.0.1:8085',
   '--profiler-address=',
   '--disable-informer-cache',
-  // Kobe decides when a backup ends, and Velero is to do nothing else that a guest asks for.
+  // These controllers are off because Kobe decides when a backup is deleted, and because Velero must not act on other
+  // requests that somebody creates in the member.
   '--disable-controllers=backup-sync,backup-deletion,backup-repo,download-request,gc,schedule,server-status-request',
   `--restore-resource-priorities=${RESTORE_ORDER}`,
 ]
 
-/** Of the pod, and of the Secret with its kubeconfig. */
+/** Returns the namespace and name of a member's Velero pod. The Secret with its kubeconfig has the same name. */
 const refOfRun = ({ namespace }: VeleroHost, { uid }: MemberTarget) => ({ namespace, name: `kobe-velero-${uid}` })
 
 export const findPod = (host: VeleroHost, member: MemberTarget): Promise<Pod | undefined> =>
@@ -59,12 +63,13 @@ interface PodRequest {
 export async function startPod(host: VeleroHost, request: PodRequest): Promise<void> {
   const { member, snapshot, token } = request
   const ref = refOfRun(host, member)
-  // The network policy of a vkobe member admits pods with the first two.
+  // The NetworkPolicy of a vkobe member admits pods that have the labels `managedBy` and `instance`.
   const labels = { [Label.managedBy]: OPERATOR_NAME, [Label.instance]: member.name, [Label.snapshot]: snapshot.uid }
   const metadata = { ...ref, labels }
   const config: { users: { name: string }[] } = parse(request.kubeconfig)
   const kubeconfig = JSON.stringify({ ...config, users: config.users.map(({ name }) => ({ name, user: { token } })) })
-  // The user of Velero's image is a name, which the kubelet cannot check. OpenShift assigns a number, and refuses any other.
+  // `runAsNonRoot` needs a numeric user ID, and Velero's image gives only a user name. On OpenShift the ID is left out,
+  // because OpenShift assigns one and refuses any other.
   const user = (await hostHas(host.client, 'openShift')) ? {} : { runAsUser: 65_532 }
   await ignoreNotFound(host.client.delete(SECRETS, ref))
   await host.client.create(SECRETS, { metadata, data: encodeSecretData({ [KUBECONFIG_KEY]: kubeconfig }) })
@@ -114,7 +119,7 @@ function podSpec(
   }
 }
 
-/** Deletes the pod and its kubeconfig, and describes what remains. */
+/** Deletes Velero's pod and the Secret with its kubeconfig, and describes what remains. */
 export async function stopPod(host: VeleroHost, member: MemberTarget): Promise<string[]> {
   const ref = refOfRun(host, member)
   const pod = await findPod(host, member)

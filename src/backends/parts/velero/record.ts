@@ -1,6 +1,7 @@
 /**
- * The Secret on the host that stands for a snapshot. It is created before anything is written to the bucket, and deleted last, so
- * a snapshot without it has no files. It lies in Velero's namespace, where the author of a pool cannot point it at another server.
+ * Manages a snapshot's record, a Secret on the host that says where the snapshot is stored. The record is created
+ * before anything is written to the bucket and deleted last, so a snapshot without a record has no files. It is in
+ * Velero's namespace, where the author of a pool cannot point it at another server.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { SECRETS } from '../../../api/builtin/core.ts'
@@ -30,7 +31,10 @@ export async function readRecord(host: VeleroHost, snapshot: SnapshotRef): Promi
   return secret && JSON.parse(gunzipSync(Buffer.from(secret.data?.[KEY] ?? '', 'base64')).toString())
 }
 
-/** @throws SnapshotError */
+/**
+ * Creates the immutable Secret that records a snapshot.
+ * @throws SnapshotError if the record does not fit into a Secret.
+ */
 export async function createRecord(host: VeleroHost, snapshot: SnapshotRef, record: SnapshotRecord): Promise<void> {
   const content = gzipSync(JSON.stringify(record))
   if (content.length > MAX_SECRET_BYTES)

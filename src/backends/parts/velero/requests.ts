@@ -1,16 +1,22 @@
-/** What Velero is asked to do in a guest. Pure. */
+/** Builds the specs of the Backups and Restores that Velero runs in a member. The functions are pure. */
 import { parseDuration } from '../../../api/duration.ts'
 import { SYNCED_LABEL } from '../../../core/sync/names.ts'
 import type { SnapshotRef } from '../../backend.ts'
 
-/** Velero's namespace in a guest. One of its own would have to be deleted again, which waits for every aggregated API. */
+/**
+ * The namespace that Velero uses inside a member. A separate namespace would have to be deleted afterwards, and that
+ * deletion waits for every aggregated API.
+ */
 export const GUEST_NAMESPACE = 'kube-system'
-/** The name of Kobe's objects for Velero in a guest. */
+/** The name of the objects that Kobe creates for Velero inside a member. */
 export const HELPER = 'kobe-velero'
-/** Velero gives its CRDs this label, and Kobe everything else that only the backup or restore needs. */
+/** The label of everything that only a backup or restore needs. Velero puts it on its CRDs, and Kobe on its helper objects. */
 export const HELPER_LABELS = { component: 'velero' }
 
-/** What describes one cluster's machines, identity or moment, and what controllers create again. */
+/**
+ * The resources that a backup leaves out. They describe one cluster's machines, identity or momentary state, or
+ * controllers create them again.
+ */
 const EXCLUDED_RESOURCES = [
   '*.velero.io',
   '*.k3s.cattle.io',
@@ -35,7 +41,7 @@ const EXCLUDED_RESOURCES = [
   'resourceslices.resource.k8s.io',
 ]
 
-/** Labels of what the API server, k3s and the syncer create in every member. */
+/** A backup leaves out objects with any of these labels, because the API server, k3s or the vkobe syncer creates them in every member. */
 export const EXCLUDED_LABELS = [
   'kubernetes.io/bootstrapping',
   'kube-aggregator.kubernetes.io/automanaged',
@@ -54,8 +60,11 @@ const inGroup = (group: string, resources: string): string[] =>
   resources.split(' ').map((resource) => `${resource}.${group}.k8s.io`)
 
 /**
- * Whatever can refuse other objects is restored last, because its pods do not run yet. Velero knows these only by their full names.
- * IMPORTANT: with entries before the dash, Velero 1.18 may silently skip those after it, because both lists share their memory.
+ * The value of Velero's `--restore-resource-priorities`. Resources after the dash are restored last: APIServices,
+ * webhooks and admission policies could refuse other objects while their pods do not run yet. Velero recognizes them
+ * only by their full names.
+ * IMPORTANT: add nothing before the dash. Velero 1.18 may then silently skip the entries after it, because both lists
+ * share their memory.
  */
 export const RESTORE_ORDER = [
   '-',
@@ -65,13 +74,19 @@ export const RESTORE_ORDER = [
 ].join(',')
 
 export interface Flavour {
-  /** A syncer makes the member's PersistentVolumes, and refuses a claim that names one. */
+  /**
+   * Whether the member has a syncer, as vkobe members do. The syncer creates the member's PersistentVolumes, and
+   * refuses a claim that names a volume.
+   */
   readonly hasSyncer: boolean
 }
 
 export const backupName = ({ name, settings }: SnapshotRef): string => `${settings.goldenPrefix}-${name}`
 
-/** Velero gives a claim a new volume only if it finds the old one in the backup. */
+/**
+ * Returns the resources that a backup leaves out. Without a syncer, PersistentVolumes stay in the backup, because
+ * Velero gives a restored claim a new volume only if it finds the old one there.
+ */
 export const excludedResources = ({ hasSyncer }: Flavour): readonly string[] =>
   hasSyncer ? [...EXCLUDED_RESOURCES, 'persistentvolumes'] : EXCLUDED_RESOURCES
 
@@ -87,9 +102,9 @@ export const backupSpec = ({ settings }: SnapshotRef, flavour: Flavour): object 
 export const restoreSpec = (snapshot: SnapshotRef, { hasSyncer }: Flavour): object => ({
   backupName: backupName(snapshot),
   includeClusterResources: true,
-  // A backup has the roles of each ServiceAccount, whatever their labels.
+  // The selector is repeated for the restore, because Velero backs up the roles of each ServiceAccount regardless of their labels.
   labelSelector: CONTENT,
-  // An addon may have changed an object that every cluster has.
+  // Existing objects are updated, because an addon may have changed an object that every cluster has.
   existingResourcePolicy: 'update',
   ...(hasSyncer && { resourceModifier: { kind: 'configmap', name: HELPER } }),
 })
@@ -99,7 +114,10 @@ const UNBOUND = {
   spec: { volumeName: null },
 }
 
-/** The content of the ConfigMap that `resourceModifier` names. */
+/**
+ * The Velero resource modifier that unbinds restored claims from their old volumes. It is the content of the ConfigMap
+ * that a Restore's `resourceModifier` names.
+ */
 export const UNBIND_CLAIMS = JSON.stringify({
   version: 'v1',
   resourceModifierRules: [

@@ -1,4 +1,4 @@
-/** Takes one backup or restore a step further. */
+/** Carries out the next step of one Velero backup or restore. */
 import type { ResourceType } from '../../../api/resource.ts'
 import { assertNever } from '../../../base/assert-never.ts'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -18,27 +18,30 @@ export interface Run {
   readonly flavour: Flavour
   readonly member: MemberTarget
   readonly snapshot: SnapshotRef
-  /** The member's admin kubeconfig, and a client with it. */
+  /** The member's admin kubeconfig. `guest` is a client that uses it. */
   readonly kubeconfig: string
   readonly guest: KubeClient
 }
 
-/** What differs between a backup and a restore. */
+/** The parts that differ between a backup and a restore. */
 interface Task {
   readonly place: Place
   readonly type: ResourceType<VeleroRequest>
   readonly name: string
   readonly spec: object
-  /** The file in which Velero lists its errors. */
+  /** The path of the file in the bucket in which Velero lists its errors. */
   readonly results: string
   beforePod?(): Promise<void>
-  /** Called once Velero's CRDs exist. */
+  /** Called before the storage location is created in the member, when Velero's CRDs already exist. */
   beforeLocation?(): Promise<void>
 }
 
 export const copying = (message: string): CopyState => ({ state: 'Copying', message })
 
-/** `Done` means that Velero has completed the request, and its pod is gone. After a failure, `destroy` removes the pod. */
+/**
+ * Carries out the next step, and returns `Done` once Velero has completed the request and its pod is gone. After a
+ * failure, the pod stays until the backend's `destroy` removes it.
+ */
 export async function advance(run: Run, task: Task): Promise<CopyState> {
   const { host, member, guest } = run
   const { place, type, name, spec } = task
@@ -80,7 +83,7 @@ export async function advance(run: Run, task: Task): Promise<CopyState> {
 }
 
 async function start(run: Run, task: Task): Promise<CopyState> {
-  // Without its keys, the pod would wait for their volume until the member's time is up.
+  // The bucket's keys are checked first. If their Secret were missing, the pod would wait for its volume until the member times out.
   await readKeys(run.host, task.place)
   await task.beforePod?.()
   const token = await installHelper(run.guest, LIFETIME_SECONDS)

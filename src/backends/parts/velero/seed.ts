@@ -1,7 +1,9 @@
 /**
- * What Kobe copies itself. Velero cannot choose Secrets by name, so a backup has none and those that manifests declare are
- * copied here. Namespaces come along, because the Secrets need them and Velero does not update one that exists. Of a
- * ServiceAccount that exists, such as `default`, it updates all but `automountServiceAccountToken`.
+ * Copies the seed, which is the part of a snapshot that Kobe handles without Velero:
+ * - The Secrets that the pool's manifests declare. Velero cannot select Secrets by name, so a backup has none.
+ * - The namespaces, because the Secrets need them and Velero does not update a namespace that exists.
+ * - `automountServiceAccountToken` of each `default` ServiceAccount, because Velero does not update that field on an
+ *   account that exists.
  */
 import { NAMESPACES, type Namespace, SECRETS, SERVICE_ACCOUNTS, type Secret } from '../../../api/builtin/core.ts'
 import type { Draft, DraftObject } from '../../../api/resource.ts'
@@ -21,7 +23,7 @@ export interface Seed {
   readonly accounts?: readonly Account[]
 }
 
-/** `secrets` are `namespace/name`. */
+/** Reads the seed from the member that is being saved. Each entry of `secrets` has the form `namespace/name`. */
 export async function readSeed(guest: KubeClient, secrets: readonly string[]): Promise<Seed> {
   const { items } = await guest.list(NAMESPACES)
   const namespaces = items.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
@@ -62,14 +64,17 @@ interface ManagedFields {
 
 const declares = (manager = ''): boolean => manager === OPERATOR_NAME || manager.toLowerCase() === 'helm'
 
-/** Addons often declare an empty Secret for their controller to fill. What others wrote into it is generated, and left out. */
+/**
+ * Returns a Secret with only the fields that Kobe or Helm applied. Addons often declare an empty Secret for their
+ * controller to fill, and such generated content must not be copied to other members.
+ */
 function declaredPart(secret: Secret): Draft<Secret> {
   const { name, namespace, labels, annotations, managedFields = [] } = secret.metadata
   const ownersOf = (...path: string[]) =>
     (managedFields as ManagedFields[])
       .filter(({ fieldsV1 }) => path.reduce((fields, step) => fields?.[`f:${step}`], fieldsV1))
       .map(({ manager }) => manager)
-  // A key without an owner is not declared either: Kubernetes records no later writer of a Secret that was applied empty.
+  // A key without a field manager also counts as generated, because Kubernetes records no later writer of a Secret that was applied empty.
   const declared = (values: Record<string, string> | undefined, ...path: string[]): Record<string, string> => {
     const entries = Object.entries(values ?? {}).filter(([key]) => {
       const owners = ownersOf(...path, key)
@@ -91,17 +96,23 @@ function declaredPart(secret: Secret): Draft<Secret> {
   })
 }
 
-/** Kubernetes deletes such a Secret unless its ServiceAccount exists. */
+/** Reports whether a Secret is a ServiceAccount token. Kubernetes deletes such a Secret unless its ServiceAccount exists. */
 const isToken = ({ type }: Draft<Secret>): boolean => type === 'kubernetes.io/service-account-token'
 
-/** Comes before the restore, because a restored webhook may refuse everything until its pod has its Secret. */
+/**
+ * Applies the seed's namespaces, ServiceAccounts and Secrets, except tokens. This must happen before the restore,
+ * because a restored webhook may refuse every write until its pod has its Secret.
+ */
 export async function plantSeed(guest: KubeClient, { namespaces, secrets, accounts = [] }: Seed): Promise<void> {
   for (const namespace of namespaces) await apply(guest, NAMESPACES, namespace)
   for (const account of accounts) await apply(guest, SERVICE_ACCOUNTS, account)
   for (const secret of secrets) if (!isToken(secret)) await apply(guest, SECRETS, secret)
 }
 
-/** Comes after the restore. The member issues the tokens itself. */
+/**
+ * Creates the seed's ServiceAccount token Secrets without data, so that the member issues its own tokens. This must
+ * happen after the restore, which creates their ServiceAccounts.
+ */
 export async function plantTokens(guest: KubeClient, { secrets }: Seed): Promise<void> {
   for (const { data: _none, metadata, ...secret } of secrets.filter(isToken)) {
     const { 'kubernetes.io/service-account.uid': _uid, ...annotations } = metadata.annotations ?? {}

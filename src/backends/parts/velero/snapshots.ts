@@ -1,4 +1,7 @@
-/** Saves, restores and removes a snapshot. Each function is called until it is done, and remembers nothing. */
+/**
+ * Saves, restores and removes a snapshot with Velero. Each function is called repeatedly until it is done, and keeps no
+ * state in memory between calls.
+ */
 import { NAMESPACES } from '../../../api/builtin/core.ts'
 import { PODS } from '../../../api/builtin/pod.ts'
 import { DNS_LABEL } from '../../../api/field.ts'
@@ -25,7 +28,8 @@ async function begin({ host, snapshot, guest }: Run, secrets: readonly string[])
   if (!new RegExp(DNS_LABEL).test(snapshot.settings.goldenPrefix))
     throw new SnapshotError('spec.snapshot.goldenPrefix must consist of lower case letters, digits and inner dashes')
   const place = await findPlace(host, snapshot)
-  // With a record, the golden member would keep its place in the pool until the bucket can be reached.
+  // The bucket is checked before the snapshot's record is created. With a record, deleting the golden member needs the
+  // bucket, so that member would count against the pool's limit until the bucket can be reached.
   await checkBucket(host, place)
   await prepareGolden(guest)
   const record = { place, seed: await readSeed(guest, secrets) }
@@ -48,7 +52,8 @@ export async function whyUnusable(host: VeleroHost, snapshot: SnapshotRef): Prom
 export async function restore(run: Run): Promise<CopyState> {
   const { member, snapshot, guest } = run
   const system = { name: GUEST_NAMESPACE }
-  // The Restore goes with Velero's CRDs, so this annotation is what tells a restored member from a new one.
+  // This annotation on `kube-system` shows that the restore is done. The Restore object cannot show that, because it is
+  // deleted with Velero's CRDs.
   if ((await guest.get(NAMESPACES, system)).metadata.annotations?.[Annotation.restoredFrom] !== snapshot.uid) {
     const state = await load(run)
     if (state.state !== 'Done') return state
@@ -76,7 +81,7 @@ async function load(run: Run): Promise<CopyState> {
       await prepareRestore(guest, host.image)
       await plantSeed(guest, seed)
     },
-    // Velero would find the backup in the bucket only after a minute.
+    // Kobe creates the Backup object itself, because Velero would discover the backup in the bucket only after a minute.
     beforeLocation: () => apply(guest, BACKUPS, { ...backup, status: { phase: 'Completed' } }),
   })
   if (state.state !== 'Done') return state
@@ -90,12 +95,12 @@ function describeRecord(host: VeleroHost, snapshot: SnapshotRef): string {
   return `${namespace}/${name}`
 }
 
-/** Describes what remains. */
+/** Deletes a snapshot's files and then its record. Returns descriptions of the Velero pods that it still has to wait for. */
 export async function remove(host: VeleroHost, snapshot: SnapshotRef): Promise<string[]> {
   const record = await readRecord(host, snapshot)
   if (record === undefined) return []
   const { namespace, client } = host
-  // A restore writes its results into the folder of the snapshot.
+  // The deletion waits for running Velero pods, because a restore writes its results into the snapshot's folder.
   const { items } = await client.list(PODS, { namespace, labelSelector: `${Label.snapshot}=${snapshot.uid}` })
   const running = items.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
   if (running.length > 0) return running.map(({ metadata }) => `${PODS.kind} ${namespace}/${metadata.name}`)

@@ -1,4 +1,4 @@
-/** Gives a backend snapshots: for each backup and restore, a short-lived pod on the host runs Velero against the member. */
+/** Adds snapshots to a backend. For each backup and restore, a short-lived pod on the host runs Velero against the member. */
 
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { createGuestClient } from '../../../kube/client/kube-client.ts'
@@ -16,7 +16,7 @@ import { remove, restore, save, whyUnusable } from './snapshots.ts'
 interface VeleroOptions {
   readonly client: KubeClient
   readonly log: Log
-  /** Without them, the backend has no snapshots. */
+  /** The operator's Velero settings. Without them, the backend has no snapshots. */
   readonly velero?: VeleroSettings | undefined
 }
 
@@ -44,7 +44,10 @@ export function withVelero(backend: Backend, { client, log, velero }: VeleroOpti
     }
   }
 
-  /** Without its rights the operator has created nothing, and a missing role must not keep members from ending. */
+  /**
+   * Awaits a cleanup and reports what remains. Forbidden counts as done, because an operator without rights in Velero's
+   * namespace has created nothing there, and a missing role must not block the deletion of members.
+   */
   async function cleanUp(instance: string, attempt: Promise<string[]>): Promise<DestroyState> {
     const remaining = await attempt.catch((err: unknown) => {
       if (!isKubeError(err, 'Forbidden')) throw err

@@ -1,16 +1,16 @@
-/** The command lines of upstream's programs in a member's pod. */
+/** Renders the command lines of etcd, kube-apiserver and kube-controller-manager in a vkobe member's pod. */
 import { quantityOf } from '../../../api/quantity.ts'
 import { DEFAULT_CONTROLLERS } from '../../../api/v1alpha1/backend-vkobe.ts'
 import { PORTS, settingsOf, storePrefixOf, usesStore, type VkobeInput } from './input.ts'
 
-/** Each container finds here the keys of the Secret `<member>-authorities` that its command line names, and no others. */
+/** The folder in which the Secret `<member>-authorities` is mounted. Each container gets only the keys that its command line names. */
 export const PKI_DIR = '/etc/kobe/pki'
 export const STORE_TLS_DIR = '/etc/kobe/store'
 export const DATA_DIR = '/var/lib/etcd'
 
 const ETCD_URL = `https://127.0.0.1:${PORTS.etcd}`
 
-/** The syncer does their work. */
+/** The controllers that are disabled because the syncer does their work. */
 const REPLACED_CONTROLLERS = [
   'nodelifecycle',
   'taint-eviction-controller',
@@ -22,7 +22,7 @@ const REPLACED_CONTROLLERS = [
   'podgc',
 ]
 
-/** Without these, pods do not start, names do not resolve, or deletions never end. */
+/** The controllers that are always enabled. Without them, pods do not start, names do not resolve, or deletions never finish. */
 const NEEDED_CONTROLLERS = [
   'namespace',
   'garbagecollector',
@@ -40,7 +40,10 @@ const NEEDED_CONTROLLERS = [
   'pv-protection',
 ]
 
-/** It asks for a certificate even on loopback, because a guest's admin chooses addresses that the API server connects to. */
+/**
+ * Returns etcd's command line. etcd requires a client certificate even on loopback, because the guest's administrator
+ * can make the API server connect to any address, for example with a webhook.
+ */
 export function etcdCommand(input: VkobeInput): string[] {
   const peerUrl = `https://127.0.0.1:${PORTS.etcdPeer}`
   const tls = (side: string): string[] => [
@@ -59,7 +62,7 @@ export function etcdCommand(input: VkobeInput): string[] {
     `--initial-cluster=default=${peerUrl}`,
     `--quota-backend-bytes=${quantityOf(settingsOf(input).storeLimit)}`,
     '--enable-grpc-gateway=false',
-    // By default, the last 100,000 writes stay in memory.
+    // A low snapshot count saves memory. By default, etcd keeps the last 100,000 writes in memory.
     '--snapshot-count=1000',
     ...tls(''),
     ...tls('peer-'),
@@ -73,12 +76,12 @@ export const apiServerCommand = (input: VkobeInput): string[] => [
   ...storeFlags(input),
   `--secure-port=${settingsOf(input).proxyPort}`,
   `--service-cluster-ip-range=${input.serviceCidr}`,
-  // The syncer publishes the address at which pods reach the API.
+  // The API server does not maintain its own endpoints, because the syncer publishes the address at which pods reach it.
   '--endpoint-reconciler-type=none',
   '--authorization-mode=RBAC',
-  // Charts with a privileged pod then install, and an Event says why that pod does not run.
+  // Privileged pods are accepted so that charts which contain one can be installed. An Event then explains why that pod does not run.
   '--allow-privileged=true',
-  // No controller would remove its taint from a new node.
+  // This plugin would put a not-ready taint on each new node, and no controller here would remove it.
   '--disable-admission-plugins=TaintNodesByCondition',
   `--client-ca-file=${PKI_DIR}/server-ca.crt`,
   `--tls-cert-file=${PKI_DIR}/apiserver.crt`,
@@ -95,7 +98,7 @@ export const apiServerCommand = (input: VkobeInput): string[] => [
   `--proxy-client-cert-file=${PKI_DIR}/front-proxy-client.crt`,
   `--proxy-client-key-file=${PKI_DIR}/front-proxy-client.key`,
   `--service-account-issuer=${ISSUER}`,
-  // The default is the address of this pod, which the server's certificate does not name.
+  // The JWKS URI is explicit, because the default uses this pod's address, which the server's certificate does not include.
   ...(input.forFingerprint ? [] : [`--service-account-jwks-uri=${ISSUER}/openid/v1/jwks`]),
   `--service-account-key-file=${PKI_DIR}/sa.pub`,
   `--service-account-signing-key-file=${PKI_DIR}/sa.key`,
@@ -130,7 +133,11 @@ export const controllerManagerCommand = (input: VkobeInput): string[] => [
   `--cluster-signing-key-file=${PKI_DIR}/server-ca.key`,
 ]
 
-/** The first entry that names a controller decides. The API server stores the default list in pools, so it counts as unset. */
+/**
+ * Returns the `--controllers` list. The first entry that names a controller decides, so Kobe's entries come before the
+ * pool's. A list that equals the CRD's default means all controllers, because the host's API server fills that default
+ * into pools that set nothing.
+ */
 function controllersOf(input: VkobeInput): string[] {
   const listed = settingsOf(input).kcm?.controllers ?? DEFAULT_CONTROLLERS
   const wanted = listed.join() === DEFAULT_CONTROLLERS.join() ? ['*'] : listed

@@ -1,4 +1,7 @@
-/** What a pool's `ingress` and `metricsApi` add to a member. Without them it is nothing, so other pools keep their hash. */
+/**
+ * Renders what a pool's `ingress` and `metricsApi` settings add to a member. Without those settings nothing is added,
+ * so other pools keep their spec hash.
+ */
 
 import { memberHost } from '../../../core/lease/url.ts'
 import type { SyncerSettings } from '../../../core/sync/settings.ts'
@@ -9,10 +12,10 @@ import { METRICS_API_PORT, settingsOf, type VkobeInput } from './input.ts'
 
 export const FRONT_PROXY_CA = 'front-proxy-ca.crt'
 
-/** The name of a second ClusterRoleBinding. */
+/** Returns the name of the syncer's additional ClusterRoleBinding for reading metrics. */
 export const metricsBindingOf = (guestNamespace: string): string => `${guestNamespace}-metrics`
 
-/** The peers that the guest's network policy admits. */
+/** Returns the peers from `ingress.allowFrom`, such as the host's ingress controller, which the guest's NetworkPolicy admits. */
 export const ingressController = (input: VkobeInput): Block[] =>
   (settingsOf(input).ingress?.allowFrom ?? []).flatMap(({ cidr, namespace }) => [
     ...(cidr === undefined ? [] : [{ ipBlock: { cidr } }]),

@@ -1,4 +1,4 @@
-/** What a vkobe member is rendered from. */
+/** Defines the input from which a vkobe member's objects are rendered, and helpers that read it. */
 import { VKOBE_DEFAULTS, type VkobeSettings } from '../../../api/v1alpha1/backend-vkobe.ts'
 import type { Backend, Resources } from '../../../api/v1alpha1/cluster-pool.ts'
 import { sha256Hex } from '../../../base/sha256.ts'
@@ -10,31 +10,37 @@ interface Listener {
   readonly port: number
 }
 
-/** What is known only on the host, or only to one operator. */
+/** The inputs that come from the host cluster or the operator's configuration rather than from the pool's spec. */
 export interface HostFacts {
   readonly guestNamespace: string
-  /** `KOBE_SYNC_IMAGE`. */
+  /** The syncer's image, from `KOBE_SYNC_IMAGE`. */
   readonly syncImage: string
-  /** `KOBE_SYNC_ARCH`. */
+  /** The CPU architecture of the syncer's image, from `KOBE_SYNC_ARCH`. */
   readonly syncArch?: string | undefined
-  /** The endpoints of the host's Service `default/kubernetes`, and its own address. */
+  /** The endpoints of the host's Service `default/kubernetes`. `hostApiService` is that Service's own cluster IP and port. */
   readonly hostApi: Listener
   readonly hostApiService?: Listener
   readonly hasCilium?: boolean
   readonly isOpenShift?: boolean
-  /** Holds the host's Service range. */
+  /** The guest's Service range, which must cover the host's. */
   readonly serviceCidr: string
-  /** The cluster IPs of the member's Services. */
+  /** The cluster IP of the member's API Service. `dnsIp` is that of its DNS Service. */
   readonly apiIp: string
   readonly dnsIp: string
-  /** The URLs of the KobeStore; empty if the member has its own etcd. */
+  /** The URLs of the KobeStore, a shared etcd. The list is empty if the member does not use one. */
   readonly storeEndpoints: readonly string[]
   readonly storeTlsSecret?: string | undefined
-  /** What an embedded control plane publishes as its Service ranges. Absent in a fingerprint, and if the host does not tell. */
+  /**
+   * The Service ranges that an embedded control plane publishes. They are absent when rendering for the spec hash, and
+   * if neither the pool nor the host gives them.
+   */
   readonly serviceCidrs?: readonly string[] | undefined
-  /** The default of `guests.hostsImage`. Absent in a fingerprint. */
+  /** The default of the setting `guests.hostsImage`. It is absent when rendering for the spec hash. */
   readonly hostsImage?: string | undefined
-  /** Where the pods of its bootstraps and of Velero run. Absent only in a fingerprint. */
+  /**
+   * The namespaces in which the pods of the member's bootstraps and of Velero run. They are absent only when rendering
+   * for the spec hash.
+   */
   readonly helperNamespaces?: readonly string[]
 }
 
@@ -44,7 +50,10 @@ export interface VkobeInput extends PodInput, HostFacts {
   readonly leased?: boolean
 }
 
-/** None of these may roll a pool. The syncer's image does, but as a source of the spec hash by itself. */
+/**
+ * The host facts that are used when rendering for the spec hash, so that a change on the host never replaces a pool's
+ * members. A new syncer image does replace them, but it enters the spec hash separately.
+ */
 export const PLACEHOLDER_FACTS: HostFacts = {
   guestNamespace: FINGERPRINT_NAME,
   syncImage: FINGERPRINT_NAME,
@@ -55,10 +64,10 @@ export const PLACEHOLDER_FACTS: HostFacts = {
   storeEndpoints: [],
 }
 
-/** Ports in the member's pod besides `proxyPort` and `metricsPort`. Only DNS listens on more than loopback. */
+/** The ports in the member's pod besides `proxyPort` and `metricsPort`. All but the DNS port listen only on loopback. */
 export const PORTS = { dns: 53, etcd: 2379, etcdPeer: 2380, webhook: 9443, kubelet: 10_250 } as const
 
-/** On loopback, in pools with `metricsApi`. */
+/** The loopback port on which the syncer serves the metrics API in pools with `metricsApi`. */
 export const METRICS_API_PORT = 9444
 
 export const settingsOf = ({ backend }: Pick<VkobeInput, 'backend'>): VkobeSettings => ({
@@ -75,9 +84,12 @@ export const isEmbedded = ({ backend }: Pick<VkobeInput, 'backend'>): boolean =>
 export const isEphemeral = (input: Pick<VkobeInput, 'backend' | 'cluster'>): boolean =>
   !usesStore(input) && !usesClaim(input)
 
-/** The admission policy of deploy/rbac/vkobe.yaml knows the prefix. The UID keeps a name from being used twice. */
+/**
+ * Returns the name of the host namespace for the guest's pods. The admission policy in deploy/rbac/vkobe.yaml relies on
+ * the prefix `vkobe-`. The hash of the UID keeps a name from being used twice.
+ */
 export const guestNamespaceOf = ({ name, uid }: { name: string; uid: string }): string =>
   `vkobe-${name.replaceAll('.', '-')}-${sha256Hex(uid).slice(0, 8)}`
 
-/** The UID keeps apart members of the same name whose operators share a store. */
+/** Returns the member's key prefix in a KobeStore. The UID separates members with the same name whose operators share a store. */
 export const storePrefixOf = ({ name, uid }: Pick<VkobeInput, 'name' | 'uid'>): string => `/kobe/${name}/${uid}/`

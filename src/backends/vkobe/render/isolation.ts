@@ -1,6 +1,7 @@
 /**
- * What confines a guest on the host. Its pods reach each other, their member and public addresses. The member's pod is
- * confined too, because its API server calls webhooks at any address that the guest names.
+ * Renders the quotas and network policies that confine a guest cluster on the host. The guest's pods may reach each
+ * other, their member's pod and public addresses. The member's pod is confined too, because its API server calls
+ * webhooks at any address that the guest names.
  */
 
 import { CILIUM_POLICIES, NETWORK_POLICIES } from '../../../api/builtin/networking.ts'
@@ -28,7 +29,10 @@ import {
 import { ingressController } from './features.ts'
 import { settingsOf, type VkobeInput } from './input.ts'
 
-/** The pool's `quota` overrides these one by one. Each pod also takes a Secret, for its token. */
+/**
+ * The default ResourceQuota of a guest namespace. The pool's `quota` overrides individual entries. Each pod also uses
+ * up one Secret, for its token.
+ */
 const DEFAULT_QUOTA = {
   pods: 250,
   services: 100,
@@ -43,16 +47,22 @@ const DEFAULT_QUOTA = {
   'services.loadbalancers': 0,
 }
 
-/** A quota on requests refuses containers without them. A default limit would refuse those that request more than it. */
+/**
+ * The default resource requests of the LimitRange, because a quota on requests refuses containers that have none. There
+ * is no default limit, because it would refuse containers that request more.
+ */
 const DEFAULT_REQUEST = { cpu: '10m', memory: '16Mi' }
 
-/** The quota on node ports also counts those of load balancers, and most clouds send their traffic there. */
+/**
+ * The number of node ports that each allowed load balancer gets. The quota on node ports also counts those of load
+ * balancers, to which most clouds send their traffic.
+ */
 const NODE_PORTS_PER_LOAD_BALANCER = 10
 
 const allowance = (input: VkobeInput, resource: string): number =>
   quantityOf(String(settingsOf(input).quota?.[resource] ?? 0))
 
-/** The node ports that load balancers get in a pool that has no quota for node ports. */
+/** Returns the number of node ports to allow for load balancers, if the pool sets no quota for node ports itself. */
 function impliedNodePorts(input: VkobeInput): number {
   if (input.forFingerprint || settingsOf(input).quota?.['services.nodeports'] !== undefined) return 0
   return NODE_PORTS_PER_LOAD_BALANCER * allowance(input, 'services.loadbalancers')
@@ -66,7 +76,7 @@ const quotaOf = (input: VkobeInput): Record<string, string | number> => ({
   ...settingsOf(input).quota,
 })
 
-/** A pool allows a type of Service by giving it a quota. */
+/** Returns the Service types that the guest may expose. A pool allows NodePort or LoadBalancer by giving that type a quota above 0. */
 function serviceTypesOf(input: VkobeInput): NonNullable<SyncPolicy['serviceTypes']> {
   const types = ['NodePort', 'LoadBalancer'] as const
   return types.filter((type) => allowance(input, `services.${type.toLowerCase()}s`) > 0)
@@ -77,7 +87,7 @@ export const servicePolicyOf = (input: VkobeInput): SyncPolicy => ({
   ...(impliedNodePorts(input) > 0 && { loadBalancerNodePorts: true }),
 })
 
-/** The objects in the guest's namespace. They exist before the syncer does. */
+/** Renders the ResourceQuota, LimitRange and NetworkPolicy of the guest namespace. They are created before the syncer starts. */
 export function guestIsolation(input: VkobeInput): Manifest[] {
   const { limitRange, networkPolicy, allowEgress = [], blockEgress } = settingsOf(input)
   const metadata = { name: 'kobe', namespace: input.guestNamespace, labels: labelsOf(input) }
@@ -85,7 +95,8 @@ export function guestIsolation(input: VkobeInput): Manifest[] {
   const limits = [{ type: 'Container', ...limitRange, defaultRequest }]
   const ownPods = { podSelector: {} }
   const member = { namespaceSelector: namespaceNamed(input.namespace), podSelector: memberPod(input) }
-  // The traffic of a node port or a load balancer comes from any client or node, and a policy cannot tell it apart.
+  // If node ports or load balancers are allowed, all incoming traffic is admitted. Their traffic may come from any
+  // client or node, and a policy cannot distinguish it from other traffic.
   const outside = serviceTypesOf(input).length > 0 ? [{}] : []
   const policy = policyOf(metadata, {
     ...ownPods,
@@ -117,7 +128,8 @@ export function memberPolicy(input: VkobeInput): Manifest[] {
   }
   const isExposed = (input.cluster.expose?.exposeType ?? 'ClusterIP') !== 'ClusterIP'
   const needed = [
-    // Most network plugins judge a packet after the address of a Service is translated, and the Amazon VPC CNI before.
+    // Both the endpoints and the Service address of the host's API are allowed. Most network plugins check a packet
+    // after the Service address is translated, but the Amazon VPC CNI checks it before.
     ...[hostApi, hostApiService ?? []]
       .flat()
       .flatMap(({ addresses, port }) => addresses.map((address) => ({ cidr: rangeOf(address), ports: [port] }))),
@@ -139,7 +151,10 @@ export function memberPolicy(input: VkobeInput): Manifest[] {
   return [policyOf(metadataOf(input, 'isolation'), spec)]
 }
 
-/** To Cilium, a range holds no node, and so no API server that runs on one. */
+/**
+ * Renders the CiliumNetworkPolicy that lets the member's pod reach the host's API server. Under Cilium, an `ipBlock`
+ * never matches a node, and so never matches an API server that runs on one.
+ */
 function ciliumPolicy(input: VkobeInput): Manifest {
   const toPorts = [{ ports: [{ protocol: 'TCP', port: String(input.hostApi.port) }] }]
   return {
@@ -150,7 +165,7 @@ function ciliumPolicy(input: VkobeInput): Manifest {
   }
 }
 
-/** All network policies of a member, that of its own pod first. */
+/** Returns all network policies of a member, with the one for its own pod first. */
 export function networkPolicies(input: VkobeInput): Manifest[] {
   const policies = [
     ...memberPolicy(input),

@@ -1,4 +1,4 @@
-/** What the vkobe backend creates for one member besides its Secrets. Each list is in the order of creation. */
+/** Renders all objects of a vkobe member except its Secrets. Each list is in the order in which the objects are created. */
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import {
   type Block,
@@ -16,14 +16,17 @@ import { serverStatefulSet, syncerAccountOf, syncerConfigMap } from './server.ts
 
 const RBAC = 'rbac.authorization.k8s.io'
 
-/** They come first, because their addresses go into the certificate and the syncer's settings. */
+/**
+ * Renders the member's API and DNS Services. They are created first, because their addresses go into the certificate
+ * and the syncer's settings.
+ */
 export function services(input: VkobeInput): { api: Manifest; dns: Manifest } {
   const { exposeType = 'ClusterIP', nodePort } = input.cluster.expose ?? {}
   const service = (suffix: string, spec: Block): Manifest => ({
     apiVersion: 'v1',
     kind: 'Service',
     metadata: metadataOf(input, suffix, SERVER_ROLE),
-    // The API server stays reachable while the syncer restarts.
+    // Addresses are published even if the pod is not Ready, so that the API server stays reachable while the syncer restarts.
     spec: { selector: selectorOf(input, SERVER_ROLE), publishNotReadyAddresses: true, ...spec },
   })
   const dnsPorts = ['UDP', 'TCP'].map((protocol) => ({ name: protocol.toLowerCase(), protocol, port: PORTS.dns }))
@@ -34,7 +37,10 @@ export function services(input: VkobeInput): { api: Manifest; dns: Manifest } {
   }
 }
 
-/** The namespace of the guest's pods, and who may do what there. The ClusterRoles are those of deploy/rbac/vkobe*.yaml. */
+/**
+ * Renders the host namespace for the guest's pods, followed by the bindings that give the operator and the syncer their
+ * rights. The ClusterRoles are defined in deploy/rbac/vkobe*.yaml.
+ */
 export function guestAccess(input: VkobeInput): [Manifest, ...Manifest[]] {
   const { guestNamespace: namespace } = input
   const labels = { ...labelsOf(input), [Label.memberNamespace]: input.namespace }
@@ -90,7 +96,10 @@ export const memberWorkload = (input: VkobeInput): Manifest[] => [
   serverStatefulSet(input),
 ]
 
-/** The pod may be evicted, unless that would wipe a cluster that somebody has leased. */
+/**
+ * Returns `minAvailable` for the member's PodDisruptionBudget. The pod may be evicted, unless the member is leased and
+ * the eviction would wipe its data.
+ */
 export const minAvailable = (input: VkobeInput): number => (input.leased && isEphemeral(input) ? 1 : 0)
 
 export const allManifests = (input: VkobeInput): Manifest[] => [

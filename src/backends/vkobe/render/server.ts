@@ -1,6 +1,7 @@
 /**
- * The pod of a vkobe member. Upstream's etcd and API server are sidecars, which start in order and stop last: the controller manager
- * would exit if it had to wait for them. The embedded control plane runs in the syncer's process.
+ * Renders the StatefulSet and the ConfigMap of a vkobe member's pod. With the upstream control plane, etcd and the API
+ * server are sidecars, which start first and in order, and stop last. Otherwise the controller manager would exit while
+ * it waits for them. The embedded control plane runs in the syncer's process instead.
  */
 import { quantityOf } from '../../../api/quantity.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
@@ -33,21 +34,27 @@ import { servicePolicyOf } from './isolation.ts'
 interface Mounted {
   readonly name: string
   readonly path: string
-  /** Absent if the volume comes from a claim template. */
+  /** The source of the volume. It is absent if the volume comes from a claim template. */
   readonly source?: Block | undefined
 }
 
 interface Program {
   readonly container: Block & { readonly name: string }
-  /** Its keys of the Secret `<member>-authorities`. */
+  /** The keys of the Secret `<member>-authorities` that are mounted into this container. */
   readonly keys: readonly string[]
   readonly mounts?: readonly Mounted[]
 }
 
 const USER = 65_532
-/** OpenShift assigns these from the range of the namespace, and refuses any other. */
+/**
+ * The user and group IDs of the member's pod. They are left out on OpenShift, which assigns IDs from the namespace's
+ * range and refuses any other.
+ */
 const IDS = { runAsUser: USER, runAsGroup: USER, fsGroup: USER }
-/** The spec hashes of stored pools contain this. The disruption budget protects a leased member, at no cost while it is idle. */
+/**
+ * An annotation that only enters the spec hash, because existing pools were hashed with it. Real pods do not get it:
+ * the PodDisruptionBudget protects a leased member, without blocking the autoscaler while the member is idle.
+ */
 const HASHED_ANNOTATIONS = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' }
 const CONFIG_DIR = '/etc/kobe/config'
 const EMBEDDED_DATA_DIR = '/var/lib/kobe'
@@ -67,11 +74,12 @@ const RESTRICTED = {
 const POD_SECURITY = {
   runAsNonRoot: true,
   seccompProfile: { type: 'RuntimeDefault' },
-  // DNS listens on 53, because some clouds block other ports between nodes.
+  // This sysctl lets the unprivileged DNS server listen on port 53. It needs that port because some clouds block other
+  // ports between nodes.
   sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '0' }],
 }
 
-/** The host's token, which no other container gets. */
+/** The volume with the ServiceAccount token for the host cluster. Only the container that runs the syncer mounts it. */
 const HOST_TOKEN: Mounted = {
   name: 'host-token',
   path: '/var/run/secrets/kubernetes.io/serviceaccount',
@@ -143,7 +151,7 @@ function mountsOf({ name }: VkobeInput, { container, keys, mounts = [] }: Progra
 
 const containerOf = (input: VkobeInput, program: Program): Block => ({
   imagePullPolicy: settingsOf(input).imagePullPolicy,
-  // Puts the end of the log into the pod's status, so the operator needs no right to read logs.
+  // This policy copies the end of the log into the pod's status after a failure, so the operator needs no right to read logs.
   terminationMessagePolicy: 'FallbackToLogsOnError',
   securityContext: RESTRICTED,
   volumeMounts: mountsOf(input, program).map(({ name, path }) => ({ name, mountPath: path })),
@@ -152,7 +160,7 @@ const containerOf = (input: VkobeInput, program: Program): Block => ({
 
 function upstream(input: VkobeInput, name: string, command: readonly string[]): Program['container'] {
   const { version } = versionOf(input.backend, input.cluster)
-  // A pool whose version has no release is stalled, but it is still hashed.
+  // An unknown version is used as the tag unchanged. Such a pool creates no members, but its spec hash must still be computed.
   const tag = releaseOf(version)?.[name === 'etcd' ? 'etcd' : 'kubernetes'] ?? version
   return { name, image: `${settingsOf(input).imageRepository}/${name}:${tag}`, command }
 }
@@ -188,9 +196,10 @@ function apiServer(input: VkobeInput): Program {
       ports: [{ name: 'api', containerPort: port }],
       resources: { limits, requests: { cpu: '50m', memory: '256Mi', ...limits, ...requests } },
       startupProbe: { ...get('/readyz'), periodSeconds: 1, failureThreshold: 600 },
-      // A restart does not mend a store.
+      // The liveness probe ignores etcd, because restarting the API server would not fix a failing store.
       livenessProbe: { ...get('/livez?exclude=etcd'), periodSeconds: 10, failureThreshold: 6 },
-      // Upstream's binary carries this file capability, and the kernel refuses to run it if that is dropped.
+      // NET_BIND_SERVICE is needed because the upstream binary has it as a file capability, and the kernel refuses to
+      // run the binary if it is dropped.
       securityContext: { ...RESTRICTED, capabilities: { drop: ['ALL'], add: ['NET_BIND_SERVICE'] } },
     },
     keys: keysIn(command),
@@ -212,7 +221,7 @@ function syncer(input: VkobeInput): Program {
       name: 'syncer',
       image: input.syncImage,
       args: ['sync', `--settings=${CONFIG_DIR}/settings.json`],
-      // V8 would keep tens of MiB for short-lived objects after a burst.
+      // A small young generation saves memory. After a burst, V8 would otherwise keep tens of MiB for short-lived objects.
       env: [{ name: 'NODE_OPTIONS', value: '--max-semi-space-size=1' }],
       ports: [{ name: 'metrics', containerPort: port }],
       resources: { requests: { cpu: '20m', memory: '100Mi' } },
@@ -240,7 +249,8 @@ function embeddedControlPlane(input: VkobeInput): Program {
         { name: 'metrics', containerPort: metricsPort },
       ],
       resources: { limits, requests: { cpu: '20m', memory: '100Mi', ...limits, ...requests } },
-      // A startup probe would make the pod Ready one or two seconds later: the kubelet acts on it only with its next pass.
+      // There is no startup probe, because it would make the pod Ready one or two seconds later: the kubelet acts on
+      // its result only in the next sync.
       readinessProbe: { ...probe({ path: '/readyz', port: metricsPort }), periodSeconds: 1 },
       livenessProbe: { ...probe({ scheme: 'HTTPS', path: '/livez', port: proxyPort }), periodSeconds: 10 },
     },
@@ -252,7 +262,7 @@ function embeddedControlPlane(input: VkobeInput): Program {
 function serverSettings(input: VkobeInput): ServerSettings {
   const { proxyPort: port, storeLimit } = settingsOf(input)
   const { version } = versionOf(input.backend, input.cluster)
-  // Without a claim, the data goes with the pod anyway.
+  // Writes are made durable only with a volume claim, because without one the data is lost with the pod anyway.
   const store = { path: `${EMBEDDED_DATA_DIR}/store.db`, limitBytes: quantityOf(storeLimit), durable: usesClaim(input) }
   const { serviceCidrs } = input
   return {
@@ -268,7 +278,8 @@ function serverSettings(input: VkobeInput): ServerSettings {
 export function syncerConfigMap(input: VkobeInput): Manifest {
   const { metricsPort, guests, imagePullSecrets } = settingsOf(input)
   const runsOnAllNodes = input.syncArch === undefined || input.syncArch === guests?.nodeSelector?.[ARCH_LABEL]
-  // A guest's pod must not get the pool's pull secrets: it could pull any image with them.
+  // The syncer's image is the default `hostsImage` for guest pods only if it runs on all their nodes and needs no pull
+  // secrets. A guest's pod must not get the pool's pull secrets, because it could pull any image with them.
   const hostsImage = runsOnAllNodes && !imagePullSecrets?.length ? input.hostsImage : undefined
   const path = (file: keyof typeof SYNCER_FILES): string => `${PKI_DIR}/${SYNCER_FILES[file]}`
   const settings: SyncerSettings = {
@@ -277,7 +288,7 @@ export function syncerConfigMap(input: VkobeInput): Manifest {
     owner: 'kobe-guest',
     apiIp: input.apiIp,
     dnsIp: input.dnsIp,
-    // Upstream's API server finds kubelets by a name.
+    // The upstream API server is configured to reach kubelets by DNS name, so it needs `localhost` rather than an IP address.
     syncerHost: isEmbedded(input) ? '127.0.0.1' : 'localhost',
     ports: { health: metricsPort, kubelet: PORTS.kubelet, webhook: PORTS.webhook, dns: PORTS.dns },
     tls: { certFile: path('certFile'), keyFile: path('keyFile'), caFile: path('caFile') },

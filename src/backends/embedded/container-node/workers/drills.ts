@@ -1,4 +1,7 @@
-/** The control node's part of `kobe node drill`: it calls the URLs, and records failures and evictions by one clock. */
+/**
+ * Implements the control node's part of `kobe node drill`. It keeps calling the application's URLs, and records failed
+ * requests and evictions on the same clock.
+ */
 
 import http from 'node:http'
 import https from 'node:https'
@@ -14,12 +17,15 @@ import { objectKey } from '../../../../kube/object-key.ts'
 
 const CALL_EVERY_MS = 40
 const CALL_TIMEOUT_MS = 5_000
-/** A Service that was just installed gets this long to answer `STEADY_ANSWERS` requests in a row. */
+/**
+ * The time within which each URL must answer `STEADY_ANSWERS` requests in a row before the drill starts. It allows for
+ * a Service that was just installed.
+ */
 const WARM_UP_MS = 15_000
 const STEADY_ANSWERS = 25
-/** Failures that are closer together are one outage. */
+/** Failed requests that are at most this far apart count as one outage. */
 const OUTAGE_GAP_MS = 1_500
-/** A drill whose command has been killed ends after this silence. */
+/** A drill ends if it is not renewed for this long, which happens when its command has been killed. */
 const ABANDONED_MS = 10_000
 
 type Target = DrillRequest['targets'][number]
@@ -28,7 +34,7 @@ interface Drill {
   readonly id: string
   readonly request: DrillRequest
   readonly events: DrillRecord['events']
-  /** By the UID of the pod. */
+  /** The times at which each pod became Ready and was evicted, keyed by the pod's UID. */
   readonly pods: Map<string, PodTimes>
   readonly elapsedMs: () => number
   readonly ending: AbortController
@@ -53,7 +59,7 @@ export class Drills {
     this.#current?.events.push({ atMs: this.#current.elapsedMs(), node })
   }
 
-  /** Returns the reason if the drill is refused. */
+  /** Starts a drill once all of its URLs answer reliably. Returns the reason if the drill is refused. */
   async start(id: string, request: DrillRequest): Promise<string | undefined> {
     const problems = await Promise.all(request.targets.map((target) => whyUnsteady(target, request)))
     if (this.#current) return `another drill is running; one that was killed ends within ${ABANDONED_MS / 1000} s`
@@ -74,7 +80,7 @@ export class Drills {
     return undefined
   }
 
-  /** Returns false if that drill has ended. */
+  /** Restarts the timer that ends an abandoned drill. Returns false if the drill with this ID has already ended. */
   renew(id: string): boolean {
     if (this.#current?.id !== id) return false
     this.#current.abandonment.refresh()
@@ -90,7 +96,7 @@ export class Drills {
   }
 }
 
-/** A pod that was already stopping at the start of the drill was not evicted by it. */
+/** Records when a pod becomes Ready or is evicted. A pod that was already terminating when the drill started does not count as evicted. */
 function notePod({ pods, events, elapsedMs }: Drill, pod: Pod): void {
   const { uid, namespace, labels, deletionTimestamp } = pod.metadata
   const node = pod.spec.nodeName
@@ -119,7 +125,10 @@ async function whyUnsteady(target: Target, request: DrillRequest): Promise<strin
   }
 }
 
-/** No request waits for an earlier one, because users do not either. */
+/**
+ * Calls a URL at a fixed rate until the drill ends. A request does not wait for earlier ones, because real users do not
+ * wait for each other either.
+ */
 async function keepCalling(target: Target, { request, ending, elapsedMs }: Drill): Promise<Calls> {
   const calls: Calls = { url: target.url, requests: 0, longestPauseMs: 0, outages: [] }
   let recorded: Promise<unknown> = Promise.resolve()
@@ -154,8 +163,9 @@ function addFailure({ outages }: Calls, { atMs, seenAtMs, error }: Failure): voi
 }
 
 /**
- * The kernel remembers for two minutes which pod an unanswered connection was sent to, and sends a later one from the same port there
- * too. It may choose a port again within seconds, so these are used in turn. They lie below the NodePorts and the kernel's own range.
+ * The source ports that a drill's requests use in rotation. The kernel remembers for two minutes which pod an
+ * unanswered connection was sent to, and sends a later connection from the same port there too. Left to itself, the
+ * kernel may reuse a port within seconds. These ports lie below the NodePorts and the kernel's ephemeral range.
  */
 const SOURCE_PORTS = { first: 11_000, count: 19_000 }
 let usedPorts = 0
@@ -166,14 +176,17 @@ const ERRORS: Readonly<Record<string, string>> = {
   EHOSTUNREACH: 'no route to the pod',
 }
 
-/** Returns the error, if there is one. Each request has a connection of its own, so that kube-proxy chooses a pod for each. */
+/**
+ * Sends one request, and returns a description of the error if it fails. Each request has its own connection, so that
+ * kube-proxy chooses a pod for each.
+ */
 async function call(target: Target, request: DrillRequest): Promise<string | undefined> {
   const { url, address } = target
   const localPort = SOURCE_PORTS.first + (usedPorts++ % SOURCE_PORTS.count)
   const signal = AbortSignal.timeout(CALL_TIMEOUT_MS)
   try {
     const { protocol, host } = new URL(url)
-    // The certificate of a test installation is seldom one that could be verified.
+    // The server's certificate is not verified, because a test installation seldom has one that could be.
     const options = {
       hostname: address,
       localPort,

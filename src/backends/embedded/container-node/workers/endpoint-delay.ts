@@ -1,6 +1,7 @@
 /**
- * On one machine, kube-proxy learns of a leaving pod so early that a server which stops at once seldom loses a request. So kube-proxy
- * reaches the API server through this relay, which holds the responses back during a drill.
+ * Relays kube-proxy's connection to the API server, and delays the responses during a drill. Without the delay,
+ * kube-proxy on a single machine learns of a terminating pod so early that even a server which stops at once would
+ * seldom lose a request.
  */
 
 import { once } from 'node:events'
@@ -10,7 +11,10 @@ import { NODE_CONTAINER } from '../../records/member-record.ts'
 
 export const DELAY_PORT = 6444
 
-/** A new kube-proxy needs several round trips. Delaying each would leave a restarted worker without Services for as many seconds. */
+/**
+ * How long a new connection is exempt from the delay. A starting kube-proxy needs several round trips, and delaying
+ * each would leave a restarted worker without Services for seconds.
+ */
 const UNDELAYED_START_MS = 3_000
 
 export async function serveDelayed(address: string, delayMs: () => number): Promise<void> {
@@ -20,7 +24,7 @@ export async function serveDelayed(address: string, delayMs: () => number): Prom
     let written: Promise<unknown> = Promise.resolve()
     api.on('data', (data) => {
       const due = pause(performance.now() - openedAt < UNDELAYED_START_MS ? 0 : delayMs())
-      // The bytes must keep their order when the delay ends.
+      // Each chunk also waits for the previous one, so that the bytes stay in order when the drill ends and the delay drops to zero.
       written = Promise.all([written, due]).then(() => proxy.write(data))
     })
     for (const event of ['error', 'close']) {

@@ -1,26 +1,32 @@
-/** What runc needs to run a worker: namespaces of its own, all of the container's privileges and devices, and the container's `/usr`. */
+/**
+ * Builds the runc configuration of a worker node. A worker has its own Linux namespaces, all privileges and devices of
+ * the member's container, and that container's `/usr`.
+ */
 
 import { lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Machine } from '../cluster.ts'
 
-/** In the order of their bits. */
+/** The names of the Linux capabilities, in the order of their bit numbers. */
 const CAPABILITIES =
   `CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE
   NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT SYS_ADMIN SYS_BOOT SYS_NICE
   SYS_RESOURCE SYS_TIME SYS_TTY_CONFIG MKNOD LEASE AUDIT_WRITE AUDIT_CONTROL SETFCAP MAC_OVERRIDE MAC_ADMIN SYSLOG WAKE_ALARM
   BLOCK_SUSPEND AUDIT_READ PERFMON BPF CHECKPOINT_RESTORE`.split(/\s+/)
 
-/** runc fails if it is asked for one that the engine has withheld. */
+/** Returns the capabilities that this container has. runc fails if it is asked for a capability that the engine has withheld. */
 function ownCapabilities(): string[] {
   const bits = BigInt(`0x${/CapBnd:\s*(\w+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1]}`)
   return CAPABILITIES.filter((_, bit) => (bits >> BigInt(bit)) & 1n).map((name) => `CAP_${name}`)
 }
 
-/** Each container has its own terminals and shared memory. */
+/** The paths in `/dev` that are not passed to a worker, because each container has its own terminals and shared memory. */
 const OWN_IN_DEV = new Set(['/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'])
 
-/** A privileged pod gets only the devices that its node has. The kubelet also needs `/dev/kmsg`, where it learns of OOM kills. */
+/**
+ * Lists the devices under `path` for a worker. A worker gets all devices, because a privileged pod sees only those that
+ * its node has. The kubelet also needs `/dev/kmsg`, where it learns of OOM kills.
+ */
 function devicesAt(path: string): object[] {
   if (OWN_IN_DEV.has(path)) return []
   const stats = lstatSync(path)
@@ -48,7 +54,7 @@ const readOnly = (source: string, destination: string): object => ({
 
 export function runcSpec({ name, index, root, settings }: Machine, bootId: string): object {
   const all = ownCapabilities()
-  // The container's variables have the proxies for pulls.
+  // The worker inherits the container's environment, which contains the proxy settings for image pulls.
   const inherited = readFileSync('/proc/self/environ', 'utf8').split('\0').filter(Boolean)
   return {
     ociVersion: '1.0.2',

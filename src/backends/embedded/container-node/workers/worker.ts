@@ -1,4 +1,7 @@
-/** A worker is a container of runc inside the member's container. Its root folder outlives its boots, and its network does not. */
+/**
+ * Runs a worker node as a runc container inside the member's container. The worker's root folder is kept across
+ * reboots, and its network is created anew at each boot.
+ */
 
 import { execFile, spawn } from 'node:child_process'
 import { randomBytes, randomUUID } from 'node:crypto'
@@ -15,13 +18,13 @@ import { runcSpec } from './runc-spec.ts'
 
 const run = promisify(execFile)
 
-/** The control node's address on each link to a worker. */
+/** The control node's address on the veth link to each worker. */
 const GATEWAY = '10.245.0.1'
 const POLL_MS = 20
 
 interface Boot {
   readonly id: string
-  /** Resolves with the last line of the start script or of runc. */
+  /** Resolves when the worker stops, with the last error line of its start script or of runc. */
   readonly ended: Promise<string>
 }
 
@@ -36,12 +39,12 @@ export class Worker {
     this.#onCrash = onCrash
   }
 
-  /** The worker's `/` with its own mounts, or undefined while it is off. */
+  /** The path of the running worker's root folder, including its own mounts, or undefined while the worker is off. */
   get liveRoot(): string | undefined {
     return this.#boot && existsSync(this.#path('pid')) ? `/proc/${this.#pid()}/root` : undefined
   }
 
-  /** Creates the root folder, and boots. */
+  /** Creates the worker's root folder and boots the worker. */
   async install(resolver: string): Promise<void> {
     const { name, root, settings, address, podRange } = this.#machine
     for (const folder of ['var/log', 'var/lib', 'tmp']) mkdirSync(join(root, folder), { recursive: true })
@@ -59,7 +62,7 @@ export class Worker {
       'resolv.conf': `nameserver ${resolver}`,
     }
     for (const [file, text] of Object.entries(files)) writeFileSync(join(root, 'etc', file), `${text}\n`)
-    // Packets for a worker that is off must not leave the container.
+    // These fallback routes keep packets for a worker that is off from leaving the container.
     await ip([address, podRange].map((range) => `route add unreachable ${range} metric 1000`))
     await this.switch('start')
   }
@@ -103,7 +106,7 @@ export class Worker {
     }
   }
 
-  /** Cuts the power: the kernel kills all processes of a namespace with its first. */
+  /** Stops the worker as a power cut would. When the first process of a PID namespace is killed, the kernel kills all others in it. */
   async #stop(): Promise<void> {
     const boot = this.#boot
     this.#boot = undefined
@@ -137,7 +140,10 @@ async function plug({ name, address, podRange }: Machine): Promise<void> {
   await ip(inside, '-netns', name)
 }
 
-/** The link goes first, because closing connections keep a deleted network alive for a while. */
+/**
+ * Removes a worker's network. The veth link is deleted first, because closing connections keep a deleted network
+ * namespace alive for a while.
+ */
 async function unplug({ name }: Machine): Promise<void> {
   if (existsSync(`/sys/class/net/${name}`)) await ip([`link delete ${name}`])
   if (existsSync(`/run/netns/${name}`)) await ip([`netns delete ${name}`])
