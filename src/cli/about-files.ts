@@ -1,9 +1,12 @@
-/** The server knows only the size of a request, so the CLI adds which files it came from. */
+/** Names the user's files in a "request too large" error. The server knows only the size of a request, not which files it was made from. */
 import { MAX_REQUEST_BYTES, overTheLimit } from '../base/size-limits.ts'
 import { KobeError } from '../client/errors.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-/** Returns the result of a request that was made from these paths. If it is refused as too large, the error names them and the limit. */
+/**
+ * Returns the result of `request`, which was built from the files in `paths`. If Kobe or a proxy refuses the request as
+ * too large (HTTP 413), the error names those files and Kobe's limit.
+ */
 export async function aboutFiles<T>(
   paths: readonly string[],
   request: Promise<T>,

@@ -5,10 +5,10 @@ import type { ArgumentDefinition, CommandDefinition, CommandInput, OptionDefinit
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { commandHelp } from './help/render-help.ts'
 
-/** Called with the parsed, valid input. */
+/** The callback that runs a command once its command line has been parsed and validated. */
 export type Invoke = (command: Command, definition: CommandDefinition, input: CommandInput) => Promise<void>
 
-/** Gives a bare command its arguments, options, help and subcommands. */
+/** Adds the arguments, options, help and subcommands of `definition` to an empty commander command. */
 export async function fillCommand(command: Command, definition: CommandDefinition, invoke: Invoke): Promise<void> {
   const { args = [], options = [], offline = false, subcommands = [] } = definition
   for (const argument of args) command.addArgument(toArgument(argument))
@@ -31,14 +31,20 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   }
 }
 
-/** The error carries the command, so that its message can point to that command's own help. */
+/**
+ * Makes commander throw its parse errors instead of ending the process. Each error gets a `command` property, so that
+ * the message can point to that command's own help.
+ */
 export function throwInsteadOfExiting(command: Command): void {
   command.exitOverride((error) => {
     throw Object.assign(error, { command })
   })
 }
 
-/** Each pair is a spelling that works in every command that can wait, and the option that it stands for in some of them. */
+/**
+ * Pairs of a synonym and the option that it stands for. Commands that can wait name these options differently, so each
+ * of them also accepts the other spelling.
+ */
 const SYNONYMS = [
   ['--wait', '--follow'],
   ['--follow', '--wait'],
@@ -46,7 +52,10 @@ const SYNONYMS = [
   ['--wait-timeout <duration>', '--timeout'],
 ] as const
 
-/** A command that waits by default accepts `--wait` too, so that a script need not know which ones do. */
+/**
+ * Adds the missing synonyms of `--wait` and `--timeout` to a command. A command that waits by default also accepts
+ * `--wait` and ignores it, so that a script need not know which commands wait.
+ */
 function addSynonyms(command: Command): void {
   const find = (flag: string): Option | undefined => command.options.find(({ long }) => long === flag)
   if ((find('--timeout') || find('--wait-timeout')) && !find('--wait') && !find('--follow'))
@@ -62,8 +71,8 @@ function addSynonyms(command: Command): void {
 }
 
 /**
- * Parses `[options] [argument] [options] [--] program...`, and leaves everything from the program's name on alone. If `--`
- * comes before the argument, the argument is empty.
+ * Sets up parsing for a command that runs another program: `[options] [argument] [options] [--] program...`. Everything
+ * from the program's name on is passed through unparsed. If `--` comes before the argument, the argument is empty.
  */
 function wrapProgram(command: Command, args: readonly ArgumentDefinition[]): void {
   command.passThroughOptions()

@@ -8,14 +8,14 @@ export interface CliIo {
   readonly cwd: string
   readonly stdout: Sink
   readonly stderr: Sink
-  /** Resolves when nobody reads stdout any more. */
+  /** A promise that resolves when the reader of stdout has closed the pipe. */
   readonly stdoutClosed?: Promise<void>
   readonly signal: AbortSignal
-  /** What the user typed to get here: `kobe`, or `kubectl kobe` for the plugin. */
+  /** The name by which the user called the CLI: `kobe`, or `kubectl kobe` for the plugin. */
   readonly program?: string
   readonly onSignal?: (listener: (signal: EndingSignal) => void) => () => void
-  /** Prompts the user; absent without a terminal. */
+  /** Asks the user a question and returns the answer. It is undefined if there is no terminal. */
   readonly ask?: (question: string) => Promise<string>
-  /** Times the retries and polls. Default: the system's. */
+  /** The clock for retries and polling. Defaults to the system clock. */
   readonly clock?: Clock
 }

@@ -1,4 +1,4 @@
-/** Every command. Each also needs a place in `help/command-groups.ts`. */
+/** All top-level commands. A new command must also be added to a group in `help/command-groups.ts` to appear in `kobe --help`. */
 import type { CommandEntry } from './define-command.ts'
 
 export const COMMANDS: readonly CommandEntry[] = [

@@ -8,13 +8,16 @@ import type { EndingSignal } from './interrupt.ts'
 import type { Output, OutputFormat, Sink } from './terminal/output.ts'
 import { usageError } from './user-error.ts'
 
-/** One line of `kobe --help`. Its module is loaded only when the command is used: that keeps every start fast. */
+/**
+ * A command's name and summary, as `--help` lists them. Its definition is loaded only when the command is used, which
+ * keeps the CLI's startup fast.
+ */
 export interface CommandEntry {
-  /** What is typed, such as `lease`. */
+  /** The word that the user types, such as `lease`. */
   readonly name: string
-  /** One line, without a full stop. */
+  /** A one-line description, without a full stop. */
   readonly summary: string
-  /** Not shown in help; for shells and other programs. */
+  /** Whether to leave the command out of the help, because only other programs call it. */
   readonly hidden?: boolean
   /** The heading under which the help of its parent lists a subcommand. Default: `Commands`. */
   readonly section?: string
@@ -22,15 +25,18 @@ export interface CommandEntry {
 }
 
 export interface CommandDefinition {
-  /** Paragraphs for the reference. The help shows the first ones, as far as they fit into seven lines. */
+  /**
+   * The long description, in paragraphs. The reference prints all of them; `--help` prints the first ones, as many as
+   * fit into seven lines.
+   */
   readonly details?: string
   readonly examples?: readonly Example[]
   readonly args?: readonly ArgumentDefinition[]
   readonly options?: readonly OptionDefinition[]
-  /** Uses no endpoint, so it takes no endpoint options. */
+  /** True if the command does not call Kobe's API. It then lacks options such as `--endpoint` and `--target`. */
   readonly offline?: boolean
   readonly subcommands?: readonly CommandEntry[]
-  /** Returns the exit code, by default 0. Absent for a command that only groups subcommands. */
+  /** Runs the command, and returns its exit code; undefined means 0. A command that only groups subcommands has no `run`. */
   run?(context: CommandContext, input: CommandInput): Promise<number | undefined>
 }
 
@@ -38,8 +44,8 @@ export interface CommandDefinition {
 export type Example = readonly [command: string, does: string]
 
 /**
- * What to complete a value with. `any-lease` includes ended leases, `operation` includes clusters, and `group` uses the
- * cluster named earlier.
+ * The kinds of values that tab completion can offer. `any-lease` includes ended leases, `operation` also offers cluster
+ * names, and `group` offers the node groups of the cluster that was named earlier on the line.
  */
 const VALUE_KINDS = ['pool', 'lease', 'any-lease', 'target', 'cluster', 'operation', 'group', 'file'] as const
 export type ValueKind = (typeof VALUE_KINDS)[number]
@@ -48,20 +54,20 @@ export interface ArgumentDefinition {
   readonly name: string
   readonly description: string
   readonly required: boolean
-  /** Takes all remaining arguments. */
+  /** Whether this argument takes all remaining words of the command line. */
   readonly rest?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
 }
 
 export interface OptionDefinition {
-  /** `--ttl <duration>`, `--json`, `--no-wait`. */
+  /** The option's flags in commander's syntax, such as `--ttl <duration>` or `--no-wait`. */
   readonly flags: string
   readonly description: string
   readonly default?: string
-  /** Only the reference lists it. */
+  /** Whether to leave the option out of `--help`. The command reference still lists it. */
   readonly hidden?: boolean
-  /** May be given more than once; the values are an array. */
+  /** Whether the option may be given more than once. Its value is then an array. */
   readonly repeatable?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
@@ -75,7 +81,7 @@ export type ListOptionName = NameOf<readonly string[]>
 
 export interface CommandInput {
   readonly args: readonly (string | undefined)[]
-  /** Values of an argument with `rest`. */
+  /** The words of the argument that is defined with `rest: true`. */
   readonly rest: readonly string[]
   readonly options: OptionValues
 }
@@ -85,19 +91,19 @@ export interface CommandContext {
   readonly cwd: string
   readonly output: Output
   readonly format: OutputFormat
-  /** `--quiet`. */
+  /** True if `--quiet` was given. */
   readonly quiet: boolean
-  /** Stdout, if it can be redrawn in place; absent for pipes, `-o json` and plain terminals. */
+  /** The stdout stream, if it is a terminal that can be redrawn in place. It is undefined for pipes, `-o json` and plain terminals. */
   readonly terminal: Sink | undefined
-  /** Aborted by Ctrl-C, SIGTERM or SIGHUP. */
+  /** The signal that Ctrl-C, SIGTERM or SIGHUP aborts. */
   readonly signal: AbortSignal
-  /** Subscribes to every such signal, including the first. Returns the unsubscribe function. */
+  /** Calls `listener` for every SIGINT, SIGTERM and SIGHUP, including the first. Returns a function that removes the listener. */
   onSignal(listener: (signal: EndingSignal) => void): () => void
-  /** Whether the reader of stdout has left. */
+  /** Returns true if the reader of stdout has closed the pipe. */
   readonly isStdoutClosed?: () => boolean
-  /** Prompts the user; undefined without a terminal. */
+  /** Asks the user a question and returns the answer. It is undefined if there is no terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined
-  /** Client of the chosen endpoint; throws a `KobeError` when none is known. */
+  /** Returns the API client for the chosen endpoint. Throws a `KobeError` if no endpoint is configured. */
   api(): Promise<KobeApi>
   /** Calls the API of the chosen endpoint. Ctrl-C aborts the call. */
   readonly call: KobeApi['call']
@@ -143,12 +149,12 @@ export function pairsOption(
   return pairs && Object.fromEntries(pairs)
 }
 
-/** Returns `--wait-timeout` for `waitTimeout`. */
+/** Converts an option's camelCase name to its flag, such as `waitTimeout` to `--wait-timeout`. */
 export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
 
 const UNIT_WORD = / ?(days?|hours?|hrs?|minutes?|mins?|seconds?|secs?) ?/g
 
-/** Like `parseDuration`, but also accepts units written as words. */
+/** Parses a duration into milliseconds like `parseDuration`, but also accepts units that are written as words, as in `2 hours`. */
 export const parseTypedDuration = (text = ''): number | undefined =>
   parseDuration(text.replaceAll(UNIT_WORD, (word) => word.trim().charAt(0)))
 

@@ -1,4 +1,4 @@
-/** The only place where the CLI reports an error. */
+/** Turns the error that ended a command into a message on stderr and an exit code. */
 
 import { EngineError } from '../backends/embedded/container-engine/engine.ts'
 import { KobeError } from '../client/errors.ts'
@@ -30,7 +30,7 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
   return EXIT.failure
 }
 
-/** Undefined for unexpected errors, which are bugs. */
+/** Converts an expected error to a UserError. Returns undefined for any other error, which is then reported as a bug. */
 export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)
@@ -41,7 +41,7 @@ export function asUserError(error: unknown): UserError | undefined {
   return fix === undefined ? undefined : new UserError((error as Error).message, { fix, cause: error })
 }
 
-/** File system errors that are a problem of the machine, not a bug. */
+/** The advice for each file system error code that indicates a problem with the machine, and not a bug in Kobe. */
 const FILE_SYSTEM_FIXES: Readonly<Record<string, string>> = {
   ENOSPC: 'free some disk space and try again',
   EDQUOT: 'free some space within your disk quota and try again',

@@ -4,7 +4,10 @@ import { EXIT, type ExitCode } from './user-error.ts'
 export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 export type EndingSignal = (typeof ENDING_SIGNALS)[number]
 
-/** The third signal forces a stop. The second is often a duplicate: npm forwards one that the process group also received. */
+/**
+ * The number of signals after which the process stops without cleaning up. Two are not enough, because the second is
+ * often a duplicate: npm forwards a signal that the whole process group has also received.
+ */
 export const SIGNALS_TO_FORCE = 3
 
 const EXIT_CODES: Readonly<Record<EndingSignal, ExitCode>> = {
@@ -13,7 +16,7 @@ const EXIT_CODES: Readonly<Record<EndingSignal, ExitCode>> = {
   SIGHUP: EXIT.hangup,
 }
 
-/** The abort reason for a signal. */
+/** The reason with which a command's AbortSignal is aborted when the process receives SIGINT, SIGTERM or SIGHUP. */
 export class Interrupt extends Error {
   override readonly name = 'Interrupt'
   readonly signalName: EndingSignal
@@ -24,7 +27,7 @@ export class Interrupt extends Error {
   }
 }
 
-/** An abort that no signal caused counts as Ctrl-C. */
+/** Returns the exit code for an aborted command. An abort that no process signal caused counts as Ctrl-C. */
 export function interruptCode(signal: AbortSignal): ExitCode {
   return signal.reason instanceof Interrupt ? EXIT_CODES[signal.reason.signalName] : EXIT.interrupted
 }

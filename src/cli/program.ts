@@ -34,14 +34,17 @@ export async function runCli(io: CliIo): Promise<number> {
     await program.parseAsync(helpLast(io.argv), { from: 'user' })
     return exitCode
   } catch (error) {
-    // Help and version end the parse with an error too.
+    // Commander also throws after it has printed the help or the version, which is a success.
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help')) return EXIT.ok
     const known = error instanceof CommanderError ? parseError(error) : withSuggestion(error, io)
     return handleError(known, { format, stderr: io.stderr, signal: io.signal })
   }
 }
 
-/** `kobe lease WORD` takes the word for a pool, so it counts as a guess at a command only if there is no such pool. */
+/**
+ * Adds a "did you mean" to the error of a command such as `kobe lease list`. The parser takes that word for a pool, so
+ * it can be treated as a mistaken subcommand only once the server has refused the pool.
+ */
 function withSuggestion(error: unknown, { argv, program = 'kobe' }: CliIo): unknown {
   const known = asUserError(error)
   const isUnknownPool = error instanceof KobeError && ['pool_not_found', 'pool_forbidden'].includes(error.reason ?? '')
@@ -49,13 +52,13 @@ function withSuggestion(error: unknown, { argv, program = 'kobe' }: CliIo): unkn
   return known && fix ? new UserError(known.message, { fix, exitCode: known.exitCode }) : error
 }
 
-/** `kobe help lease` is `kobe lease --help`, and bare `kobe` is `kobe --help`. */
+/** Rewrites `kobe help lease` to `kobe lease --help`, and a bare `kobe` to `kobe --help`. */
 function helpLast(argv: readonly string[]): string[] {
   if (argv.length === 0) return ['--help']
   return argv[0] === 'help' ? [...argv.slice(1), '--help'] : [...argv]
 }
 
-/** Tests and generators can pass their own command table. */
+/** Creates the top-level parser. A command's definition is loaded only when the command line names it. */
 function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
   const program = new Command(io.program ?? 'kobe')
   throwInsteadOfExiting(program)
@@ -112,7 +115,7 @@ function createContext(command: Command, io: CliIo): CommandContext {
   }
 }
 
-/** How long the user is willing to wait, or undefined if the command was not asked to wait. */
+/** Returns how long the user is willing to wait, in milliseconds, or undefined if the command was not asked to wait. */
 function patienceOf(command: Command): number | undefined {
   const { waitTimeout, timeout }: { waitTimeout?: string; timeout?: string } = command.opts()
   if (command.name() === 'wait') return parseTypedDuration(timeout) ?? Number.POSITIVE_INFINITY
@@ -151,14 +154,17 @@ interface GlobalOptions {
   readonly quiet?: boolean
 }
 
-/** Global options may come before or after the command name; the last one wins. */
+/** Returns the global options, which may come before or after the command's name. If one is given in both places, the later one wins. */
 function globalsOf(command: Command): GlobalOptions {
   const outer: GlobalOptions = command.parent === null ? {} : globalsOf(command.parent)
   const own: GlobalOptions = command.opts()
   return { ...outer, ...own }
 }
 
-/** Errors need the output format even if the command line does not parse. */
+/**
+ * Finds the value of `-o` in the raw arguments, because an error has to be printed in that format even if the command
+ * line cannot be parsed.
+ */
 function formatIn(argv: readonly string[]): OutputFormat {
   const own = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : argv.length)
   const at = own.findLastIndex((word) => /^(-o|--output)(=|$)/.test(word) || /^-o[a-z]+$/.test(word))

@@ -1,4 +1,7 @@
-/** Errors the user can act on. Any other uncaught error is a bug and prints its stack. */
+/**
+ * Defines the CLI's exit codes, and the errors that a user can act on. Any other uncaught error is a bug, and is
+ * printed with its stack.
+ */
 import type { KobeError } from '../client/errors.ts'
 
 /** Exit codes of the CLI; docs/reference/cli.md lists them. */
@@ -18,7 +21,7 @@ export const EXIT = {
   unproven: 12,
   faulty: 13,
   doubtful: 14,
-  /** Only for `kobe with-lease` and `kobe envtest`, where lower codes belong to the wrapped command. */
+  /** The code for Kobe's own failures in `kobe with-lease` and `kobe envtest`, where the lower codes belong to the wrapped command. */
   withLease: 125,
   hangup: 129,
   interrupted: 130,
@@ -27,7 +30,7 @@ export const EXIT = {
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
-/** What each exit code means, for the reference. */
+/** The meaning of each exit code, as printed in docs/reference/cli.md. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   0: 'done',
   1: 'any other failure; for `kobe pool diff`, only that a pool would roll',
@@ -56,7 +59,7 @@ type UserErrorCode = 'UnfinishedRun'
 interface UserErrorOptions {
   /** The cause, if the message does not make it obvious. */
   readonly why?: string | undefined
-  /** What to do about it. */
+  /** The advice on what to do about the error, printed after `fix:`. */
   readonly fix?: string | undefined
   readonly exitCode?: ExitCode
   readonly code?: UserErrorCode | undefined
@@ -91,13 +94,13 @@ const CODE_EXITS: Readonly<Record<Exclude<KobeError['code'], 'refused'>, ExitCod
   stalled: EXIT.stalled,
 }
 
-/** Maps a client error to an exit code and a suggested next command. */
+/** Converts an error of the API client to a UserError, with an exit code and advice on what to do next. */
 export function userErrorOf(error: KobeError): UserError {
   const { exitCode, fix } = error.code === 'refused' ? adviceFor(error) : { exitCode: CODE_EXITS[error.code] }
   return new UserError(messageOf(error), { why: error.why, fix: error.fix ?? fix, exitCode, cause: error })
 }
 
-/** The HTTP API's published error texts call a pool a profile. */
+/** Returns the error's message with "profile" replaced by "pool". The HTTP API's error texts call a pool a profile. */
 function messageOf({ reason = '', message }: KobeError): string {
   const isAboutPool = ['pool_not_found', 'pool_forbidden', 'invalid_profile'].includes(reason)
   return isAboutPool ? message.replace(/profile/i, 'pool') : message

@@ -1,4 +1,7 @@
-/** In `kobe up & kobe with-lease --wait-timeout 5m ...` the client may look for its endpoint before `kobe up` has written it. */
+/**
+ * Lets a command wait for a `kobe up` that is still starting. In `kobe up & kobe with-lease --wait-timeout 5m ...`, the
+ * client may look for its endpoint before `kobe up` has written it.
+ */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findUpwards, LOCK_FILE } from '../client/config-files.ts'
@@ -8,7 +11,7 @@ import type { Environment } from '../config.ts'
 import type { CliIo } from './cli-io.ts'
 import type { Output } from './terminal/output.ts'
 
-/** If no `kobe up` appears within this time, none is coming. */
+/** How long to wait for a starting `kobe up` to appear, before assuming that none was launched. */
 const APPEAR_TIMEOUT_MS = 30_000
 const POLL_MS = 100
 
@@ -18,7 +21,7 @@ interface Wait extends Pick<CliIo, 'cwd' | 'signal' | 'clock'> {
   readonly timeoutMs: number
 }
 
-/** Returns at once if an endpoint is known. Otherwise it returns when a `kobe up` is ready or has failed, or the time is up. */
+/** Returns at once if an endpoint is configured. Otherwise, waits until a `kobe up` is ready or has failed, or until the timeout passes. */
 export async function waitForLocalKobe(flags: TargetFlags, wait: Wait): Promise<void> {
   const { env, cwd, signal, output, clock = systemClock } = wait
   const find = (name: string) => findUpwards(cwd, join(env.stateDir, name))
@@ -43,7 +46,7 @@ function isStarting(lockFile: string | undefined): boolean {
     const { pid, starting } = JSON.parse(readFileSync(lockFile, 'utf8'))
     return starting === true && process.kill(pid, 0)
   } catch {
-    // The file is gone or not written yet, or its process has died.
+    // The lock file is gone or not written yet, or its process has died, so no start is under way.
     return false
   }
 }

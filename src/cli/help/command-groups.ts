@@ -1,4 +1,4 @@
-/** The commands by task. Each group is a section of `kobe --help`, and a page of the reference. */
+/** Groups the commands by task. Each group is listed under its task in `kobe --help`, and is a page of the command reference. */
 
 export interface CommandGroup {
   readonly task: string

@@ -1,11 +1,17 @@
-/** What people mean by a command or option that Kobe does not have. Most of these words come from other tools, or from a sibling command. */
+/**
+ * Suggests what the user meant by a command or option that Kobe does not have. Most of the listed words come from other
+ * tools, or from a sibling command.
+ */
 
 import { closest } from '../../base/closest.ts'
 
-/** A list has the commands that do the same here. A text is for what no command does. */
+/**
+ * The suggestion for an unknown word: either a list of Kobe commands that do what was meant, or a sentence of advice if
+ * no command does.
+ */
 type Answer = readonly string[] | string
 
-/** Each key has one or more words with the same answer. */
+/** Suggestions by unknown word. A key may list several words, separated by spaces, that share one suggestion. */
 type Answers = Readonly<Record<string, Answer>>
 
 const under = (parent: string, verbs: string): Answers =>
@@ -20,7 +26,7 @@ const LISTS: Answers = {
   'operation operations rollouts': ['node status'],
 }
 
-/** By the command after which the word stands. */
+/** The suggestions for unknown commands, keyed by the parent command after which the word was typed. The empty key is the top level. */
 const COMMANDS: Readonly<Record<string, Answers>> = {
   '': {
     rollout: ['node rollout', 'pool status'],
@@ -120,13 +126,13 @@ const COMMANDS: Readonly<Record<string, Answers>> = {
   quarantine: { 'ls status show': ['quarantine list'] },
 }
 
-/** The words of people who only want to look. */
+/** The verbs that users type when they only want to read something. */
 const READING =
   'status list show get describe explain history plan diff check report pools view current inspect info logs'.split(' ')
 
 /**
- * Returns advice for a word that is none of `commands`. `path` has the program's name, and then the commands before that word. A word that
- * looks like a way to read is never taken for a misspelt command that changes something.
+ * Returns advice for a `word` that is not among `commands`. `path` is the program's name, followed by the commands
+ * before that word. A word that resembles a read-only verb is never corrected to a command that changes something.
  */
 export function commandGuess(path: readonly string[], word: string, commands: readonly string[]): string | undefined {
   const [program, ...parents] = path
@@ -142,13 +148,16 @@ export function commandGuess(path: readonly string[], word: string, commands: re
   return `did you mean ${answer.map((command) => `\`${program} ${command}\``).join(' or ')}?`
 }
 
-/** Two swapped letters are two edits, which `closest` does not allow in a short word. */
+/**
+ * Returns the name that has the same letters as `word` in another order. `closest` misses this in a short word, because
+ * two swapped letters count as two edits.
+ */
 function swapped(word: string, names: readonly string[]): string | undefined {
   const letters = (text: string): string => [...text].sort().join('')
   return names.find((name) => letters(name) === letters(word))
 }
 
-/** Each unknown option has the options that may be meant. The first one that the command has is offered. */
+/** Maps an unknown option to the options that the user may have meant. The first of them that the command has is suggested. */
 const OPTIONS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     '--version --kubernetes-version --revision --to-revision': ['--to', '--kubernetes'],

@@ -1,4 +1,7 @@
-/** The sections of a long list of options. An option has the same section in every command, and those without one come first. */
+/**
+ * Divides a long list of options into sections for `--help`. An option is in the same section in every command, and
+ * options without a section come first.
+ */
 
 import type { OptionDefinition } from '../define-command.ts'
 

@@ -1,4 +1,7 @@
-/** Turns an error of the parser into one that leads somewhere: to the command that was meant, or to the help of the one that was typed. */
+/**
+ * Turns commander's parse errors into errors with advice: the command or option that was probably meant, or a pointer
+ * to the right `--help`.
+ */
 
 import type { Command, CommanderError } from 'commander'
 import { pathOf } from '../build-command.ts'
@@ -6,13 +9,13 @@ import { parseTypedDuration } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import { commandGuess, optionGuess } from './guesses.ts'
 
-/** `command` is the one whose parser has failed. */
+/** Converts a parse error to a UserError. `error.command` is the command whose parser failed. */
 export function parseError(error: CommanderError & { command?: Command }): UserError {
   const { command, code } = error
   const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
   const path = command === undefined ? ['kobe'] : pathOf(command)
   const guess = command && guessFor(command, code, /'([^'=]*)/.exec(message)?.[1] ?? '')
-  // The parser's own hint goes by spelling alone, and would offer `start` for `status`.
+  // Commander's own hint is not used for an unknown command, because it compares only spelling, and would suggest `start` for `status`.
   const why = guess === undefined && code !== 'commander.unknownCommand' ? hint?.replace(/^\((.*)\)$/, '$1') : undefined
   return new UserError(message, {
     why,
@@ -23,7 +26,7 @@ export function parseError(error: CommanderError & { command?: Command }): UserE
 
 const hasOption = ({ options }: Command, flag: string): boolean => options.some(({ long }) => long === flag)
 
-/** `word` is the command or option that the parser did not know. */
+/** Returns advice for a parse error, if there is any. `word` is the command or option that the parser did not know. */
 function guessFor(command: Command, code: string, word: string): string | undefined {
   switch (code) {
     case 'commander.unknownCommand':
@@ -64,7 +67,10 @@ function forExtraArgument(command: Command): string | undefined {
   return commandGuess(pathOf(command), args[0] ?? '', [])
 }
 
-/** `kobe explain` and its like take the kind of an object before its name. */
+/**
+ * Returns advice for a command such as `kobe explain`, if the user gave an object's name without its kind (`pool` or
+ * `lease`) before it.
+ */
 function forMissingKind(command: Command): string | undefined {
   const kinds = command.registeredArguments[0]?.argChoices
   const [name] = command.args

@@ -1,4 +1,4 @@
-/** The text of `--help`: examples come early, and whatever does not fit into a few lines of prose is left to the reference. */
+/** Renders the text of `--help`. Examples come early, and details that do not fit into a few lines are left to the command reference. */
 
 import type {
   ArgumentDefinition,
@@ -13,9 +13,9 @@ import { COMMAND_GROUPS, groupOfCommand } from './command-groups.ts'
 import { groupOptions } from './option-groups.ts'
 
 const COLUMNS = 80
-/** The summary and the pointer to the reference come on top of these. */
+/** The maximum number of lines of a command's `details` in its help. The summary and the pointer to the reference are not counted. */
 const MAX_DETAIL_LINES = 7
-/** A longer term gets a line of its own. */
+/** The maximum width of the left column. A longer option or command name gets a line of its own. */
 const MAX_TERM = 28
 
 type Row = readonly [term: string, meaning: string]
@@ -27,7 +27,7 @@ const page = (blocks: readonly (readonly string[])[]): string =>
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`
 
-/** `<pool>`, `[lease]`, `-- <command...>`. */
+/** Returns an argument as the usage line shows it: `<pool>`, `[lease]` or `-- <command...>`. */
 export function usageOf({ name, required, rest }: ArgumentDefinition): string {
   if (rest === true) return `-- <${name}...>`
   return required ? `<${name}>` : `[${name}]`
@@ -54,7 +54,7 @@ const optionRow = (option: OptionDefinition): Row => [
 const commandRows = (entries: readonly CommandEntry[]): Row[] =>
   entries.filter(({ hidden }) => !hidden).map(({ name, summary }) => [name, summary])
 
-/** Continues a long command with a backslash, and keeps an option with its value and a quoted word whole. */
+/** Wraps a long example command with backslashes. It never breaks between an option and its value, or inside quotes. */
 function commandLines(command: string): string[] {
   if (command.length + 2 <= COLUMNS) return [`  ${command}`]
   const lines = [' ']
@@ -78,7 +78,7 @@ function leadingParagraphs(details = ''): string[][] {
   return paragraphs.filter((_, at) => paragraphs.slice(0, at + 1).flat().length <= MAX_DETAIL_LINES)
 }
 
-/** `path` has the program's name, and then those of the command and its subcommand. */
+/** Returns the help of one command. `path` is the program's name, followed by the names of the command and any subcommand. */
 export function commandHelp(path: readonly string[], summary: string, definition: CommandDefinition): string {
   const [program = '', command = ''] = path
   const { args = [], options = [], examples = [], subcommands, offline } = definition

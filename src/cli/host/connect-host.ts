@@ -20,7 +20,7 @@ export const connectHost = ({ kubeconfig, inCluster }: HostOptions, fix: string)
     connectWith(kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }),
   )
 
-/** `fix` says what to do about a kubeconfig that is missing or unusable. */
+/** Calls `connect`, and turns an error about a missing or unusable kubeconfig into a usage error whose advice is `fix`. */
 export function explainingKubeconfig<T>(fix: string, connect: () => T): T {
   try {
     return connect()

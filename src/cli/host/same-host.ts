@@ -1,4 +1,7 @@
-/** The operator destroys the members that its host does not know, so a start with another host would destroy all of them. */
+/**
+ * Checks that Kobe starts with the same host API server as before. The operator destroys every member that its host
+ * does not know, so a start with another host would destroy all of them.
+ */
 
 import { openMemberFolder } from '../../backends/embedded/records/member-folder.ts'
 import { shellQuoted } from '../../base/shell-quoted.ts'
@@ -10,7 +13,10 @@ import { EXIT, UserError } from '../user-error.ts'
 
 type Start = Pick<UpContext, 'options' | 'dir'>
 
-/** Throws if there are members and the embedded host is missing. Starting the host would create an empty one. */
+/**
+ * Throws if the state directory has members, but the data of the embedded host is missing. Starting anyway would create
+ * an empty host that knows none of the members.
+ */
 export async function requireEmbeddedHost({ options, dir }: Start, settings: UpSettings): Promise<void> {
   if (options.hostKubeconfig !== undefined || settings.storage === 'memory' || memberNames(dir).length === 0) return
   if ((await openMemberFolder(dir.host).readRecord()) !== undefined) return

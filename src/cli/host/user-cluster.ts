@@ -15,11 +15,11 @@ export interface UserCluster {
   readonly client: ClosableKubeClient
   readonly credentials: KubeClientOptions
   readonly context: string
-  /** Without the user and password that the URL may contain. */
+  /** The API server's URL, without any user name and password, so that it is safe to print. */
   readonly server: string
 }
 
-/** kubectl also repeats a throttled read ten times. */
+/** The number of attempts for a read that the API server throttles: the first one and ten retries, as in kubectl. */
 const READ_ATTEMPTS = 11
 const MAX_CONTEXTS = 10
 
@@ -35,7 +35,10 @@ function sourceOf({ files, context: wanted, mayUsePod }: ClusterChoice): KubeCli
   )
 }
 
-/** `signal` closes the client, and ends a credential plugin that is running. */
+/**
+ * Connects to the cluster of the chosen kubeconfig and context. Aborting `signal` closes the client, and ends any
+ * credential plugin that is running.
+ */
 export function connectUserCluster(
   { ask, signal }: Pick<CommandContext, 'ask' | 'signal'>,
   choice: ClusterChoice,
@@ -52,7 +55,10 @@ export function connectUserCluster(
 
 export const describeCluster = ({ context, server }: UserCluster): string => `Context ${context}, at ${server}`
 
-/** Explains a request that has failed. Any other error is returned as it is. */
+/**
+ * Converts a failed Kubernetes request into a UserError with advice; `ifForbidden` is the advice for a 403. Any other
+ * error is returned unchanged.
+ */
 export function clusterError({ context, server }: UserCluster, cause: unknown, ifForbidden: string): unknown {
   if (!isKubeError(cause)) return cause
   const what = `cannot use the cluster of context ${context} at ${server}`

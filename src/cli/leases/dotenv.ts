@@ -1,4 +1,7 @@
-/** A file of `NAME=value` lines for later steps: `.env`, or the file that a CI system takes environment variables from. */
+/**
+ * Writes a lease's variables as `NAME=value` lines for later steps of a job, either to a `.env` file or to the file
+ * from which a CI system reads environment variables.
+ */
 
 import { resolve } from 'node:path'
 import { shellQuoted } from '../../base/shell-quoted.ts'
@@ -9,7 +12,7 @@ import type { CommandContext } from '../define-command.ts'
 import { UserError, usageError } from '../user-error.ts'
 import { readRecords } from './file-records.ts'
 
-/** Environment variables for commands that use the cluster. */
+/** Returns the environment variables for commands that use a leased cluster. */
 export function leaseVariables(
   lease: Pick<LeaseDetail, 'id' | 'profile' | 'cluster_name' | 'expires_at' | 'url'>,
   kubeconfigPath: string,
@@ -26,13 +29,14 @@ export function leaseVariables(
 
 export const DOTENV_FORMATS = ['shell', 'plain'] as const
 
-/** In YAML or JSON, with one of its usual first fields. */
+/** Matches the start of a kubeconfig in YAML or JSON, by one of its usual first fields. */
 const KUBECONFIG_START =
   /^(?:[ \t]*(?:#.*|---)?\r?\n)*[ \t]*(?:\{\s*)?"?(?:apiVersion|kind|clusters|contexts|current-context|users)"?:/
 
 /**
- * Replaces our variables and preserves every other byte. `shell` quotes the values that need it; `plain` is for readers
- * that would take the quotes for a part of the value. Throws `KobeError` `file`.
+ * Sets `variables` in the file, and preserves every other byte. The format `shell` quotes the values that need it;
+ * `plain` never quotes, for readers that would treat the quotes as part of the value.
+ * @throws KobeError with the code `file` if the file cannot be read or written.
  */
 export function writeDotenv(
   context: Pick<CommandContext, 'cwd' | 'env' | 'output'>,
@@ -53,9 +57,11 @@ export function writeDotenv(
     if (/[\r\n]/.test(value)) throw new UserError(`cannot write ${name} to ${file}: its value has a line break`)
     return `${name}=${isPlain ? value : shellQuoted(value)}`
   })
-  // A shell would take a carriage return for a part of the value.
+  // An existing CRLF line ending is followed only in the plain format, because a shell would treat the carriage return
+  // as part of the value.
   const eol = isPlain && text.includes('\r\n') ? '\r\n' : '\n'
-  // In GitHub's file the last assignment wins, and a line that looks like one may be part of a multi-line value.
+  // $GITHUB_ENV is only appended to. The last assignment wins there, and an existing line that looks like an assignment
+  // may be part of a multi-line value.
   const add = isGithub ? append : replaceOrAppend
   saveFile(path, encode(assignments.reduce((before, line) => add(before, line, eol), text)))
   if (!isGithub) warnOfReplacing(context, file, text)
@@ -64,12 +70,15 @@ export function writeDotenv(
 function warnOfReplacing({ env, output }: Pick<CommandContext, 'env' | 'output'>, file: string, text: string): void {
   const lost = usersKubeconfigLine(text, env)
   if (lost === undefined) return
-  // Some people keep a whole kubeconfig in the variable, and that is a secret.
+  // A long or multi-line value is not printed, because it may be a whole kubeconfig, which is a secret.
   const shown = lost.length > 200 || lost.includes('\n') ? 'KUBECONFIG' : `\`${lost}\``
   output.note(`warning: replaced ${shown} in ${file}; \`kobe release\` does not restore it`)
 }
 
-/** The assignment of KUBECONFIG, unless it is empty or names a file that Kobe put a lease into. */
+/**
+ * Returns the line in which the user has set KUBECONFIG, if there is one. An empty value does not count, nor does the
+ * path of a kubeconfig that Kobe wrote a lease to.
+ */
 function usersKubeconfigLine(text: string, env: CommandContext['env']): string | undefined {
   const kobes = readRecords(env).flatMap(({ path }) => [path, shellQuoted(path)])
   return [...text.matchAll(ASSIGNMENT)]
@@ -85,7 +94,10 @@ function append(text: string, assignment: string, eol: string): string {
   return `${text}${text === '' || text.endsWith('\n') ? '' : eol}${assignment}${eol}`
 }
 
-/** A quoted value may span lines, and those are not assignments. */
+/**
+ * Matches one `NAME=value` assignment. A quoted value is matched whole, even across lines, so that a line inside it is
+ * not mistaken for an assignment.
+ */
 const ASSIGNMENT = /^([ \t]*(?:export +)?)(\w+) *=(?:"[^"\\]*(?:\\[\s\S][^"\\]*)*"|'[^']*')?.*(?:\r?\n|$)/gm
 
 function replaceOrAppend(text: string, assignment: string, eol: string): string {

@@ -1,4 +1,4 @@
-/** Which kubeconfig files hold which lease, in `<config>/kobe/state.json`. */
+/** Records which kubeconfig file holds which lease. The records are stored in `<config>/kobe/state.json`. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { isRecord } from '../../base/is-record.ts'
@@ -11,14 +11,14 @@ export interface FileRecord {
   /** ID of the lease. */
   readonly id: string
   readonly path: string
-  /** Who holds the lease. Earlier releases did not record it. */
+  /** The identity of the lease's holder. Records that were written by older versions of the CLI lack it. */
   readonly identity?: string | undefined
   readonly tokenHash?: string | undefined
 }
 
 /**
- * Earlier releases, and other clients, delete every file under `lease_artifacts` whatever it holds. New records
- * therefore go under a key that they do not know.
+ * The content of state.json. New records go under `kubeconfigs`, and `lease_artifacts` is never added to, because older
+ * versions and other clients delete every file that is listed there, even if it also holds other contexts.
  */
 interface StateFile {
   readonly kubeconfigs?: readonly FileRecord[]
@@ -49,7 +49,10 @@ export function readRecords(env: Environment): readonly FileRecord[] {
 export const isSameFile = (one: FileRecord, other: FileRecord): boolean =>
   one.endpoint === other.endpoint && one.id === other.id && one.path === other.path
 
-/** Several commands may run at once: each reads, changes and writes while it holds the lock. */
+/**
+ * Adds a record to state.json, or removes it. The file is read and written under a lock, because several `kobe`
+ * commands may run at once.
+ */
 export async function changeRecord(env: Environment, record: FileRecord, change: 'add' | 'forget'): Promise<void> {
   const path = statePath(env)
   await withLock(path, () => {

@@ -1,4 +1,7 @@
-/** Resolves a lease argument: an ID, an alias, a pool with one active lease, or nothing. */
+/**
+ * Resolves a command's lease argument to a lease ID. The argument may be an ID, an alias, or a pool in which the user
+ * has one active lease, or it may be omitted.
+ */
 
 import type { CallOptions, LeaseSummary } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
@@ -12,7 +15,7 @@ const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])
 
 export const isActive = (lease: LeaseSummary): boolean => ACTIVE.has(lease.phase)
 
-/** The caller's pending and bound leases. */
+/** Returns the caller's Pending and Bound leases. */
 export async function activeLeases(context: CommandContext, limits?: CallOptions): Promise<readonly LeaseSummary[]> {
   return (await context.call('listLeases', {}, limits)).filter(isActive)
 }
@@ -20,7 +23,10 @@ export async function activeLeases(context: CommandContext, limits?: CallOptions
 /** Which leases to search, and in which order. */
 type LeaseScope = 'active' | 'active first' | 'ended first'
 
-/** A command that waits for a lease also waits for the server while it looks up the name. */
+/**
+ * Resolves a lease argument for a command that waits, and so keeps retrying while the server is unreachable. Returns
+ * the lease's ID and what is left of `timeoutMs`.
+ */
 export async function findLeaseToWaitFor(
   context: CommandContext,
   target: string | undefined,
@@ -57,7 +63,10 @@ const kindOf = (scope: LeaseScope): string => (scope === 'active' ? 'active leas
 export const noLeaseText = (target: string | undefined, scope: LeaseScope): string =>
   target === undefined ? `you have no ${kindOf(scope)}` : `no ${kindOf(scope)} has the alias or pool ${target}`
 
-/** Like `findLease`, but returns undefined if nothing matches. */
+/**
+ * Returns the ID of the lease that `target` names, or undefined if none matches. If several match, it asks the user on
+ * a terminal, and otherwise throws.
+ */
 export async function findLeaseIfAny(
   context: CommandContext,
   target: string | undefined,
@@ -66,7 +75,8 @@ export async function findLeaseIfAny(
 ): Promise<string | undefined> {
   const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
-  // An ended lease may no longer be listed; the server decides whether the ID exists.
+  // An argument that looks like an ID is passed on even if it is not in the list, because an ended lease may be missing
+  // there. The server decides whether it exists.
   if (only === undefined) return target?.startsWith('lease-') ? target : undefined
   if (others.length === 0) return only.id
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
@@ -78,7 +88,10 @@ export async function findLeaseIfAny(
   )
 }
 
-/** A request by ID has retries of its own and must not depend on the list. */
+/**
+ * Lists the caller's leases. If `target` is a full lease ID, the list is tried only once and a failure is ignored,
+ * because the later request by ID has its own retries and does not need the list.
+ */
 async function leasesFor(context: CommandContext, target = '', retries?: CallOptions) {
   if (!/^lease-[0-9a-f]{12}$/.test(target)) return await context.call('listLeases', {}, retries)
   return (await context.call('listLeases', {}, { ...retries, maxRetries: 0 }).catch(ignoreError())) ?? []
@@ -96,13 +109,16 @@ function searchLeases(
   return named.find((leases) => leases.length > 0) ?? []
 }
 
-/** An ID takes precedence over an alias, and an alias over a pool name. */
+/** Returns the leases that `target` names. A matching ID takes precedence over an alias, and an alias over a pool name. */
 function matching(leases: readonly LeaseSummary[], target: string): readonly LeaseSummary[] {
   const matches = (['id', 'alias', 'profile'] as const).map((key) => leases.filter((lease) => lease[key] === target))
   return matches.find((candidates) => candidates.length > 0) ?? []
 }
 
-/** `purpose` ends the error for a lease without a cluster. */
+/**
+ * Returns the kubeconfig and member name of a lease, and throws if it has no cluster. `purpose` is the verb that
+ * completes the error "has no cluster to ...".
+ */
 export async function boundLease(context: CommandContext, id: string, purpose: string) {
   const lease = await context.call('getLease', { params: { id } })
   const { kubeconfig, cluster_name: member, phase, message } = lease

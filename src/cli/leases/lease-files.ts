@@ -1,4 +1,4 @@
-/** The kubeconfig files that the CLI put leases into, so that `release` and `purge` can take them out again. */
+/** Adds leases to kubeconfig files and tracks those files, so that `kobe release` and `kobe purge` can remove the leases again. */
 import { existsSync, readdirSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { errorMessage } from '../../base/error-message.ts'
@@ -12,7 +12,7 @@ import type { CommandContext } from '../define-command.ts'
 import { changeRecord, type FileRecord, isSameFile, readRecords } from './file-records.ts'
 import { isActive } from './find-lease.ts'
 
-/** Commands that touch no file do not load the YAML parser. */
+/** Loads the kubeconfig editor lazily, so that commands that touch no kubeconfig do not load the YAML parser. */
 const writer = () => import('../../client/kubeconfig-file.ts')
 
 const kubeFolder = ({ env }: CommandContext): string => join(env.home, '.kube')
@@ -34,7 +34,7 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
   const [identity, { addLease, markOf }] = await Promise.all([identityOf(api), writer()])
   const record = { endpoint: api.target.endpoint, path, identity, ...markOf(lease) }
   const isKnown = readRecords(env).some((other) => isSameFile(record, other))
-  // Record it first: a file that is not recorded would never be cleaned up.
+  // The file is recorded before it is written, because after a crash in between, an unrecorded file would never be cleaned up.
   await changeRecord(env, record, 'add')
   try {
     await addLease(path, lease, stem)
@@ -47,7 +47,10 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
   return path
 }
 
-/** Without an answer the record is treated like one of an earlier release, which is safe. */
+/**
+ * Returns the caller's identity, or undefined if the server does not answer. That is safe, because file records from
+ * older versions have no identity either.
+ */
 async function identityOf(api: KobeApi): Promise<string | undefined> {
   const status = await api.call('getStatus', {}, { timeoutMs: 5_000, patienceMs: 2_000 }).catch(ignoreError())
   return status?.auth.sessions[0]?.identity
@@ -57,7 +60,7 @@ export function recordedFiles({ env }: CommandContext, { target }: KobeApi): rea
   return readRecords(env).filter(({ endpoint }) => endpoint === target.endpoint)
 }
 
-/** The recorded files of these leases, and those in `~/.kube` that are named after them. */
+/** Returns the kubeconfig files of these leases: the recorded ones, and those in `~/.kube` that are named after a lease. */
 export function filesOf(context: CommandContext, api: KobeApi, ids: readonly string[]): readonly FileRecord[] {
   const recorded = recordedFiles(context, api).filter(({ id }) => ids.includes(id))
   const folder = kubeFolder(context)
@@ -70,8 +73,8 @@ export function filesOf(context: CommandContext, api: KobeApi, ids: readonly str
 }
 
 /**
- * Returns the caller's files whose leases have ended. IMPORTANT: read `files` before `leases`, or a lease that another
- * command creates in between looks ended.
+ * Returns those of the caller's kubeconfig files whose leases have ended. IMPORTANT: read `files` before `leases`.
+ * Otherwise a lease that another command creates in between looks as if it had ended.
  */
 export async function orphansAmong(
   api: KobeApi,
@@ -88,23 +91,29 @@ export async function orphansAmong(
   return orphans
 }
 
-/** A lease that is missing from the caller's list may be someone else's: two policies can even know the same name. */
+/**
+ * Returns true if the lease of a kubeconfig has ended, given that it is missing from the caller's list. It may instead
+ * belong to someone else, even under the same name in another AccessPolicy, so its cluster is probed with the file's
+ * credentials.
+ */
 async function hasEnded(file: FileRecord, caller: string | undefined): Promise<boolean> {
   if (file.identity !== undefined && file.identity !== caller) return false
-  // Removing the lease reports a file that cannot be read, and changes nothing.
+  // An unreadable file is treated as ended. That is harmless, because the attempt to remove the lease then reports the
+  // problem and changes nothing.
   const access = await (await writer()).accessIn(file.path, file).catch(ignoreError())
   if (access === undefined) return true
   const { state } = await probeCluster(access)
-  // Without an answer, as after `kobe down --purge`, only a record that names the caller is known to be an orphan.
+  // If the cluster does not answer, as after `kobe down --purge`, the lease counts as ended only if the record shows
+  // that it was the caller's.
   return state === 'unknown' ? file.identity !== undefined : state === 'ended'
 }
 
 export interface Cleanup {
-  /** Files that were deleted. */
+  /** The kubeconfig files that were deleted. */
   readonly removed: readonly string[]
-  /** Files that stay, without the lease. */
+  /** The kubeconfig files from which the lease was removed, and which still exist. */
   readonly updated: readonly string[]
-  /** Files that could not be changed. They stay recorded. */
+  /** The kubeconfig files that could not be changed. Their records are kept for a later attempt. */
   readonly failed: readonly string[]
 }
 
@@ -128,15 +137,16 @@ export async function cleanUp({ env, output }: CommandContext, files: readonly F
 }
 
 /**
- * Takes the leases of a Kobe that is gone for good out of their files, and only warns if it cannot. They are recognized by
- * its self-issued CA, because another Kobe may have had the same address, and a stopped one cannot list its leases.
+ * Removes all leases of a Kobe whose state was deleted from their kubeconfig files. Failures are only warnings. The
+ * leases are recognized by that Kobe's self-issued CA, because another Kobe may have had the same address, and a
+ * stopped Kobe cannot list its leases.
  */
 export async function cleanUpAfterKobe(context: CommandContext, caPem: string): Promise<void> {
   const { env, output } = context
   const warn = (error: unknown): undefined => {
     output.note(`warning: a kubeconfig may keep an ended lease: ${errorMessage(error)}`)
   }
-  // The first certificate of a bundle is the one that signs.
+  // CA bundles are compared by their first certificate, which is the one that signs.
   const signerOf = (pem: string) => /-----BEGIN CERTIFICATE-----[^-]+/.exec(pem)?.[0]
   const signer = signerOf(caPem)
   if (signer === undefined) return
@@ -155,7 +165,10 @@ export async function cleanUpAfterKobe(context: CommandContext, caPem: string): 
   }
 }
 
-/** When KUBECONFIG names a missing file, kubectl tries localhost:8080 and fails with an error that does not mention the file. */
+/**
+ * Prints a hint if KUBECONFIG names a file that was just removed. kubectl would otherwise try localhost:8080, and fail
+ * with an error that does not mention the file.
+ */
 export function warnOfStaleKubeconfig({ env, cwd, output }: CommandContext, removed: readonly string[]): void {
   const paths = env.kubeconfig?.split(delimiter).filter(Boolean) ?? []
   const stale = paths.filter((path) => removed.includes(resolve(cwd, path)))

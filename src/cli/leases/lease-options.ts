@@ -46,7 +46,7 @@ export type LeaseRequestOptions = Pick<
   'ttl' | 'name' | 'from' | 'fresh' | 'waitForQuota' | 'verified' | 'diagnostics' | 'metadata'
 >
 
-/** Validates locally, so that a typo does not use up a cluster. */
+/** Reads the options of a lease request. They are validated before the request is sent, so that a typo does not use up a cluster. */
 export function requestOptions(input: CommandInput): LeaseRequestOptions {
   const metadata = pairsOption(input, 'metadata', (text) =>
     usageError(`--metadata ${text} is not a name=value pair`, 'for example: --metadata commit=1a2b3c'),
@@ -64,17 +64,21 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
   }
 }
 
-/** Loads the file of `--from-file` into a new lease, and says if the file is outdated. */
+/**
+ * A function that loads the file of `--from-file` into a new lease's cluster, and warns if the file was saved from an
+ * older pool template.
+ */
 export type OpenFile = (lease: { readonly id: string; readonly kubeconfig: string }, api: KobeApi) => Promise<void>
 
-/** Reads and checks the file of `--from-file`. */
+/** Reads and checks the file of `--from-file`. Returns the function that loads it into a cluster, or undefined without that option. */
 export async function fileOption(
   { cwd, signal, output }: CommandContext,
   input: CommandInput,
 ): Promise<OpenFile | undefined> {
   const path = stringOption(input, 'fromFile')
   if (path === undefined) return undefined
-  // With the last two, the command could hand out a cluster that it has not loaded.
+  // `--from` would be a second source of content. With `--ensure` or `--no-wait`, the command could hand out a cluster
+  // into which it has not loaded the file.
   const { from, ensure, wait } = input.options
   const [other] = Object.entries({ from, ensure, 'no-wait': wait === false }).find(([, value]) => value) ?? []
   if (other !== undefined) throw usageError(`--from-file cannot be combined with --${other}`, 'remove one of them')
@@ -91,7 +95,10 @@ export async function fileOption(
   }
 }
 
-/** Loads the file, if there is one, and warns if the cluster's content is outdated. A file replaces all of that content. */
+/**
+ * Loads the file of `--from-file` into a newly leased cluster. Without a file, it only warns if the cluster was built
+ * from an outdated template; a file replaces the cluster's content, so that warning would not apply.
+ */
 export async function takeCluster(
   context: CommandContext,
   api: KobeApi,
@@ -109,7 +116,10 @@ function whyNotCurrent(saved: string | undefined, current: string | undefined, t
     : `is outdated: its cluster was not built from ${template}`
 }
 
-/** Reports the wait of `--wait-for-quota`. The client reports its other retries itself. */
+/**
+ * Returns a retry callback that prints progress while `--wait-for-quota` waits. It ignores other retries, which the API
+ * client reports itself.
+ */
 export const reportQuotaWait =
   ({ output }: CommandContext) =>
   ({ reason, message, why }: KobeError): void => {
@@ -118,7 +128,10 @@ export const reportQuotaWait =
 
 const MAX_ALIAS_LENGTH = 63
 
-/** An invalid alias is refused, not corrected: later commands name the lease by it, and two names could become one. */
+/**
+ * Returns the alias of `--name`. An invalid alias is refused and not corrected, because later commands refer to the
+ * lease by it, and two different names could be corrected to the same one.
+ */
 function aliasOption(input: CommandInput): string | undefined {
   const alias = stringOption(input, 'name')
   if (alias === undefined) return undefined

@@ -1,4 +1,4 @@
-/** One row per lease, as `kobe status` and `kobe list` show it. */
+/** Prints the table of leases for `kobe status` and `kobe list`. */
 
 import { shortDuration } from '../../base/short-duration.ts'
 import type { LeaseSummary } from '../../client/api.ts'
@@ -7,7 +7,7 @@ import type { Output, OutputFormat } from '../terminal/output.ts'
 const HEADER = ['LEASE', 'POOL', 'PHASE', 'CLUSTER', 'LEFT', 'ALIAS']
 const WIDE_HEADER = ['EXPIRES', 'LAST USE', 'WAITS FOR', 'ESTIMATE']
 
-/** The cluster was lost, or an administrator ended the lease. */
+/** Returns true if the lease ended because its cluster was lost, or because an administrator revoked it. */
 export const wasTakenAway = ({ reason }: LeaseSummary): boolean => reason === 'InstanceVanished' || reason === 'Revoked'
 
 export function printLeases(
@@ -47,7 +47,7 @@ function phaseText({ phase, queue_position, ready, kept_at }: LeaseSummary): str
   return phase === 'Bound' && kept_at ? 'Bound (kept)' : phase
 }
 
-/** `59m`, or `59m, 20s unused` for a lease that ends when it is not used for 20 s. */
+/** Returns the time that a bound lease has left, such as `59m`. With an idle timeout of 20 s, the text is `59m, 20s unused`. */
 function leftText({ phase, expires_at, idle_timeout }: LeaseSummary): string {
   if (phase !== 'Bound' || expires_at === undefined) return '-'
   const left = shortDuration(Date.parse(expires_at) - Date.now())

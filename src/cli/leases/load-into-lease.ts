@@ -10,11 +10,14 @@ import { EXIT, UserError } from '../user-error.ts'
 
 interface Loader {
   readonly nodes: readonly string[]
-  /** Returns the names of the images that are new or changed. */
+  /** Loads the archives onto the nodes, and returns the names of the images that are new or changed. */
   load(archives: readonly Load['archive'][]): Promise<string[]>
 }
 
-/** @throws UserError if the cluster cannot take images */
+/**
+ * Returns a loader for the nodes of a leased cluster.
+ * @throws UserError if the cluster has no nodes that can load images, or if one of them is too old or not Ready.
+ */
 export async function openLoader(
   { output, signal }: CommandContext,
   api: KobeApi,
@@ -45,7 +48,8 @@ export async function openLoader(
 
 function requireUsable({ metadata: { name, labels }, status }: GuestNode): void {
   const version = status?.nodeInfo?.kubeletVersion ?? ''
-  // Older API servers cannot pass on the end of a command's input over a WebSocket.
+  // Versions before 1.30 are refused, because their API server cannot signal the end of stdin to an exec over
+  // WebSocket. Kobe's own container nodes, which have `MACHINE_LABEL`, are exempt.
   if (!labels?.[MACHINE_LABEL] && /^v1\.[12]\d\./.test(version)) {
     const fix = 'lease from a pool of version 1.30 or later'
     throw new UserError(`node ${name} runs ${version}, which is too old to load images`, {

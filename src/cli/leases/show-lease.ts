@@ -9,7 +9,7 @@ import type { CommandContext } from '../define-command.ts'
 import { piece } from '../terminal/live/line.ts'
 import { describeTimeLeft } from '../terminal/progress.ts'
 
-/** Also covers the response of `POST /v1/leases`. */
+/** A lease to print. Most fields are optional, so that the shorter response of `POST /v1/leases` also fits. */
 export type ShownLease = Pick<LeaseDetail, 'id' | 'phase' | 'profile'> & Partial<LeaseDetail>
 
 export async function showLease(context: CommandContext, lease: ShownLease, kubeconfigPath?: string): Promise<void> {
@@ -37,7 +37,8 @@ function printLease({ output, format }: CommandContext, lease: ShownLease, kubec
 }
 
 /**
- * The command that selects a kubeconfig in the user's shell. On Windows, Git Bash sets `MSYSTEM` and cmd.exe sets `PROMPT`.
+ * Returns the command that sets KUBECONFIG in the user's shell. On Windows, the shell is detected by `MSYSTEM` (Git
+ * Bash) and `PROMPT` (cmd.exe), and is otherwise taken to be PowerShell.
  * @internal
  */
 export function useKubeconfig(path: string, env: ReturnType<typeof processEnv>, platform: NodeJS.Platform): string {
@@ -45,7 +46,7 @@ export function useKubeconfig(path: string, env: ReturnType<typeof processEnv>, 
   return env['PROMPT'] ? `set "KUBECONFIG=${path}"` : `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`
 }
 
-/** Aligned `Name  value` lines; a field without a value is left out. */
+/** Prints aligned `Name  value` lines. A field without a value is left out. */
 export function printFields(
   { output }: Pick<CommandContext, 'output'>,
   rows: ReadonlyArray<readonly [string, string | undefined]>,
@@ -59,7 +60,10 @@ export function warnIfOutdated({ output }: CommandContext, lease: TemplateState)
   if (warning !== undefined) output.note(`kobe: warning: ${warning}`)
 }
 
-/** Reports what a lease is waiting for; `timeoutMs` is the command's own limit, counted from now. */
+/**
+ * Returns a callback that prints what a pending lease is waiting for, and how much of `timeoutMs` is left. The timeout
+ * is counted from this call.
+ */
 export function reportWaiting(
   { output }: CommandContext,
   timeoutMs = Number.POSITIVE_INFINITY,

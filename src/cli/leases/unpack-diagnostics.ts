@@ -13,7 +13,7 @@ import { writePrivate } from '../../client/save-file.ts'
 import { UserError } from '../user-error.ts'
 
 interface BundleFile {
-  /** Relative, with `/`. */
+  /** The file's path relative to the output folder, with `/` as the separator. */
   readonly path: string
   readonly content: string
 }
@@ -25,7 +25,10 @@ interface Log {
   readonly text?: unknown
 }
 
-/** The whole bundle, plus one file per resource kind and per log. Malformed entries appear only in the bundle. */
+/**
+ * Returns the files to write for a bundle: `bundle.json` with all of it, and one file for each resource kind and each
+ * log. Malformed entries appear only in `bundle.json`.
+ */
 export function bundleFiles(bundle: Readonly<Record<string, unknown>>): readonly BundleFile[] {
   const { resources, logs } = bundle
   const files = [
@@ -49,13 +52,19 @@ const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\
 
 const MAX_PART_LENGTH = 80
 
-/** Keeps letters, digits, dashes and single non-leading dots, so that `..` and `a/b` cannot traverse directories. */
+/**
+ * Turns an untrusted name into a safe file name. Only letters, digits, dashes and single non-leading dots are kept, so
+ * that `..` and `a/b` cannot traverse directories.
+ */
 export function plainName(name: unknown): string {
   const plain = String(name ?? '').replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, '_')
   return plain.replace(/^[.-]+/, '_').slice(0, MAX_PART_LENGTH) || '_'
 }
 
-/** Sanitized names can collide, including on case-insensitive file systems. */
+/**
+ * Makes the paths unique by adding a number. Sanitized names can collide, and on a case-insensitive file system so can
+ * names that differ only in case.
+ */
 function withoutClashes(files: readonly BundleFile[]): readonly BundleFile[] {
   const taken = new Set<string>()
   return files.map(({ path, content }) => {
@@ -76,7 +85,7 @@ export function writeBundle(folder: string, files: readonly BundleFile[], force:
   return targets.map(({ path }) => path)
 }
 
-/** Rejects symlinks, wherever they point. */
+/** Creates a folder for the bundle's files. A symlink at that path is refused, wherever it points. */
 function makeOwnFolder(folder: string): void {
   if (lstatOf(folder)?.isSymbolicLink() === true) {
     throw new UserError(`${folder} is a link`, { fix: 'remove it, or choose another --output-dir' })
@@ -91,7 +100,7 @@ function makeOwnFolder(folder: string): void {
 
 function writeNew(path: string, content: string): void {
   try {
-    // Fails if the path exists, even as a symlink.
+    // The flag `wx` makes the write fail if the path exists, even as a symlink.
     writeFileSync(path, content, { flag: 'wx', mode: 0o600 })
   } catch (cause) {
     if (codeOf(cause) === 'EEXIST') throw alreadyThere(path)

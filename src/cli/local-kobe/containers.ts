@@ -1,4 +1,4 @@
-/** What `--containers` needs before Kobe starts. */
+/** Prepares Docker or Podman for `--containers` before Kobe starts. */
 
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -14,7 +14,10 @@ import { PACKAGE_ROOT } from '../../package-root.ts'
 import type { CommandContext } from '../define-command.ts'
 import type { PoolChoice } from './seed.ts'
 
-/** @throws EngineError */
+/**
+ * Finds the container engine, and provides the node image and the requested Kubernetes version.
+ * @throws EngineError if the engine is missing or unsuitable, or if one of its commands fails.
+ */
 export async function prepareContainers(
   { output, signal }: CommandContext,
   { kubernetes }: PoolChoice,
@@ -25,12 +28,13 @@ export async function prepareContainers(
   const remote = describeRemote(engine)
   if (remote !== undefined) output.note(`kobe: ${remote}`)
   for (const { message, fix } of warnings) output.note(`kobe: warning: ${message}; ${fix}`)
-  // A node gets the bundled code, also from a clone that runs its sources.
+  // If Kobe runs from TypeScript sources, the bundle is rebuilt when it is stale, because a node container always runs the bundled code.
   if (import.meta.url.endsWith('.ts') && !isBuildCurrent(PACKAGE_ROOT))
     await promisify(execFile)(process.execPath, [join(PACKAGE_ROOT, 'scripts', 'bundle', 'index.ts')], { signal })
   const work = { signal, progress: output.progress }
   const image = await provideNodeImage(suitable, work).finally(output.progressDone)
-  // The backend would provide it too, but under the timeouts of a lease, and after the pool has been changed.
+  // The Kubernetes version is fetched now. The backend would fetch it too, but under the timeouts of a lease, and only
+  // after the pool has been changed to that version.
   if (kubernetes) await provideVersion({ engine, image }, kubernetes, work).finally(output.progressDone)
   return { engine, architecture, image, pulls, owner: randomBytes(8).toString('hex') }
 }

@@ -1,4 +1,7 @@
-/** The demo ManagedCluster: 3 control nodes and 5 workers, all simulated, with machines, workloads and disruption budgets. */
+/**
+ * Creates the demo's ManagedCluster: 3 control nodes and 5 workers, all simulated, with their machines, workloads and
+ * PodDisruptionBudgets.
+ */
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
@@ -40,7 +43,10 @@ const nodesOf = (machines: Records): readonly NodeSpec[] =>
 
 export const demoNodes = (size: DemoSize): readonly NodeSpec[] => nodesOf(demoMachines(size))
 
-/** The Nodes to start with. Those that were replaced or scaled away before a restart do not come back. */
+/**
+ * Returns the Nodes that the simulation starts with. After a restart they come from the stored machines, so that
+ * replaced or removed nodes do not come back.
+ */
 export async function currentDemoNodes(client: KubeClient, namespace: string): Promise<readonly NodeSpec[]> {
   const cluster = await getIfPresent(client, MANAGED_CLUSTERS, { name: DEMO_CLUSTER, namespace })
   const machines = cluster && (await getIfPresent(client, CONFIG_MAPS, { name: DEMO_CONFIG_MAP, namespace }))
@@ -89,7 +95,7 @@ export function demoCluster(namespace: string, { etcd }: DemoSize): ManagedClust
   }
 }
 
-/** Deployments, a StatefulSet and a DaemonSet, with budgets that a careful drain has to wait for. */
+/** Returns the demo's Deployments, StatefulSet and DaemonSet, and the PodDisruptionBudgets that make a drain wait. */
 function demoWorkloads(): readonly DraftObject[] {
   return [
     workload('Deployment', 'web', { replicas: 6 }),
@@ -142,14 +148,20 @@ export async function seedWorkloads(client: KubeClient): Promise<void> {
   for (const object of demoWorkloads()) await createIfMissing(client, typeOf(object), object)
 }
 
-/** Keeps existing objects. Recreates a destroyed cluster with all its machines. */
+/**
+ * Creates the demo's machines, workloads and ManagedCluster, and keeps those that exist. If the ManagedCluster was
+ * destroyed, it is recreated with all of its machines.
+ */
 export async function seedDemo(client: KubeClient, namespace: string, size: DemoSize = DEMO_SIZE): Promise<void> {
   await seedMachines(client, namespace, size)
   await seedWorkloads(client)
   await createIfMissing(client, MANAGED_CLUSTERS, withManagedClusterDefaults(demoCluster(namespace, size)))
 }
 
-/** Each budget of the demo allows an eviction once all its pods are Ready. */
+/**
+ * Returns true once the demo's pods are Ready. It checks that every PodDisruptionBudget allows an eviction, which each
+ * does only when all of its pods are Ready.
+ */
 export async function hasDemoStarted(client: KubeClient): Promise<boolean> {
   const { items } = await client.list(DISRUPTION_BUDGETS, { namespace: WORKLOAD_NAMESPACE })
   return items.every(({ status }) => (status?.disruptionsAllowed ?? 0) > 0)

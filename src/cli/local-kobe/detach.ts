@@ -1,4 +1,4 @@
-/** `kobe up --detach`: starts `kobe up` in the background, and returns when it is ready. */
+/** Implements `kobe up --detach`, which starts `kobe up` in the background and returns when it is ready. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,7 +20,10 @@ import { comparableOptions, type UpOptions } from './up-options.ts'
 
 export const LAUNCHER = join(PACKAGE_ROOT, 'bin', 'kobe.js')
 const POLL_MS = 25
-/** Longer than the limits that `kobe up` has for its host, its caches and its pools together. */
+/**
+ * How long to wait for the background Kobe to be ready. It is longer than the sum of the timeouts that `kobe up` has
+ * for its host, its caches and its pools.
+ */
 const START_TIMEOUT_MS = 180_000
 
 interface Request {
@@ -28,13 +31,14 @@ interface Request {
   readonly flags: readonly string[]
 }
 
-/** `flags` are those of the `kobe up` to start. Returns the exit code. */
+/** Starts `kobe up` with `flags` in the background, unless Kobe is already running in the state directory. Returns the exit code. */
 export async function runDetached(
   options: UpOptions,
   flags: readonly string[],
   context: CommandContext,
 ): Promise<number> {
-  // Here the user sees the progress of a download, and it does not count against the time for the start.
+  // Images are downloaded in this foreground process, so that the user sees the progress and the download does not
+  // count against the start timeout.
   if (options.containers) await (await import('./containers.ts')).prepareContainers(context, options)
   const dir = openStateDir(options.stateDir)
   context.output.progress('starting Kobe')
@@ -49,7 +53,8 @@ export async function runDetached(
 }
 
 async function start(dir: StateDir, request: Request, context: CommandContext): Promise<number> {
-  // Another start may be under way, so the log gets its name only when it is known which of them runs.
+  // The log first gets a name with this process's ID, because another start may be under way. It is renamed once it is
+  // known that no other start has won.
   const log = `${dir.detachedLog}.${process.pid}`
   const file = openSync(log, 'w', 0o600)
   const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...request.flags], {
@@ -83,7 +88,10 @@ async function start(dir: StateDir, request: Request, context: CommandContext): 
   return child.exitCode || EXIT.failure
 }
 
-/** The background process prints into a log, so the link for a terminal is made here. */
+/**
+ * Requests a single-use login link to the web page, and returns its path. The background process does not make one,
+ * because it prints to a log file and not to a terminal.
+ */
 async function loginPathOf(dir: StateDir, signal: AbortSignal): Promise<string> {
   const { endpoint, token }: ClientFile = JSON.parse(readFileSync(dir.clientFile, 'utf8'))
   const { path } = await createApi({ endpoint, token, source: dir.clientFile }).call('createLoginLink', {}, { signal })
@@ -91,12 +99,16 @@ async function loginPathOf(dir: StateDir, signal: AbortSignal): Promise<string> 
 }
 
 function keepLog(log: string, dir: StateDir): void {
-  // A failed start with --memory has removed its marker, and the log alone would look like a file of the user's.
+  // The folder is marked as Kobe's state directory again, because a failed start with --memory has removed the marker.
+  // Without it, the log would look like one of the user's files.
   markStateDir(dir)
   renameSync(log, dir.detachedLog)
 }
 
-/** Returns the Kobe that holds the state directory once it is ready, or undefined if there is none and `child` has exited. */
+/**
+ * Waits until the Kobe that has locked the state directory is ready, and returns it. Returns undefined if no Kobe runs
+ * there and `child`, if given, has exited.
+ */
 async function untilReady(dir: StateDir, signal: AbortSignal, child?: ChildProcess): Promise<RunningKobe | undefined> {
   const deadline = systemClock.monotonic() + START_TIMEOUT_MS
   for (;;) {
@@ -135,7 +147,7 @@ async function reportStarted(
   })
 }
 
-/** The given flags that the running Kobe lacks, or has with another value. */
+/** Returns the given flags that the running Kobe was started without, or with another value. */
 function unappliedFlags(running: RunningKobe, { options, flags }: Request, dir: StateDir): string[] {
   const { httpPort, httpsPort, hostPort } = settingsIfReadable(dir.settingsFile)
   const ports = { '--http-port': httpPort, '--https-port': httpsPort, '--host-port': hostPort }

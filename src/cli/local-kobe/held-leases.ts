@@ -1,4 +1,4 @@
-/** The bound leases of a `kobe up`, so that whatever is about to end them can name them first. */
+/** Lists the bound leases of a `kobe up`, so that a start, stop or backup can tell the user which leases it affects. */
 
 import { existsSync } from 'node:fs'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -16,7 +16,11 @@ import type { HeldLease } from './settings.ts'
 const HOST_TIMEOUT_MS = 5_000
 const KEEP_AFTER_LOSS_MS = 3_600_000
 
-/** Runs `use` with the host of this state directory. Returns undefined if there is none. @throws KubeError, KubeconfigError */
+/**
+ * Calls `use` with a client for the host API server of this state directory. Returns undefined if the directory has no
+ * host kubeconfig.
+ * @throws KubeError if a request fails, or KubeconfigError if the kubeconfig is unusable.
+ */
 export async function withHost<T>(dir: StateDir, use: (client: KubeClient) => Promise<T>): Promise<T | undefined> {
   if (!existsSync(dir.hostKubeconfig)) return undefined
   const client = createKubeClient({
@@ -32,7 +36,8 @@ export async function withHost<T>(dir: StateDir, use: (client: KubeClient) => Pr
 }
 
 export async function listHeldLeases(client: KubeClient, namespace: string): Promise<HeldLease[]> {
-  // A new host has no CRDs yet, and a damaged one is missing until the operator installs it again.
+  // A 404 means no leases, because a new host has no CRDs yet, and a CRD that was lost to storage damage is missing
+  // until the operator installs it again.
   const leases = await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace }))
   const bound = leases?.items.filter(({ status }) => status?.phase === 'Bound') ?? []
   const members =
@@ -57,11 +62,11 @@ function storageOf(backend: ClusterPool['spec']['backend'] | undefined): HeldLea
 
 export const isInMemory = ({ storage }: HeldLease): boolean => storage === 'memory'
 
-/** Those with a cluster that is still there. */
+/** Returns the leases that have expired and whose clusters still exist. Clusters that were in memory are already gone. */
 export const expiredAmong = (leases: readonly HeldLease[], now: number): HeldLease[] =>
   leases.filter((lease) => !isInMemory(lease) && (parseTimestamp(lease.expiresAt) ?? now) < now)
 
-/** The lines of a note. `sentence` gets the count, such as "2 leases". */
+/** Returns the lines of a message that lists leases. `sentence` builds the heading from the count, such as "2 leases". */
 export const describeLeases = (leases: readonly HeldLease[], sentence: (count: string) => string): string[] => [
   `${sentence(plural(leases.length, 'lease'))}:`,
   ...leases.map(({ id, holder, pool, expiresAt }) => `  ${id} of ${holder}, pool ${pool}, until ${expiresAt}`),
@@ -72,7 +77,11 @@ interface Settling {
   readonly keepExpiredMs?: number
 }
 
-/** Call it before the operator starts, which ends such leases at once. Returns the lines of a note, if there are any. */
+/**
+ * Handles the leases that expired while Kobe was stopped, and extends them if `--keep-expired` is given. Returns the
+ * lines of a message for the user, if there are such leases. Call it before the operator starts, because the operator
+ * ends expired leases at once.
+ */
 export async function settleExpiredLeases(
   client: KubeClient,
   { namespace, keepExpiredMs }: Settling,
@@ -91,7 +100,10 @@ export async function settleExpiredLeases(
   return describeLeases(kept, (count) => `Kobe keeps ${count} that had expired, for \`kobe extend\` or \`kobe save\``)
 }
 
-/** Replaces `settleExpiredLeases` after the host has lost writes, because a lease's extension can be among them. */
+/**
+ * Extends the leases that would expire within `--keep-expired`, by default an hour. It is called instead of
+ * `settleExpiredLeases` after the host has lost its latest writes, because a lease's extension may be among them.
+ */
 export async function keepLeasesAfterLoss(
   client: KubeClient,
   { namespace, keepExpiredMs = KEEP_AFTER_LOSS_MS }: Settling,
@@ -100,7 +112,7 @@ export async function keepLeasesAfterLoss(
   const held = await listHeldLeases(client, namespace)
   if (held.length === 0) return undefined
   const until = now + keepExpiredMs
-  // Clusters in memory count too, because a Kobe that stops for a loss leaves them running.
+  // Leases of in-memory clusters are included, because Kobe leaves those clusters running when it stops over lost writes.
   const { soon = [], later = [] } = Object.groupBy(held, ({ expiresAt }) =>
     (parseTimestamp(expiresAt) ?? until) < until ? 'soon' : 'later',
   )

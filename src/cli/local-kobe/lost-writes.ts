@@ -1,4 +1,7 @@
-/** What `kobe up` does after a damaged write-ahead log has lost writes. */
+/**
+ * Handles a loss of writes in `kobe up`: after a crash, an API server's write-ahead log can be damaged, so that its
+ * latest writes are gone.
+ */
 
 import { existsSync, globSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { mkdir, rename, writeFile } from 'node:fs/promises'
@@ -16,37 +19,50 @@ import { memberNames, type StateDir } from '../../operator/start/state-dir.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import type { OnStop } from './with-stops.ts'
 
-/** Returns when the loss was found, until the user deletes the damaged log. */
+/**
+ * Returns the time at which a damaged write-ahead log was found in `folder`. Returns undefined if there was none, or
+ * once the user has deleted it.
+ */
 const lostAt = (folder: string): Date | undefined =>
   statSync(join(folder, memberFile.damagedLog), { throwIfNoEntry: false })?.mtime
 
 const COPIES_PREFIX = 'members-at-loss-'
-/** An empty file records that a start has dealt with a loss, because users delete the copies, which hold Secrets. */
+/**
+ * The name prefix of an empty file which records that a start has handled a loss of writes. The folder with the
+ * members' copies cannot serve as that record, because it holds Secrets and users delete it.
+ */
 const HANDLED_PREFIX = 'handled-loss-'
 
-/** The time is in whole seconds, because a backup keeps no more of it. */
+/**
+ * Returns a path in the host's folder that is named after the time of the loss. The time is in whole seconds, because a
+ * backup does not preserve finer modification times.
+ */
 const pathForLoss = (dir: StateDir, prefix: string): string =>
   join(dir.host, `${prefix}${Math.floor(Number(lostAt(dir.host)) / 1000)}`)
 
 const copiesFolder = (dir: StateDir): string => pathForLoss(dir, COPIES_PREFIX)
 
-/** Whether the host has lost writes, and no start has dealt with that yet. A start that was killed may have left only the copies. */
+/**
+ * Returns true if the host has lost writes and no start has handled that yet. The folder with the members' copies also
+ * counts as handled, because a start may have been killed before it wrote the marker file.
+ */
 export const hasNewLoss = (dir: StateDir): boolean =>
   lostAt(dir.host) !== undefined && ![copiesFolder(dir), pathForLoss(dir, HANDLED_PREFIX)].some(existsSync)
 
-/** The names of what earlier losses have left in the host's folder. */
+/** Returns the names of the copy folders and marker files that earlier losses of writes have left in the host's folder. */
 export const entriesOfLosses = (dir: StateDir): string[] =>
   globSync([`${COPIES_PREFIX}*[0-9]`, `${HANDLED_PREFIX}*`], { cwd: dir.host })
 
 /**
- * A host that has lost writes may have forgotten leases, so a member that looks free or orphaned can hold somebody's data. This copies
- * such members and deletes their ClusterInstances, once for each loss. It returns the lines of a note.
- * IMPORTANT: call it before the operator starts, which would lease the free ones and destroy the orphans.
+ * Backs up the pool members that have no lease and deletes their ClusterInstances, once after each loss of writes. The
+ * host may have forgotten a lease, so a member that looks free or orphaned can hold somebody's data. Returns the lines
+ * of a message for the user.
+ * IMPORTANT: call it before the operator starts, which would lease the free members and destroy the orphans.
  */
 export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, namespace: string): Promise<string[]> {
   if (!hasNewLoss(dir)) return []
   const copies = copiesFolder(dir)
-  // The CRDs can be among the lost writes.
+  // A 404 counts as an empty list, because the CRDs themselves can be among the lost writes.
   const instances = (await ignoreNotFound(client.list(CLUSTER_INSTANCES, { namespace })))?.items ?? []
   const leases = (await ignoreNotFound(client.list(CLUSTER_LEASES, { namespace })))?.items ?? []
   const kept = new Set([
@@ -72,8 +88,9 @@ export async function retireUnleasedMembers(client: KubeClient, dir: StateDir, n
 const WATCH_INTERVAL_MS = 100
 
 /**
- * A host that crashes is restarted at once, and can come back with a loss. The returned signal then aborts with the error that ends
- * `kobe up`, because members cannot be retired safely while the operator leases them.
+ * Returns a signal that aborts if the host API server loses writes while Kobe runs, which can happen when it crashes
+ * and is restarted. The abort reason is the error that ends `kobe up`, because the affected members cannot be replaced
+ * safely while the operator is leasing them out.
  */
 export function watchForLostWrites(dir: StateDir, onStop: OnStop): AbortSignal {
   const loss = new AbortController()

@@ -13,7 +13,7 @@ import { UserError } from '../user-error.ts'
 
 const SHRINK_TEMPLATE = 'give a large addon as a `url` or a `chart` in place of its text'
 
-/** Returns every object of the file. */
+/** Parses every object of a manifest file. Throws if one of them is larger than `MAX_UPLOAD_BYTES`. */
 export async function readManifests(file: UserFile): Promise<ParsedFile[]> {
   const large = splitDocuments(file).find(({ text }) => text.length > MAX_UPLOAD_BYTES)
   if (large !== undefined)
@@ -22,14 +22,15 @@ export async function readManifests(file: UserFile): Promise<ParsedFile[]> {
 }
 
 /**
- * Returns the objects of these kinds, also from within Lists, for one request. Documents that mention none of the kinds are not parsed,
- * so a small pool is found quickly in the output of a large chart.
+ * Returns the objects of these kinds from a file, including those inside Lists, and throws if they are too large for
+ * one request. Documents that mention none of the kinds are not parsed, so a small pool is found quickly in the output
+ * of a large chart.
  */
 export async function findManifests(file: UserFile, kinds: readonly string[]): Promise<ParsedFile['value'][]> {
   const documents = splitDocuments(file).filter(({ text }) => kinds.some((kind) => text.includes(kind)))
   const sizeOf = (parts: readonly UserFile[]): number => parts.reduce((sum, { text }) => sum + text.length, 0)
   const what = `${file.name}: the text of the documents with a ${kinds.join(' or ')}`
-  // Most of a List may be of other kinds, which are not sent.
+  // Lists do not count against the upload limit, because most of their items may be of other kinds, which are not sent.
   if (sizeOf(documents.filter(({ text }) => !LIST_ITEMS.test(text))) > MAX_UPLOAD_BYTES)
     throw tooLarge(what, MAX_UPLOAD_BYTES, `pass fewer objects at a time, or ${SHRINK_TEMPLATE}`)
   if (sizeOf(documents) > MAX_FILE_BYTES) throw tooLarge(what, MAX_FILE_BYTES, 'leave the other kinds out of the List')
@@ -41,7 +42,10 @@ export async function findManifests(file: UserFile, kinds: readonly string[]): P
 
 const LIST_ITEMS = /^items:|"items"\s*:/m
 
-/** YAML allows this marker at the start of a line only between documents, so no parser is needed. Directives belong to the next one. */
+/**
+ * Matches the `---` that starts a YAML document, together with the `%` directives before it. YAML allows `---` at the
+ * start of a line only between documents, so the file can be split without a parser.
+ */
 const DOCUMENT_START = /(?<![^\n])(?:%.*\n){0,9}---(?![^ \t\n])/g
 
 function splitDocuments({ name, text }: UserFile): Required<UserFile>[] {
@@ -54,12 +58,15 @@ function splitDocuments({ name, text }: UserFile): Required<UserFile>[] {
   })
 }
 
-/** The values come from the API server's reader, to which `no` is false and `0644` is 420. */
+/**
+ * Parses the documents of a file. The values come from the API server's YAML reader, so that they match `kubectl
+ * apply`: `no` is false, and `0644` is 420.
+ */
 async function parseManifests(file: UserFile): Promise<ParsedFile[]> {
   const { linesBefore = 0 } = file
   const read = (await parseAllYaml(file)).map(async ({ document, mistake }) => {
     const [start = 0, , end] = document.range ?? []
-    // Blanks in place of the earlier documents keep the lines and columns.
+    // The earlier documents are replaced with spaces, so that errors keep their line and column numbers.
     const text = file.text.slice(0, start).replace(/[^\n]/g, ' ') + file.text.slice(start, end)
     const json = await yamlToJson(text).catch((cause: unknown) => {
       throw new KobeError('config', `${file.name} cannot be parsed`, {
@@ -72,17 +79,20 @@ async function parseManifests(file: UserFile): Promise<ParsedFile[]> {
   return await Promise.all(read)
 }
 
-/** Splits a path such as `spec.addons[0].name`. */
+/** Splits a field path such as `spec.addons[0].name` into its segments. */
 export const fieldPathOf = (text: string): FieldPath => text.split(/[.[\]]+/).filter(Boolean)
 
-/** Asks the server whether it would take `object`, which was made from `source`. Stores nothing. */
+/**
+ * Validates `object` with a dry run on the API server, which stores nothing. A refusal is reported with the line in
+ * `source`, the file that the object came from.
+ */
 export async function validateManifest(
   client: KubeClient,
   type: ResourceType,
   object: DraftObject,
   source: ParsedFile,
 ): Promise<void> {
-  // Server-side apply answers an unknown field with a 500, so this tries a create.
+  // The dry run is a create, because server-side apply answers an unknown field with a 500.
   const path = withQuery(collectionPath(type, object.metadata.namespace), { dryRun: 'All', fieldValidation: 'Strict' })
   try {
     await client.raw('POST', path, object)
@@ -92,16 +102,19 @@ export async function validateManifest(
   }
 }
 
-/** Returns the server's refusal with the line that caused it, or unchanged if the file is not at fault. */
+/**
+ * Converts the server's refusal into an error that names the offending line of the file. The error is returned
+ * unchanged if the file is not at fault.
+ */
 function explained(cause: KubeError, type: ResourceType, source: ParsedFile): Error {
   const { message: why = cause.message, causes, status } = cause.details
-  // The server's message has the limit, which another host may set differently.
+  // The server's own message is passed on, because it states the size limit, which differs between hosts.
   if (status === 413) {
     const { message } = source.mistake(['spec'], 'is too large for the API server')
     return new UserError(message, { why, fix: SHRINK_TEMPLATE, cause })
   }
   if (cause.code !== 'Invalid' && cause.code !== 'BadRequest') return cause
-  // Only the text names an unknown field.
+  // An unknown field is extracted from the message, because the error's structured causes do not name it.
   const unknown = /unknown field "([^"]+)"/.exec(why)?.[1]
   const field = fieldPathOf(unknown ?? causes?.[0]?.field ?? 'metadata')
   const { message } = source.mistake(field, unknown === undefined ? 'is not valid' : `is not a field of a ${type.kind}`)

@@ -1,4 +1,7 @@
-/** The registered clusters and unfinished node operations of a `kobe up`, so that whatever abandons or resumes them can name them first. */
+/**
+ * Lists the registered clusters and unfinished node operations of a `kobe up`, so that a stop or start can tell the
+ * user what it abandons or resumes.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -32,7 +35,7 @@ function nodeWorkOf(clusters: readonly ManagedCluster[], operations: readonly No
 }
 
 export async function readNodeWork(client: KubeClient, namespace: string): Promise<NodeWork> {
-  // A new host has no CRDs yet.
+  // A 404 counts as an empty list, because a new host has no CRDs yet.
   const [clusters, operations] = await Promise.all([
     ignoreNotFound(client.list(MANAGED_CLUSTERS, { namespace })),
     ignoreNotFound(client.list(NODE_OPERATIONS, { namespace })),
@@ -43,7 +46,10 @@ export async function readNodeWork(client: KubeClient, namespace: string): Promi
 export const cachedNodeWork = ({ clusters, operations }: Caches): NodeWork =>
   nodeWorkOf(clusters.list(), operations.list())
 
-/** Calls `onChange` now and after each change, until the returned function is called. */
+/**
+ * Calls `onChange` with the registered clusters and unfinished operations, once now and after each change. Returns a
+ * function that stops the calls.
+ */
 export function followNodeWork(caches: Caches, onChange: (work: NodeWork) => void): () => void {
   let last: NodeWork | undefined
   const check = (): void => {
@@ -58,7 +64,10 @@ export function followNodeWork(caches: Caches, onChange: (work: NodeWork) => voi
   }
 }
 
-/** The lines of a note, or none. `sentence` gets the count, such as "2 unfinished node operations". */
+/**
+ * Returns the lines of a message that lists the operations, or no lines if there are none. `sentence` builds the
+ * heading from the count, such as "2 unfinished node operations".
+ */
 export function describeOperations(
   operations: readonly UnfinishedOperation[],
   sentence: (count: string) => string,
@@ -72,7 +81,10 @@ export function describeOperations(
   return [`${sentence(plural(operations.length, 'unfinished node operation'))}:`, ...lines, ...advice]
 }
 
-/** What a stop leaves undone, and what is lost if the state is discarded too. Empty if there is nothing. */
+/**
+ * Returns the lines of a warning about the node operations that stopping Kobe interrupts. If `isDiscarded`, the state
+ * is deleted too, and the warning also names the clusters that are unregistered.
+ */
 export function describeStop({ clusters, operations }: NodeWork, isDiscarded: boolean): string[] {
   const cancel = 'To end an operation cleanly, run `kobe node cancel <cluster> --wait` while Kobe runs.'
   if (!isDiscarded) {
@@ -87,7 +99,10 @@ export function describeStop({ clusters, operations }: NodeWork, isDiscarded: bo
   ]
 }
 
-/** Call it before the operator starts, which resumes operations at once. Returns the lines of a note, or none. */
+/**
+ * Cancels the unfinished node operations if `--cancel-operations` is given. Returns the lines of a message that lists
+ * them as cancelled or resumed. Call it before the operator starts, because the operator resumes operations at once.
+ */
 export async function settleOperations(
   client: KubeClient,
   { namespace, cancelOperations }: { readonly namespace: string; readonly cancelOperations: boolean },

@@ -1,4 +1,4 @@
-/** The options that shape the pool of a Kobe on this machine. */
+/** The options with which `kobe up` and `kobe with-lease --local` configure their pool. */
 
 import { resolve } from 'node:path'
 import { DEFAULT_KUBERNETES, exactKubernetes, KUBERNETES_FORMS, MAX_REAL_NODES } from '../../api/kubernetes-versions.ts'

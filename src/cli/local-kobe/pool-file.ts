@@ -1,4 +1,4 @@
-/** The pool of `--pool-file`, which takes the place of the default pool, and the BootstrapConfigs beside it. */
+/** Reads the file of `--pool-file`: one ClusterPool, which is used instead of the default pool, and any BootstrapConfigs that it needs. */
 
 import { DEFAULT_KUBERNETES } from '../../api/kubernetes-versions.ts'
 import type { DraftObject, KubeObject } from '../../api/resource.ts'
@@ -23,17 +23,20 @@ type Fields = Readonly<Record<string, unknown>>
 interface Placement extends PoolChoice {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
-  /** Replaces the file's size and scaling. */
+  /** The sizing fields of the pool's spec. If given, they replace the `size` and `scaling` of the file. */
   readonly sizing?: Fields
 }
 
 export interface PoolFile {
   readonly name: string
-  /** Creates or updates the objects, unless one of them is invalid. */
+  /**
+   * Creates or updates the file's objects, and returns the pool. All of them are validated first, so nothing is stored
+   * if one is invalid.
+   */
   apply(client: KubeClient): Promise<ClusterPool>
-  /** Returns the error for a bootstrap that neither the file nor the host defines. */
+  /** Returns an error if the pool names a BootstrapConfig that is neither in the file nor among the host's `stored` ones. */
   missingBootstrap(pool: ClusterPool, stored: readonly KubeObject[]): KobeError | undefined
-  /** Returns the error for a mistake that only shows when the operator tries to make a member. */
+  /** Returns an error if the pool's status shows that the operator cannot create a member from this file. */
   mistakeIn(pool: ClusterPool): UserError | undefined
 }
 
@@ -83,7 +86,10 @@ function onlyPool(documents: readonly ParsedFile[]): ParsedFile {
   return pool
 }
 
-/** Keeps unknown fields, so that the server refuses them. Drops what the server sets, which a file from `kubectl get` has. */
+/**
+ * Converts a document of the file into an object to store. Unknown fields are kept, so that the server refuses them.
+ * Fields that the server sets are dropped, so that the output of `kubectl get` can be used.
+ */
 function objectOf(source: ParsedFile, { namespace }: Placement, name?: string): DraftObject {
   const { apiVersion = API_VERSION, status, ...object } = source.value
   if (apiVersion !== API_VERSION) throw source.mistake(['apiVersion'], `must be ${API_VERSION}`)
@@ -103,7 +109,7 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
       'other backends need a Kobe that runs in a cluster',
     )
   const written = mappingAt(source, ['spec', 'backend', 'embedded'])
-  // Declarations on the command line add to those of the file.
+  // The lists of `--assume-present` and `--assume-ready` are appended to those of the file, and do not replace them.
   const flags = Object.entries(checks).map(([name, value]) => [
     name,
     Array.isArray(value) ? [written[name] ?? [], value].flat() : value,
@@ -126,13 +132,17 @@ function specOf(source: ParsedFile, { storage, checks = {}, sizing, ...choice }:
   }
 }
 
-/** A pool retries after an error, but nobody corrects a file meanwhile, so the first one counts. */
+/**
+ * Returns why the pool cannot create a member from its current spec, if its status says so. A single failed creation
+ * counts, although the pool would retry, because nobody is going to correct the file in the meantime.
+ */
 function failureOf(pool: ClusterPool): string | undefined {
   const { metadata, status } = pool
   if (status === undefined || status.observedGeneration !== metadata.generation) return undefined
   const stalled = stallOf(pool)
   if (stalled !== undefined) return stalled.message
-  // An unreadable chart is a mistake. A BootstrapConfig of the file may only be missing from the operator's cache.
+  // An unknown template counts as a failure only if an addon, such as an unreadable chart, is the cause. A missing
+  // BootstrapConfig may simply not have reached the operator's cache yet.
   const unreadable = whyTemplateUnknown(pool)
   if (unreadable !== undefined && fieldNamedIn(unreadable, pool)[1] === 'addons') return unreadable
   return status.failures.findLast(
@@ -140,7 +150,10 @@ function failureOf(pool: ClusterPool): string | undefined {
   )?.message
 }
 
-/** Only chooses the line to show: that of the field, addon or bootstrap which the message names. */
+/**
+ * Returns the path of the field, addon or bootstrap that an error message names, or else `spec`. It is only used to
+ * choose which line of the file to show.
+ */
 function fieldNamedIn(message: string, { spec }: ClusterPool): FieldPath {
   const words = message.split(/[\s:;,"]+/)
   const parts = (['addons', 'bootstraps'] as const).flatMap((list) =>

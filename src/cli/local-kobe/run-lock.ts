@@ -1,4 +1,7 @@
-/** Allows one `kobe up` per state directory. The lock records PID and start time, so a dead process never blocks it. */
+/**
+ * The lock file that allows only one `kobe up` per state directory. It records the PID and start time of its holder, so
+ * the lock of a dead process never blocks a new start.
+ */
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { identify, isAlive, type ProcessIdentity } from '../../backends/embedded/processes/process-identity.ts'
 import { writePrivate } from '../../client/save-file.ts'
@@ -8,29 +11,32 @@ import type { ScreenFacts } from './screen.ts'
 
 interface StartReport {
   readonly facts: ScreenFacts
-  /** From `comparableOptions`. */
+  /** The options of the start, as returned by `comparableOptions`. */
   readonly options: Readonly<Record<string, unknown>>
-  /** The lines of the warnings during the start. */
+  /** The lines of the warnings that were printed during the start. */
   readonly notes: readonly string[]
-  /** Why the default pool was not ready as requested at that time. */
+  /** Why the default pool was not ready as requested when the start ended, or undefined if it was ready. */
   readonly problem: string | undefined
 }
 
-/** The report is missing during the start, and for a Kobe of an earlier release. */
+/** The content of the lock file. The `StartReport` fields are missing while Kobe is starting, and if an older version wrote the file. */
 export interface RunningKobe extends ProcessIdentity, Partial<StartReport> {
-  /** It has not printed its summary yet. */
+  /** True until Kobe has finished starting and has printed its summary. */
   readonly starting?: boolean
 }
 
 export interface RunLock {
-  /** Tells `kobe up --detach` and waiting clients that the start is over. */
+  /** Writes the report to the lock file, which tells `kobe up --detach` and waiting clients that the start has finished. */
   markStarted(report: StartReport): void
   release(): void
 }
 
 const WRITE_TIME_MS = 500
 
-/** Throws a `ConfigError` that names the running process when there is one. */
+/**
+ * Takes the lock of a state directory, replacing one that a dead process left.
+ * @throws ConfigError if a running process holds the lock.
+ */
 export async function acquireRunLock(path: string): Promise<RunLock> {
   const self = await identify(process.pid)
   if (self === undefined) throw new Error('cannot find this process in the process table')
@@ -41,7 +47,8 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
         release: () => rmSync(path, { force: true }),
       }
     }
-    // A process that starts at the same moment may have created the file and not written it yet.
+    // An unreadable lock file gets a second chance, because a process that is starting at the same moment may have
+    // created it and not written it yet.
     if (readHolder(path) === undefined) await systemClock.after(WRITE_TIME_MS)
     const holder = readHolder(path)
     if (holder !== undefined && (await isAlive(holder))) {
@@ -54,7 +61,7 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
   throw new ConfigError(`${path} keeps being taken by other processes; is something starting Kobe in a loop?`)
 }
 
-/** The lock holder, if it is alive. */
+/** Returns the process that holds the lock file at `path`, or undefined if none does or it has died. */
 export async function runningProcess(path: string): Promise<RunningKobe | undefined> {
   const holder = readHolder(path)
   return holder !== undefined && (await isAlive(holder)) ? holder : undefined
@@ -79,7 +86,7 @@ function readHolder(path: string): RunningKobe | undefined {
     if (typeof value.pid !== 'number' || typeof value.startTime !== 'string') return undefined
     return { ...value, pid: value.pid, startTime: value.startTime }
   } catch {
-    // Missing or truncated, so there is no holder.
+    // A missing or truncated lock file means that nobody holds the lock.
     return undefined
   }
 }

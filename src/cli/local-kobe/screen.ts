@@ -1,4 +1,4 @@
-/** The one screen that `kobe up` prints: what runs, where, and what to type next. */
+/** Prints the summary of `kobe up`: what is running, at which addresses, and what to type next. */
 
 import { existsSync } from 'node:fs'
 import { delimiter, join, relative, resolve } from 'node:path'
@@ -11,7 +11,7 @@ import type { PoolSummary } from './wait-warm.ts'
 
 export type Demo = 'nodes' | 'node-pools'
 
-/** Plain JSON without secrets, because `kobe up --detach` reads it from a file. */
+/** The data that the summary shows. It must be plain JSON without secrets, because `kobe up --detach` reads it from the lock file. */
 export interface ScreenFacts {
   readonly cwd: string
   readonly startedInMs: number
@@ -20,18 +20,18 @@ export interface ScreenFacts {
   readonly httpUrl: string
   readonly httpsUrl: string
   readonly caFile: string | undefined
-  /** Commands to run first in another terminal. */
+  /** The shell commands that another terminal must run before it can use this Kobe. */
   readonly shell: readonly string[]
   readonly statePath: string
   readonly logPath: string
   readonly memory: boolean
   readonly adopted: boolean
-  /** Undefined if the simulation is off. */
+  /** The number of simulated nodes, or undefined if the simulation is off. */
   readonly simulatedNodes: number | undefined
   readonly demo: Demo | undefined
   readonly namespace: string
   readonly pools: readonly PoolSummary[]
-  /** False if the wait for the pools timed out. */
+  /** False if the wait for the pools timed out, or if the pool that the options describe is blocked. */
   readonly isWarm: boolean
 }
 
@@ -40,7 +40,10 @@ function nearTo(cwd: string, path: string): string {
   return short.startsWith('..') ? path : short
 }
 
-/** `loginPath` is that of a link which logs in once. It is for terminals only, because other output may be a log. */
+/**
+ * Prints the summary of a started Kobe. `loginPath` is the path of a single-use login link. Pass it only on a terminal,
+ * because other output may end up in a log.
+ */
 export function printSummary(output: Output, facts: ScreenFacts, loginPath: string | undefined): void {
   const near = (path: string) => nearTo(facts.cwd, path)
   const warm = facts.pools.reduce((sum, pool) => sum + pool.ready, 0)
@@ -68,7 +71,7 @@ export function printSummary(output: Output, facts: ScreenFacts, loginPath: stri
   output.line()
 }
 
-/** For a Kobe that runs in the foreground. */
+/** Prints the commands to try next in another terminal. It is used only when Kobe runs in the foreground. */
 export function printNextSteps(output: Output, facts: ScreenFacts, hasContainers = false): void {
   const kubeconfig = nearTo(facts.cwd, facts.hostKubeconfig)
   output.line('Next, in another terminal:')
@@ -108,7 +111,8 @@ function simulationRow(nodes: number | undefined): string[][] {
 /** Returns the shell commands that another terminal needs to find `kobe` and this server. */
 export function shellSetup(env: Variables, cwd: string, stateDir: string): string[] {
   const bin = env['PATH']?.split(delimiter).find((dir) => existsSync(join(dir, 'kobe')))
-  // npm puts node_modules/.bin on the PATH of `npm start` and `npx` only.
+  // If `kobe` was found in node_modules/.bin, that folder has to be exported, because npm adds it to the PATH only
+  // under `npm start` and `npx`.
   const isLocalInstall = bin?.endsWith(join('node_modules', '.bin')) === true
   return [
     ...(isLocalInstall ? [`export PATH=${shellQuoted(bin)}:"$PATH"`] : []),

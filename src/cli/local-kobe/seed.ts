@@ -18,10 +18,13 @@ import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
 export const ADMIN = LOCAL_ADMIN
 const ADMIN_SECRET = 'kobe-local-admin'
-/** The default pool. */
+/** The name of the default pool. */
 export const FIRST_POOL = 'ci-small'
 
-/** A pool that runs containers has a name of its own, so that a policy which names the default pool does not grant it. */
+/**
+ * Returns the name of the default pool. A pool that runs containers gets a different name, so that an AccessPolicy that
+ * grants `ci-small` does not also grant the containers.
+ */
 export const firstPoolName = ({ containers }: Pick<FirstPoolOptions, 'containers'>): string =>
   containers ? 'containers' : FIRST_POOL
 
@@ -33,7 +36,10 @@ export async function ensureNamespace(client: KubeClient, name: string): Promise
   }
 }
 
-/** The host refuses a create without the right even if the namespace exists. One that cannot be read counts as missing. */
+/**
+ * Returns true if the namespace exists and can be read. It is checked after a Forbidden create, because the API server
+ * gives that answer even if the namespace exists.
+ */
 async function hasNamespace(client: KubeClient, name: string): Promise<boolean> {
   try {
     await client.get(NAMESPACES, { name })
@@ -44,13 +50,13 @@ async function hasNamespace(client: KubeClient, name: string): Promise<boolean> 
   }
 }
 
-/** The user who runs `kobe up` has all permissions on every cluster. */
+/** The access rule of the user who runs `kobe up`. It covers every pool and every managed cluster. */
 export const ADMIN_RULE: AccessRule = {
   pools: ['*'],
   maxTtl: '24h',
   maxConcurrentLeases: 100,
   maxExtensions: 10,
-  // `inspect` opens the Secrets of others, so nobody gets it unasked.
+  // The verb `inspect` is deliberately left out, because it gives access to the Secrets in other users' clusters.
   leases: ['view', 'release'],
   quarantine: [...QUARANTINE_VERBS],
   upgrades: [...UPGRADE_VERBS],
@@ -58,8 +64,9 @@ export const ADMIN_RULE: AccessRule = {
 }
 
 /**
- * Returns the token. It survives restarts; edit the Secret to rotate it. `caches` are those of an operator that already runs, which
- * would otherwise refuse the token until its watches deliver both objects.
+ * Creates the local administrator's token and AccessPolicy if they are missing, and returns the token. The token
+ * survives restarts; edit the Secret to rotate it. If an operator is already running, pass its `caches`, or it refuses
+ * the token until its watches deliver both objects.
  */
 export async function ensureLocalAdmin(
   client: KubeClient,
@@ -87,7 +94,10 @@ export async function ensureLocalAdmin(
   return secretText(secret, 'token') ?? ''
 }
 
-/** Adds permissions to a policy stored before they existed. Leaves explicit ones unchanged. */
+/**
+ * Adds the fields of `ADMIN_RULE` that are missing from the stored admin policy, which an older version may have
+ * created. Fields that are already set are left unchanged.
+ */
 async function grantNewPermissions(client: KubeClient, namespace: string): Promise<void> {
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules
@@ -97,7 +107,7 @@ async function grantNewPermissions(client: KubeClient, namespace: string): Promi
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }
 
-/** The fields of `spec.backend.embedded` with these names. */
+/** The settings for checking simulated pods. Each sets the field of the same name in the pool's `spec.backend.embedded`. */
 export interface CheckChoice {
   readonly assumePresent?: string[]
   readonly assumeReady?: string[]
@@ -110,14 +120,14 @@ export interface PoolChoice {
   readonly poolFile?: string | undefined
   readonly strict?: boolean | undefined
   readonly containers?: true | undefined
-  /** An exact version. It implies `containers`. */
+  /** The exact Kubernetes version of `--kubernetes`. Setting it implies `containers`. */
   readonly kubernetes?: string | undefined
   readonly nodes?: number | undefined
-  /** Only `with-lease` has flags for these. */
+  /** The settings of `--assume-present` and related flags, which only `kobe with-lease` has. */
   readonly checks?: CheckChoice | undefined
 }
 
-/** The fields of `spec.backend.embedded` that the flags set, apart from `checks`. */
+/** Returns the fields of `spec.backend.embedded` that `--strict`, `--containers`, `--kubernetes` and `--nodes` set. */
 export const chosenFields = ({
   strict,
   containers,
@@ -134,13 +144,14 @@ interface FirstPoolOptions extends PoolChoice {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly version: string
-  /** Default: a fixed size of two. */
+  /** The pool's size, limit and queue timeout. Defaults to a fixed size of two. */
   readonly sizing?: { readonly size: number; readonly maxClusters: number; readonly queueTimeout: string }
 }
 
 /**
- * Creates the pool with the fallback, so that a broken edit does not leave jobs without clusters. An existing pool is not changed.
- * `firstPool` itself has no fallback, because nobody can edit the pool of `--local`.
+ * Creates the default pool of `kobe up`, unless it exists. It gets the upgrade fallback `LastWorking`, so that a broken
+ * edit does not leave jobs without clusters. `firstPool` itself sets no fallback, because nobody edits the temporary
+ * pool of `--local`.
  */
 export async function ensureFirstPool(client: KubeClient, options: FirstPoolOptions): Promise<void> {
   const pool = firstPool(options)

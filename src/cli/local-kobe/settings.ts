@@ -1,4 +1,4 @@
-/** Settings that survive a restart, so that issued kubeconfigs stay valid. */
+/** Reads and writes the settings that `kobe up` keeps between starts. They include its ports, so that issued kubeconfigs stay valid. */
 import { existsSync, readFileSync } from 'node:fs'
 import { writePrivate } from '../../client/save-file.ts'
 import { ConfigError } from '../../config.ts'
@@ -8,7 +8,10 @@ export interface HeldLease {
   readonly holder: string
   readonly pool: string
   readonly expiresAt: string
-  /** Where its cluster is stored. `elsewhere`: not in the state directory. */
+  /**
+   * Where the lease's cluster is stored. `elsewhere` means that its backend is not `embedded`, so the cluster is not in
+   * the state directory.
+   */
   readonly storage: 'sqlite' | 'memory' | 'container' | 'elsewhere'
 }
 
@@ -17,7 +20,7 @@ export interface UnfinishedOperation {
   readonly type: string
   readonly cluster: string
   readonly phase: string
-  /** Those that are in progress or have failed. */
+  /** The nodes of the operation that are in progress or have failed. */
   readonly nodes: readonly { readonly name: string; readonly step: string }[]
 }
 
@@ -32,14 +35,23 @@ export interface UpSettings {
   httpsPort?: number
   httpPort?: number
   storage?: 'sqlite' | 'memory'
-  /** The default pool was created once, and is not recreated if the user deletes it. */
+  /**
+   * True once a start has set up this state directory. Later starts then do not create the default pool again if the
+   * user has deleted it.
+   */
   seeded?: boolean
   namespace?: string
-  /** The flags of the last start that change what Kobe serves. They are not applied again. */
+  /**
+   * The flags of the last start that change what Kobe serves. They are not applied again, and only used to warn if the
+   * next start omits one.
+   */
   flags?: readonly string[]
-  /** The leases that were bound at the last stop or backup, for commands that run while the host API does not. */
+  /** The leases that were bound at the last stop or backup. Commands read them here when the host API server is not running. */
   leases?: readonly HeldLease[]
-  /** For the same commands. It is written at every change, so it is also right after a power cut. */
+  /**
+   * The registered clusters and unfinished node operations, for commands that run while the host API server does not.
+   * The field is written at every change, so it is also correct after a power cut.
+   */
   nodeWork?: NodeWork | undefined
 }
 
@@ -52,7 +64,10 @@ export function readSettings(path: string): UpSettings {
   }
 }
 
-/** For a command that must also work in a damaged state directory. The next start reports the damage. */
+/**
+ * Returns the settings, or empty ones if the file is damaged. It is for commands that must work regardless; the next
+ * start reports the damage.
+ */
 export function settingsIfReadable(path: string): UpSettings {
   try {
     return readSettings(path)

@@ -3,9 +3,9 @@ import type { Log } from '../../kube/log.ts'
 import type { Output } from '../terminal/output.ts'
 
 /**
- * Returns a log that also prints each warning of a member's start or setup once, such as writes that its storage has lost, or a field
- * of an addon that the cluster has dropped. It also prints the settings that a pool ignores, because the pool of a job ends with the
- * job, and nobody could read its notice.
+ * Wraps a logger so that some warnings are also printed to the user, once each: problems in a member's start or setup
+ * (such as lost writes, or an addon's field that the cluster dropped), and settings that a pool ignores. The latter are
+ * printed because a job's temporary pool is gone before anyone could read its status.
  */
 export function printingSetupWarnings(log: Log, output: Output, printed = new Set<string>()): Log {
   return {

@@ -16,7 +16,7 @@ import type { Demo } from './screen.ts'
 import type { PoolChoice } from './seed.ts'
 
 export interface LocalChoice extends PoolChoice {
-  /** The engine for `containers`. */
+  /** The container engine, Docker or Podman. It is set only with `--containers`. */
   readonly engine: SuitableEngine | undefined
 }
 
@@ -26,23 +26,26 @@ export interface UpOptions extends ListenerOptions, PoolChoice {
   readonly httpsPort?: number
   readonly httpPort?: number
   readonly hostPort?: number
-  /** Kubeconfig of an external host API server. */
+  /** The path of the kubeconfig of an external API server that is used as the host. */
   readonly hostKubeconfig?: string
   readonly firstPool: boolean
-  /** How long to keep the leases that have expired since the last stop. Default: they end at once. */
+  /** How long to keep the leases that expired while Kobe was stopped. If unset, they end at once. */
   readonly keepExpiredMs?: number
-  /** Cancels the unfinished node operations instead of resuming them. */
+  /** Whether to cancel unfinished node operations instead of resuming them. */
   readonly cancelOperations: boolean
   /** The number of simulated nodes on the host API. If unset, the simulation is off. */
   readonly simulateNodes?: number
-  /** `nodes`: a managed cluster with simulated nodes. */
+  /** The demo to set up: `nodes` adds a managed cluster with simulated nodes, and `node-pools` adds two pools of simulated nodes. */
   readonly demo?: Demo
   readonly namespace: string
   readonly logLevel: LogLevel
   readonly syncImage?: string
 }
 
-/** The flags that change what Kobe serves, and to whom. Ports and storage are remembered instead. */
+/**
+ * Returns the given flags that change what Kobe serves, and to whom. A later start warns if it lacks one of them. Ports
+ * and storage are not included, because the settings file remembers them.
+ */
 export function servingFlags({
   listen,
   publicUrl,
@@ -71,7 +74,10 @@ export function servingFlags({
   })
 }
 
-/** The options by their flags, with a digest in place of the pool file, so that a later start can tell what differs. */
+/**
+ * Returns the options keyed by their flags, so that a later `kobe up --detach` can tell which differ from those of the
+ * running Kobe. The pool file is represented by a digest of its content.
+ */
 export function comparableOptions({
   stateDir,
   firstPool,
@@ -79,7 +85,8 @@ export function comparableOptions({
   poolFile,
   ...others
 }: UpOptions): Record<string, unknown> {
-  // A pipe can be read only once, so its content is never known to be the same.
+  // If the pool file is a pipe, it cannot be read again for a digest. This process's ID is used instead, so that it
+  // never compares as equal.
   const isFile = poolFile !== undefined && statSync(poolFile, { throwIfNoEntry: false })?.isFile()
   const content = isFile ? hash('sha256', readFileSync(poolFile)) : poolFile && process.pid
   const options = { ...others, noPool: !firstPool, keepExpired: keepExpiredMs, poolFile: content }
@@ -88,7 +95,7 @@ export function comparableOptions({
 
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080
-/** Kubernetes version of the first pool's members and of the host. */
+/** The Kubernetes version that the embedded host and the default pool's members report. */
 export { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
 
 export interface UpContext {
@@ -102,9 +109,9 @@ export interface UpContext {
   readonly tls: TlsSource
   readonly tlsContext: TlsContext
   readonly log: Log
-  /** Aborts when the disk first fills up. This cancels a startup, but does not stop a running server. */
+  /** The signal that aborts when the disk first fills up. It cancels a start, but does not stop a running Kobe. */
   readonly diskFull: AbortSignal
-  /** Aborts when the host loses writes. This stops the server. */
+  /** The signal that aborts when the host API server crashes and loses its latest writes. It stops Kobe. */
   readonly lostWrites: AbortSignal
   readonly startedAt: number
 }

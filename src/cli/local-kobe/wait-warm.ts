@@ -1,4 +1,4 @@
-/** Waits until the pools report that they are warm. */
+/** Waits, during the start of `kobe up`, until every pool has its target number of members. */
 
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -13,23 +13,26 @@ export interface PoolSummary {
   readonly name: string
   readonly ready: number
   readonly leased: number
-  /** Members that should be warm. */
+  /** The number of members that the pool should keep Ready. */
   readonly target: number
   readonly details: string
   /** True if the pool is being deleted, stalled, failing or full of quarantined members, so waiting for it is pointless. */
   readonly blocked: boolean
-  /** Only for the pool that the options describe: a lease could still get a member of an earlier template. */
+  /** True if a lease could still get a member of an earlier template. Set only for the pool that the options of `kobe up` describe. */
   readonly isOutdated?: boolean
-  /** Only for that pool: what is wrong with its file. */
+  /** What is wrong with the file of `--pool-file`. Set only for that file's pool. */
   readonly mistake?: string
 }
 
-/** The pool of `--pool-file` or `--strict`. */
+/** The pool that the options describe, through `--pool-file`, `--strict` or `--containers`. */
 type RequestedPool = Pick<PoolFile, 'name'> & Partial<PoolFile>
 
 type Caches = Pick<RunningOperator['caches'], 'pools' | 'instances' | 'bootstraps'>
 
-/** Counts only the members of the requested template. The pool's own counts lag, and include older members. */
+/**
+ * Summarizes the pool that the options describe. Only members of its current template count as ready; the counts in the
+ * pool's status lag behind, and include older members.
+ */
 function summarizeRequested(
   pool: ClusterPool,
   caches: Caches,
@@ -39,9 +42,9 @@ function summarizeRequested(
   const summary = summarize(pool)
   if (status === undefined || status.observedGeneration !== metadata.generation)
     return { ...summary, ready: 0, blocked: metadata.deletionTimestamp !== undefined, isOutdated: true }
-  // A paused pool makes no member of the requested template.
+  // A paused pool is judged by its plain counts, because it creates no members of the requested template.
   if (status.pause !== undefined) return summary
-  // A script may apply its BootstrapConfigs after the start.
+  // A missing BootstrapConfig ends the wait but is not reported as a mistake, because a script may apply it after the start.
   const missing = missingBootstrap?.(pool, caches.bootstraps.list())
   if (missing !== undefined) return { ...summary, details: missing.message, blocked: true }
   const error = mistakeIn?.(pool)
@@ -99,7 +102,7 @@ export const isSettled = ({ ready, leased, target, blocked, isOutdated }: PoolSu
 export function waitWarm(
   caches: Caches,
   signal: AbortSignal,
-  /** `atLeast` is the minimum number of pools, because the cache may not contain a new pool yet. */
+  /** `atLeast` is the minimum number of pools to wait for, because the cache may not contain a new pool yet. */
   { atLeast, requested }: { readonly atLeast: number; readonly requested: RequestedPool | undefined },
   onChange: (pools: readonly PoolSummary[]) => void,
 ): Promise<void> {

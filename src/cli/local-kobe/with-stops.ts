@@ -2,10 +2,10 @@
 
 type Stop = () => unknown
 
-/** Registers functions that run in the given order, and before those that were registered earlier. */
+/** Registers cleanup functions. They run in the given order, and before any that were registered by an earlier call. */
 export type OnStop = (...stops: Stop[]) => void
 
-/** Calls `run`, and then every stop that it registered, even after `run` or another stop has failed. */
+/** Calls `run`, and then every cleanup function that it registered with `onStop`, even if `run` or another cleanup has failed. */
 export async function withStops<T>(run: (onStop: OnStop) => Promise<T>): Promise<T> {
   const stops: Stop[] = []
   try {

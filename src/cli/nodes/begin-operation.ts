@@ -74,7 +74,10 @@ export async function createAndFollow(
   return EXIT.ok
 }
 
-/** The idempotency key keeps a retry from creating a second operation. */
+/**
+ * Sends the request that creates the operation. It carries a random idempotency key, so that a retry does not create a
+ * second operation.
+ */
 async function begin(
   { signal, output }: CommandContext,
   cluster: string,

@@ -1,4 +1,4 @@
-/** The arguments that name a cluster or an operation, and errors that repeat the name. */
+/** Defines the arguments that name a cluster or a node operation, and fills the cluster's name into error advice. */
 
 import { KobeError } from '../../client/errors.ts'
 import type { ArgumentDefinition } from '../define-command.ts'
@@ -18,10 +18,13 @@ export const OPERATION_ARGUMENT: ArgumentDefinition = {
   complete: 'operation',
 }
 
-/** Placeholder in the advice of `user-error.ts`. */
+/** The placeholder for a cluster's name in the advice texts of `user-error.ts`. */
 const PLACEHOLDER = '<cluster>'
 
-/** Puts the name of the cluster into the advice of a refusal. */
+/**
+ * Returns the result of `work`. If it fails with an API error whose advice contains `<cluster>`, that placeholder is
+ * replaced with the cluster's name.
+ */
 export async function aboutCluster<T>(cluster: string, work: Promise<T>): Promise<T> {
   try {
     return await work

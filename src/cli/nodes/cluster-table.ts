@@ -1,4 +1,4 @@
-/** Managed clusters in a row each, and one of them in full. */
+/** Prints managed clusters, either as a table with one row each or as the details of one cluster. */
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
 import { printFields } from '../leases/show-lease.ts'
@@ -27,7 +27,7 @@ export function printClusters({ output, format }: CommandContext, clusters: read
 
 export type Counted = 'nodes' | 'ready' | 'outOfDate' | 'unavailable'
 
-/** Unknown before the first observation. */
+/** Returns the sum of a count over the cluster's node groups, or `-` if the operator has not observed the cluster yet. */
 export function totalOf({ groups }: ClusterView, what: Counted): string {
   const counts = groups.map((group) => group[what]).filter((count) => count !== undefined)
   return counts.length === 0 ? '-' : String(counts.reduce((sum, count) => sum + count, 0))

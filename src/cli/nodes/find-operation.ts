@@ -1,4 +1,4 @@
-/** Finds an operation by its name, or by the name of the cluster that it holds. */
+/** Finds a node operation by its own name, or by the name of the cluster that it runs on. */
 
 import type { Answer } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
@@ -7,12 +7,13 @@ import { EXIT, UserError } from '../user-error.ts'
 
 export type OperationAnswer = Answer<'getOperation'>
 
-/** `route_not_found` means that the server is too old, which must be reported. */
+/** A `catch` handler that turns a 404 into undefined. `route_not_found` is still thrown, because it means that the server is too old. */
 const ifUnknown = ignoreError(({ status, reason }) => status === 404 && reason !== 'route_not_found')
 
 /**
- * A cluster of this name takes precedence: names of operations begin with the name of their cluster and are longer. With
- * `orLast`, a cluster that no operation holds yields its last one, which is a refused request only if there is no other.
+ * Returns the operation that `name` refers to. The name is first tried as a cluster's, which yields the operation
+ * running on it; an operation's own name is its cluster's name plus a suffix. With `orLast`, an idle cluster yields its
+ * last operation, preferring one that was not refused.
  */
 export async function findOperation(
   { call, output }: CommandContext,
@@ -32,7 +33,7 @@ export async function findOperation(
   )
 }
 
-/** The last operation may have been deleted. */
+/** Warns if the operation being shown is older than the cluster's last one, which happens if the last one has been deleted. */
 function noteIfEarlier(
   output: CommandContext['output'],
   { lastOperation }: Answer<'getCluster'>,

@@ -1,10 +1,10 @@
-/** Prints a table of findings, in which a long run of equal ones is reduced to examples and names. */
+/** Prints a table of findings. If many findings are of the same kind, only a few are shown in full, and the rest by name. */
 import type { CommandContext } from '../define-command.ts'
 
 export interface FindingRow {
-  /** What equal findings have in common, in words. */
+  /** The kind of the finding, in words. Rows with the same value are grouped, and the text is printed with their count. */
   readonly group: string
-  /** The first cell names what the finding is about. */
+  /** The row's cells. The first one names what the finding is about. */
   readonly cells: readonly string[]
 }
 
@@ -12,7 +12,10 @@ const MAX_RUN_LENGTH = 10
 const EXAMPLES = 3
 const NAMES_PER_LINE = 4
 
-/** `mostNames` limits the names after each group's examples. `-o wide` prints every row. */
+/**
+ * Prints the rows, shortening each large group unless the format is `-o wide`. `mostNames` limits how many names are
+ * listed for the rows of a group that are not shown.
+ */
 export function printGrouped(
   { output, format }: CommandContext,
   header: readonly string[],

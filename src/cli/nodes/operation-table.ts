@@ -19,7 +19,7 @@ export function printOperation({ output, terminal, format }: CommandContext, ope
     output.line(terminal === undefined ? plainText(line) : line)
   }
   printGaps(output, operation)
-  // The message of an ended operation names them itself.
+  // Force-deleted pods are listed only for a running operation, because the message of an ended one already names them.
   const deleted = operation.ended ? [] : (operation.forcedPods ?? []).map(({ name }) => name)
   if (deleted.length > 0) output.wrap('', `Deleted despite a disruption budget: ${deleted.join(', ')}`, 'bad')
 }

@@ -1,4 +1,4 @@
-/** Command-line options that set a safety rule aside for one operation. */
+/** The command-line options that turn off a safety rule for one node operation. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
@@ -6,7 +6,7 @@ import { type CommandInput, givenList, type OptionDefinition } from '../define-c
 
 type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 
-/** For operations that terminate no machine. */
+/** The overrides that also apply to operations that terminate no machine. */
 export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--accept-damage', description: 'do not wait for the workloads and hooks that a failed operation left' },
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
@@ -30,7 +30,7 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   },
 ]
 
-/** Undefined if none was given. */
+/** Returns the overrides that the options request, or undefined if there are none. */
 export function overridesOf(input: CommandInput): Overrides | undefined {
   const overrides = omitUndefined<Overrides>({
     acceptDamage: input.options.acceptDamage === true || undefined,

@@ -14,7 +14,10 @@ type Finding = Batch['nodes'][number]['findings'][number]
 
 type Field = readonly [label: string, text: string | undefined]
 
-/** The details come first, so that the summary and the warnings stay on the screen. `subject` replaces the summary's first lines. */
+/**
+ * Prints a plan in full. The tables come first, so that the summary and the warnings stay visible at the bottom of the
+ * screen. If `subject` is given, its lines replace the summary's Cluster and State.
+ */
 export function printPlan(context: CommandContext, plan: RolloutPlan, subject?: readonly Field[]): void {
   const { output, format } = context
   const nothing = plan.leftOut.length === 0 ? 'Nothing to roll.' : 'No node can be rolled: see LEFT OUT below.'
@@ -64,7 +67,7 @@ const LABEL_WIDTH = 12
 const ALARMS = ['Warning', 'Blocked', 'Refused']
 const MAX_NOTES_OF_A_REASON = 6
 
-/** Whether something will be down or lost. */
+/** Returns true for a warning that a workload will be down or that data will be lost. */
 const isLoss = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
   level === 'Warning' && ['Interruption', 'LocalData', 'NoRoom'].includes(reason)
 
@@ -99,7 +102,10 @@ function printBatches({ output, format }: CommandContext, plan: RolloutPlan): vo
   if (shown.length < rows.length) output.line(`and ${rows.length - shown.length} more: -o wide lists all`)
 }
 
-/** An operation waits for these answers, so it may restart nodes that its plan does not list. */
+/**
+ * Returns a sentence about the nodes for which it is not known yet whether they need a restart, or undefined if there
+ * are none. The operation waits to find out, so it may restart nodes that its plan does not list.
+ */
 function awaitedAnswers({ leftOut }: RolloutPlan): string | undefined {
   const count = leftOut.filter(({ reason }) => reason === 'RestartUnknown').length
   return count === 0
@@ -125,12 +131,12 @@ function blockedBy(findings: readonly Finding[]): string {
 
 const SHOWN = 2
 
-/** `default/web-1, default/web-2 and 3 more`. */
+/** Lists the first names and counts the rest, as in `default/web-1, default/web-2 and 3 more`. */
 const few = (names: readonly string[]): string => someOf(names, SHOWN)
 
 const MAX_PODS = 50
 
-/** Pods that fit elsewhere are only counted. */
+/** Prints the pods that the drains would evict. Pods that fit on another node are listed only with `-o wide`. */
 function printPods({ output, format }: CommandContext, { batches }: RolloutPlan): void {
   const all = batches.flatMap(({ nodes }) =>
     nodes.flatMap(({ name, pods = [] }) => pods.map((pod) => ({ ...pod, from: name }))),
@@ -176,7 +182,8 @@ function printFindings(context: CommandContext, { batches }: RolloutPlan): void 
 }
 
 function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan): void {
-  // A group's reason may be that of a single node, whose siblings are done. Older servers do not name a node's group.
+  // A skipped group gets its own row only if none of its nodes is listed as left out, because the group's reason may
+  // apply to that one node alone. Older servers do not name a node's group, so the messages are compared instead.
   const isOfGroup = (name: string, why: string | undefined): why is string =>
     why !== undefined &&
     !leftOut.some(({ group, message }) => (group === undefined ? why.includes(message) : group === name))
@@ -196,7 +203,7 @@ function printLeftOut(context: CommandContext, { leftOut, groups }: RolloutPlan)
 const durationOf = (plan: RolloutPlan): string =>
   plan.estimateUnknown || blockedNodes(plan).length > 0 ? 'duration unknown' : `about ${elapsed(plan.estimateMs)}`
 
-/** Prints the summary that precedes an operation. */
+/** Prints the short summary of a plan that is shown before an operation starts. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes } = plan
   const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`

@@ -28,7 +28,10 @@ export async function previewOrRun(
   return await beginAndFollow(context, { ...body, cluster, type }, { ...following, forecast })
 }
 
-/** The plan tells whether a drain is forced, because `drain.onTimeout` of the cluster forces it without any option. */
+/**
+ * Asks for confirmation if the operation would delete pods despite their disruption budgets. The plan decides this and
+ * not the options, because the cluster's `drain.onTimeout` can force a drain too.
+ */
 export async function askBeforeForcing(context: CommandContext, input: CommandInput, plan: Forcing): Promise<void> {
   const harm = describeForcing(plan)
   if (harm === undefined) return
@@ -42,7 +45,10 @@ const describeForcing = ({ cluster, forcesDrainAfter }: Forcing): string | undef
   forcesDrainAfter &&
   `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets, and even if no controller recreates them.`
 
-/** Returns the printed warnings. A refusal is reported by the operation itself, since the plan may already be out of date. */
+/**
+ * Prints the plan's summary before an operation starts, and returns the warnings that were printed. A refused plan is
+ * not printed as text; the operation reports its own refusal, since the plan may already be out of date.
+ */
 export function announcePlan(
   context: CommandContext,
   plan: RolloutPlan,

@@ -1,4 +1,4 @@
-/** Command-line options shared by `rollout` and `plan`. */
+/** The command-line options that `kobe node rollout` and `kobe node plan` share. Other node commands reuse some of them. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'

@@ -1,4 +1,4 @@
-/** Settings of node groups on the command line. */
+/** The command-line options that set the machine settings of node groups, such as size, root disk and image. */
 
 import type { Input } from '../../client/api.ts'
 import { type CommandInput, listOption, type OptionDefinition, stringOption } from '../define-command.ts'
@@ -35,7 +35,7 @@ export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
 
 export const hasSettings = (input: CommandInput): boolean => Object.keys(settingsOf(input)).length > 0
 
-/** Undefined when no setting was given. */
+/** Returns the settings for each group named by `--group`, or undefined if no setting was given. */
 export function settingsOptions(input: CommandInput): SettingsByGroup | undefined {
   const settings = settingsOf(input)
   const groups = listOption(input, 'group')
@@ -87,7 +87,7 @@ const commaList = (text: string): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '')
 
-/** `offering large, root disk 40 GB, affinity groups a and b`. */
+/** Describes settings in words, as in `offering large, root disk 40 GB, affinity groups a, b`. */
 export function settingsText({ offering, rootDiskSizeGB, affinityGroups, image }: Settings): string {
   const parts = [
     [offering, `offering ${offering}`],

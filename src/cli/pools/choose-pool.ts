@@ -35,6 +35,6 @@ export const POOL_ARGUMENT: ArgumentDefinition = {
   complete: 'pool',
 }
 
-/** The pool that a subcommand of `kobe pool` is about. */
+/** Returns the pool that a subcommand of `kobe pool` acts on: its argument, else the only pool, else the one that the user selects. */
 export const poolArgument = async (context: CommandContext, { args }: CommandInput, verb: string): Promise<string> =>
   args[0] ?? (await choosePool(context, {}, `kobe pool ${verb} <pool>`))

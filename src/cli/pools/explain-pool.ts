@@ -1,4 +1,4 @@
-/** `kobe explain pool`: the cause and the progress first, then the usage, then the members. */
+/** Implements `kobe explain pool`. It prints any problem and the progress of an upgrade first, then the pool's usage, then its members. */
 import { plural } from '../../base/plural.ts'
 import { shortDuration } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
@@ -29,7 +29,8 @@ const SOURCES = [
 export async function explainPool(context: CommandContext, name: string): Promise<undefined> {
   const { output, call } = context
   const pool = await call('explainPool', { params: { name } })
-  // The explanation comes from caches, and is needed most when the host does not answer. An older server has no usage.
+  // A failure to read the usage does not fail the command. The explanation comes from the operator's caches, and is
+  // needed most when the host does not answer. An older server has no usage route and answers 404.
   const usage = await call('getPoolUsage', { params: { name } }, { maxRetries: 0, timeoutMs: 10_000 }).catch(
     (error: unknown) => {
       if (!(error instanceof KobeError)) throw error

@@ -1,4 +1,4 @@
-/** One row per pool, as `kobe status` and `kobe pools` show it. */
+/** Prints the table of pools for `kobe status` and `kobe pools`. */
 
 import { plural } from '../../base/plural.ts'
 import type { PoolView } from '../../client/api.ts'
@@ -9,7 +9,10 @@ import type { Output, OutputFormat } from '../terminal/output.ts'
 const HEADER = ['POOL', 'PHASE', 'READY', 'LEASED', 'CREATING', 'RECYCLING', 'UNHEALTHY', 'QUARANTINED', 'QUEUE']
 const WIDE_HEADER = [...HEADER, 'MODE', 'WARM', 'LIMIT', 'TTL', 'QUEUE TIMEOUT']
 
-/** A notice that is among `printed` is not repeated. */
+/**
+ * Prints one row for each pool, followed by the pools' notices. A notice is skipped if the caller has already shown it
+ * as one of the `printed` entries.
+ */
 export function printPools(
   output: Output,
   format: OutputFormat,

@@ -34,7 +34,10 @@ const isHealthy = (pool: PoolView): boolean =>
   !cannotRefill(pool) &&
   stallOf(pool) === undefined
 
-/** Leased members count towards the phase Healthy, although the next job would get no cluster. */
+/**
+ * Returns true if the pool has no Ready member and fails to make new ones. Its phase can still be Healthy, because
+ * leased members count towards that, although the next job would get no cluster.
+ */
 const cannotRefill = ({ ready, notice }: PoolView): boolean =>
   ready === 0 && (notice?.reason === 'GateNotReady' || notice?.reason === 'CreateFailed')
 
@@ -44,7 +47,10 @@ function stallOf(pool: PoolView): PoolView['stalled'] {
   )
 }
 
-/** A first template that has failed does not stall its pool, whose members may still become Ready. It only ends a wait for `healthy`. */
+/**
+ * Returns a reason to stop waiting if the pool's first template has failed and the only goal is `healthy`. Other goals
+ * keep waiting, because such a pool is not stalled, and its members may still become Ready.
+ */
 function failedTemplate({ failedTemplate: message }: PoolView, goals: readonly PoolGoal[]): PoolView['stalled'] {
   return message !== undefined && goals.every(({ name }) => name === 'healthy')
     ? { reason: 'TemplateFailed', message }
@@ -53,12 +59,16 @@ function failedTemplate({ failedTemplate: message }: PoolView, goals: readonly P
 
 interface PoolWait {
   readonly name: string
-  /** One of them is enough. */
+  /** The states to wait for. The wait ends when any one of them is reached. */
   readonly goals: readonly PoolGoal[]
   readonly timeoutMs: number | undefined
 }
 
-/** Resolves to undefined if the pool became empty by being deleted. Throws `KobeError`: `stalled`, `timeout` or an API error. */
+/**
+ * Waits until the pool reaches one of the goals, and returns it. Returns undefined if the goal `empty` was reached by
+ * deleting the pool.
+ * @throws KobeError if the pool stalls, the timeout passes, or the API fails.
+ */
 export function waitForPool(
   { output, signal }: CommandContext,
   api: KobeApi,
@@ -66,7 +76,7 @@ export function waitForPool(
 ): Promise<PoolView | undefined> {
   const wanted = goals.map((goal) => goal.name).join(' or ')
   let wasSeen = false
-  // A name that never existed is more likely a typo than a deleted pool.
+  // A missing pool counts as `empty` only if it was seen earlier in this wait, because a name that never existed is more likely a typo.
   const ifDeleted = ignoreError(
     ({ reason }) => reason === 'pool_not_found' && wasSeen && goals.some((goal) => goal.name === 'empty'),
   )

@@ -1,12 +1,15 @@
 /**
- * A child process and its descendants. A process group of its own would be simpler to signal, but the child would lose the
- * terminal and survive a CI runner that kills the job's group.
+ * Tracks a child process and its descendants, so that all of them can be signalled. A separate process group would be
+ * simpler to signal, but the child would lose the terminal, and would survive a CI runner that kills the job's group.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 
 interface ProcessTree {
-  /** The live processes. Once seen, a process stays in the tree even after its parent exits. */
+  /**
+   * Reads the process table again, and returns the PIDs in the tree that are alive. A process that was seen once stays
+   * in the tree after its parent exits.
+   */
   refresh(): readonly number[]
   kill(signal: NodeJS.Signals): void
 }
@@ -31,7 +34,10 @@ export function trackProcessTree(root: number): ProcessTree {
   }
 }
 
-/** Slim containers have no `ps`, and macOS has no /proc. Empty where neither exists. */
+/**
+ * Lists all processes, from /proc on Linux (slim containers have no `ps`) and from `ps` elsewhere (macOS has no /proc).
+ * The list is empty if `ps` is missing there.
+ */
 function readProcessTable(): { pid: number; state: string; parent: number }[] {
   const rows =
     process.platform === 'linux'
@@ -47,10 +53,10 @@ function readProcessTable(): { pid: number; state: string; parent: number }[] {
   })
 }
 
-/** Drops the command name, which may contain spaces and parentheses. */
+/** Returns /proc/PID/stat without the command name, which may contain spaces and parentheses and would break splitting into fields. */
 const readStat = (pid: string) => ignoringGone(() => readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/\(.*\)/s, ''))
 
-/** A process can exit at any moment, or belong to another user (sudo). */
+/** Runs an action on a process, and returns undefined if that process has exited or belongs to another user (as after sudo). */
 export function ignoringGone<T>(action: () => T): T | undefined {
   try {
     return action()

@@ -1,4 +1,7 @@
-/** Runs a command in this terminal and returns its exit code. After a signal: forward it, wait for the grace period, kill. */
+/**
+ * Runs the user's command in this terminal and returns its exit code. A signal is forwarded to the command, which is
+ * killed if it has not exited after the grace period.
+ */
 import type { ChildProcess } from 'node:child_process'
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,13 +20,13 @@ export const DEFAULT_GRACE_PERIOD_MS = 10_000
 const CANNOT_BE_RUN = 126
 const NOT_FOUND = 127
 const POLL_MS = 100
-/** Node fires longer timers immediately. */
+/** The longest delay that `setTimeout` supports. Node.js fires a longer timer immediately. */
 const MAX_TIMER_MS = 2 ** 31 - 1
 
 interface ChildOptions {
   readonly variables: Readonly<Record<string, string>>
   readonly gracePeriodMs: number
-  /** Stops the command as SIGTERM does. */
+  /** When this signal aborts, the command is stopped as if Kobe had received SIGTERM. */
   readonly stop?: AbortSignal
 }
 
@@ -34,7 +37,7 @@ export async function runChild(
 ): Promise<number> {
   let child: ChildProcess
   try {
-    // On Windows, Node.js itself neither finds nor starts a batch file such as npm.cmd.
+    // This `spawn` comes from cross-spawn, because on Windows, Node.js itself neither finds nor starts a batch file such as npm.cmd.
     child = spawn(program, args, { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' })
   } catch (error) {
     output.note(`kobe: ${program} cannot be run: ${errorMessage(error)}`)
@@ -101,11 +104,15 @@ function createShutdown({ child, pid, program }: Started, gracePeriodMs: number,
     onSignal(signal: EndingSignal): void {
       signals += 1
       if (signals >= SIGNALS_TO_FORCE) kill(`received ${signals} signals`)
-      // A terminal delivers Ctrl-C to the command itself, and an interactive command may rightly carry on.
+      // Ctrl-C on a terminal is not forwarded and starts no grace period. The terminal has already sent it to the
+      // command, and an interactive command may handle it and keep running.
       else if (signal !== 'SIGINT' || process.stdin.isTTY !== true) forward(signal)
       else if (signals === SIGNALS_TO_FORCE - 1) output.note(`kobe: press Ctrl-C again to kill ${program}`)
     },
-    /** A shell that dies of the signal leaves its children running; they get the rest of the grace period. */
+    /**
+     * Stops the subprocesses that outlive a signalled command, as those of a shell do. They get SIGTERM and the rest of
+     * the grace period.
+     */
     async stopDescendants(): Promise<void> {
       if (graceTimer === undefined) return
       tree.kill('SIGTERM')

@@ -1,4 +1,4 @@
-/** The questions that commands ask on a terminal. Without one, nothing is selected: scripts must be explicit. */
+/** The questions that commands ask on a terminal. Without a terminal, nothing is chosen for the user, so scripts must be explicit. */
 
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { EXIT, UserError, usageError } from '../user-error.ts'
@@ -6,7 +6,10 @@ import { folded, textColumns } from './live/line.ts'
 import { printable } from './printable.ts'
 import { renderTable } from './table.ts'
 
-/** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */
+/**
+ * Asks the user to pick one of the rows, and returns that row's first cell. Returns undefined without a terminal, or
+ * with JSON or YAML output.
+ */
 export async function choose(
   { ask, format, output }: CommandContext,
   question: string,
@@ -21,15 +24,18 @@ export async function choose(
   throw usageError(`${answer === '' ? 'an empty answer' : answer} is not a valid choice`)
 }
 
-/** A yes/no prompt; false without a terminal. */
+/** Asks a yes/no question, and returns true for yes. Without a terminal, returns false. */
 export async function confirm({ ask }: CommandContext, question: string): Promise<boolean> {
   return /^y(es)?$/i.test((await ask?.(`${printable(question)} [y/N] `))?.trim() ?? '')
 }
 
-/** @throws UserError unless the answer is yes */
+/**
+ * Asks a yes/no question.
+ * @throws UserError unless the answer is yes.
+ */
 export async function requireYes(context: CommandContext, question: string): Promise<void> {
   const agrees = await confirm(context, question).catch((error: Error) => {
-    // This is how the prompt reports Ctrl-C and Ctrl-D.
+    // The prompt rejects with an AbortError on Ctrl-C and Ctrl-D, which count as no.
     if (error.name === 'AbortError') return false
     throw error
   })
@@ -38,7 +44,10 @@ export async function requireYes(context: CommandContext, question: string): Pro
 
 export const YES_OPTION: OptionDefinition = { flags: '-y, --yes', description: 'do not ask for confirmation' }
 
-/** Returns true if a person can answer. A CI job may have a terminal, and a question would hold it until its time is up. */
+/**
+ * Returns true if a person can answer a question. CI never counts, because a CI job may have a terminal, and a question
+ * would block it until it times out.
+ */
 export const isAttended = ({ ask, env, format }: CommandContext): boolean =>
   ask !== undefined && !env.isCi && format !== 'json' && format !== 'yaml'
 

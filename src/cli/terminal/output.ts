@@ -1,4 +1,7 @@
-/** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. All text is made printable here. */
+/**
+ * Defines how commands print: data goes to stdout, everything else to stderr, and colour is used only on a terminal.
+ * Control characters in any text are replaced or escaped here.
+ */
 
 import { folded, type Line, painted, piece, plainText, type Tone, textColumns, wrapped } from './live/line.ts'
 import type { ScreenSize } from './live/screen.ts'
@@ -20,33 +23,39 @@ export type OutputFormat = (typeof OUTPUT_FORMATS)[number]
 export type { Sink }
 
 export interface Output {
-  /** A line of text (stdout). On a terminal, a string wraps at spaces unless it is indented, as a command to copy is. */
+  /**
+   * Prints a line to stdout. On a terminal, a long string is wrapped at spaces, unless it is indented, because it may
+   * then be a command to copy.
+   */
   line(text?: string | Line): void
-  /** Text after a label, wrapped at 80 columns unless the format is `wide` (stdout). */
+  /** Prints a label and text to stdout. The text is wrapped at 80 columns, unless the format is `wide`. */
   wrap(label: string, text: string, tone?: Tone): void
-  /** Text after a label, wrapped on a terminal and one line in a log (stdout). */
+  /** Prints a label and text to stdout. The text is wrapped to the width of a terminal, and stays on one line in a log. */
   say(label: string, text: string, tone?: Tone): void
-  /** Lines at the bottom of a terminal, which replace the previous ones. All other output appears above them (stdout). */
+  /** Draws lines at the bottom of the terminal, replacing those of the previous call. All other output appears above them. */
   live(render: (size: ScreenSize) => readonly Line[]): void
-  /** The content of a file, whose line breaks and tabs stay (stdout). */
+  /** Prints the content of a file to stdout, keeping its line breaks and tabs. */
   file(text: string): void
-  /** An aligned table (stdout). */
+  /** Prints a table with aligned columns to stdout. */
   table(header: readonly string[], rows: readonly (readonly string[])[]): void
-  /** A table after an empty line; nothing if it has no rows (stdout). */
+  /** Prints an empty line and a table to stdout, or nothing if the table has no rows. */
   section(header: readonly string[], rows: readonly (readonly string[])[]): void
-  /** A value as JSON or YAML (stdout). */
+  /** Prints a value to stdout as JSON or YAML. */
   data(value: unknown, format: OutputFormat): Promise<void>
-  /** The result of a command (stdout): `value` with `-o json` or `-o yaml`, otherwise what `printText` prints. */
+  /** Prints a command's result to stdout. With `-o json` or `-o yaml` it serializes `value`; otherwise it calls `printText`. */
   result<T>(value: T, printText: (value: T) => void): Promise<undefined>
-  /** One line of a JSON stream (stdout). */
+  /** Prints a value to stdout as one line of a JSON stream. */
   event(value: object): void
-  /** A warning of one or several lines (stderr); a line of JSON with `-o json`. */
+  /** Prints a warning of one or more lines to stderr. With `-o json`, it is printed as one line of JSON. */
   note(text: string | readonly string[]): void
-  /** Like `note`, but informational: `--quiet` suppresses it. */
+  /** Prints an informational message to stderr, as `note` does, unless `--quiet` is given. */
   hint(text: string | readonly string[]): void
-  /** Progress (stderr), suppressed by `--quiet`. With `-o json`, each event also carries `facts`. */
+  /**
+   * Shows a progress message on stderr, unless `--quiet` is given. With `-o json`, it is printed as an event that also
+   * has the fields of `facts`.
+   */
   progress(text: string, facts?: object): void
-  /** Ends a progress line. */
+  /** Ends the current progress message, which erases it on a terminal. */
   progressDone(): void
 }
 
@@ -54,15 +63,18 @@ interface OutputStyle {
   readonly color: boolean
   readonly format?: OutputFormat
   readonly quiet?: boolean
-  /** Never redraw in place, even on a terminal. */
+  /** If true, progress is never redrawn in place, even on a terminal. */
   readonly plain?: boolean
 }
 
-/** Only a terminal has a width. */
+/** Returns the width at which output is wrapped. It is unlimited for a pipe or file, and with `-o wide`. */
 const columnsOf = ({ isTTY, columns }: Sink, format: OutputFormat | undefined): number =>
   isTTY && columns && format !== 'wide' ? Math.max(MIN_COLUMNS, columns) : Number.POSITIVE_INFINITY
 
-/** An indented line without a label may be a command to copy, so it stays whole. */
+/**
+ * Returns the lines as printable text, wrapped to the terminal's width. An indented line without a label such as `fix:
+ * ` is not wrapped, because it may be a command to copy.
+ */
 export function renderNote(lines: readonly string[], sink: Sink, format: OutputFormat | undefined): string {
   const fit = (line: string): string[] => {
     const label = /^ *\w+: /.exec(line)?.[0] ?? ''

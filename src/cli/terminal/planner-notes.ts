@@ -1,4 +1,7 @@
-/** What `kobe plan` and `kobe explain` share: a planner's notes and deadlines, and the arguments. */
+/**
+ * Prints the notes (the operator's reasons for what it does) and deadlines that `kobe plan` and `kobe explain` show,
+ * and defines the arguments of both commands.
+ */
 
 import { shortDuration } from '../../base/short-duration.ts'
 import { someOf } from '../../base/some-of.ts'
@@ -20,7 +23,10 @@ export function printNotes(output: Output, notes: readonly PlannerNote[], detail
 const withObjects = (text: string, names: readonly string[]): string =>
   names.length === 0 ? text : `${text} (${someOf(names)})`
 
-/** Prints each message once, followed by its objects. `told` are the reasons that are explained above, so only notes about another object may repeat them. */
+/**
+ * Prints each distinct message once, followed by the objects that it is about. `told` lists the reasons that the caller
+ * has already explained; a note with such a reason is printed only if it names an object.
+ */
 export function printCauses(
   output: Output,
   notes: readonly PlannerNote[],
@@ -41,7 +47,7 @@ export function printCauses(
   }
 }
 
-/** Without `details` the notes of level Debug are left out. */
+/** Returns the notes to show. Notes of level Debug are included only if `details` is true. */
 export const shownNotes = (notes: readonly PlannerNote[], details: boolean): PlannerNote[] =>
   notes.filter(({ level }) => details || level !== 'Debug')
 

@@ -1,4 +1,4 @@
-/** Progress on stderr: redrawn in place on a terminal, a few lines in a log, JSON events for programs. */
+/** Shows progress on stderr: redrawn in place on a terminal, as occasional lines in a log, or as JSON events with `-o json`. */
 import { shortDuration } from '../../base/short-duration.ts'
 import { jsonLine } from './printable.ts'
 
@@ -16,7 +16,7 @@ export interface Progress {
 
 export const NO_PROGRESS: Progress = { show: () => undefined, done: () => undefined }
 
-/** Suffix that names a command's own deadline, if it has one. */
+/** Returns the suffix ` - giving up in <duration>` for a progress message, or an empty string if the command has no deadline. */
 export function describeTimeLeft(leftMs: number): string {
   return Number.isFinite(leftMs) ? ` - giving up in ${shortDuration(leftMs)}` : ''
 }
@@ -36,10 +36,16 @@ export function createJsonProgress(stderr: Sink): Progress {
 }
 
 const FIRST_REPEAT_MS = 30_000
-/** Below the ten minutes of silence after which CI systems commonly kill a job. */
+/**
+ * The longest interval between two progress lines in a log. It stays below the ten minutes of silence after which CI
+ * systems commonly kill a job.
+ */
 const MAX_REPEAT_MS = 300_000
 
-/** Prints a new message at once. One that differs only in its numbers is repeated at growing intervals. */
+/**
+ * Returns a progress display for logs. A new message is printed at once; one that differs from an earlier message only
+ * in its numbers is printed at growing intervals.
+ */
 export function createLogProgress(stderr: Sink, now = () => performance.now()): Progress {
   const printed = new Set<string>()
   let intervalMs = FIRST_REPEAT_MS
@@ -66,7 +72,7 @@ const ERASE_ROW = '\r\u001b[2K'
 const ROW_UP = '\u001b[1A'
 const MAX_ROWS = 6
 
-/** Wraps the text itself, because it must know how many rows to erase. */
+/** Returns a progress display that is redrawn in place. It wraps the text itself, because it has to know how many rows to erase. */
 export function createTerminalProgress(stderr: Sink): Progress {
   let rows = 0
   const erase = () => ERASE_ROW + (ROW_UP + ERASE_ROW).repeat(Math.max(0, rows - 1))

@@ -1,14 +1,20 @@
-/** The stdout and stderr of a process. Writes to a pipe are queued, so `process.exit` would drop what a slow reader has not taken yet. */
+/**
+ * Handles write errors on stdout and stderr, and flushes both before the process exits. Writes to a pipe are queued, so
+ * a plain `process.exit` would drop what a slow reader has not read yet.
+ */
 import { inspect } from 'node:util'
 import { EXIT } from '../user-error.ts'
 
-/** The reader has left, as in `kobe list | head`, or the terminal has closed. */
+/** The error codes which mean that the reader has closed the pipe, as in `kobe list | head`, or that the terminal has closed. */
 const READER_LEFT = ['EPIPE', 'ECONNRESET', 'EIO']
 
 interface StandardStreams {
-  /** Resolves when nobody reads stdout any more. Later writes are dropped, and the process goes on. */
+  /** A promise that resolves when stdout can no longer be written. Later writes are dropped, and the process keeps running. */
   readonly stdoutClosed: Promise<void>
-  /** Ends the process once all output is delivered. If stdout could not be written, 0 becomes 1. */
+  /**
+   * Ends the process once all output is flushed. If writing to stdout failed for another reason than a closed pipe,
+   * exit code 0 becomes 1.
+   */
   exit(code: number): Promise<never>
 }
 
@@ -21,7 +27,7 @@ export function guardStandardStreams(): StandardStreams {
       resolve()
     })
   })
-  // There is nowhere left to report this, and it must not abort the command.
+  // Errors on stderr are ignored, because there is nowhere left to report them, and they must not abort the command.
   stderr.on('error', () => undefined)
 
   async function exit(code: number): Promise<never> {
@@ -40,6 +46,6 @@ export function guardStandardStreams(): StandardStreams {
 
 async function delivered(stream: NodeJS.WriteStream): Promise<void> {
   if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
-  // A failed write emits its error only after its callback.
+  // One more turn of the event loop is awaited, because a failed write emits its error only after its callback has run.
   await new Promise((resolve) => setImmediate(resolve))
 }

@@ -3,7 +3,7 @@
 import { folded } from './live/line.ts'
 import { printable } from './printable.ts'
 
-/** Text gets at least this much room beside a label or the other columns of a table. */
+/** The minimum width that text gets beside a label, or in the last column of a table. */
 export const MIN_COLUMNS = 30
 /** The last column may be this narrow if the table would otherwise become lists, which take several times as many lines. */
 const NARROW_COLUMNS = 16
@@ -89,7 +89,10 @@ const WORD_COLORS: Readonly<Record<string, number>> = {
   Expired: RED,
 }
 
-/** Colours states and dims the header. Padding is added afterwards, so columns stay aligned. */
+/**
+ * Colours a cell that names a known state, and dims the header row. The caller computes the padding from the uncoloured
+ * text, so that columns stay aligned.
+ */
 export function paintCell(cell: string, row: number): string {
   const code = row === 0 ? 2 : (WORD_COLORS[cell] ?? WORD_COLORS[cell.split(' ')[0] ?? ''])
   return code === undefined ? cell : `\u001b[${code}m${cell}\u001b[0m`

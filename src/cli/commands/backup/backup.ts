@@ -1,6 +1,7 @@
 /**
- * `kobe backup`: copies the state directory into a private folder beside the archive, packs that, and renames the result. The copy looks
- * like the state of a Kobe that has stopped, so a restore adopts none of the processes of the original.
+ * Implements `kobe backup`. It copies the state directory into a private folder beside the archive, packs the copy, and
+ * renames the result to the archive's name. The copy looks like the state of a stopped Kobe, so that a restored Kobe
+ * does not adopt the processes of the original.
  */
 
 import { createWriteStream, existsSync } from 'node:fs'
@@ -27,7 +28,7 @@ import { EXIT, UserError } from '../../user-error.ts'
 
 const ATTEMPTS = 5
 
-/** Returns the size of the archive. */
+/** Writes a backup of the state directory to `path`, and returns the size of the archive in bytes. */
 export async function writeBackup(stateDir: string, path: string, context: CommandContext): Promise<number> {
   const dir = stateDirAt(stateDir)
   const settings = requireState(dir)
@@ -68,7 +69,10 @@ export async function writeBackup(stateDir: string, path: string, context: Comma
   }
 }
 
-/** The original is checked too, because a log that is written during the copy can look damaged. */
+/**
+ * Returns a message that names the folders with a damaged write-ahead log, or undefined if there are none. A log counts
+ * as damaged only if the original is too, because a log that is written during the copy can look damaged in the copy.
+ */
 async function describeDamage(dir: StateDir, copy: StateDir): Promise<string | undefined> {
   const damaged: string[] = []
   for (const folder of [copy.host, ...memberNames(copy).map((name) => join(copy.members, name))]) {
@@ -98,7 +102,10 @@ function requireState(dir: StateDir): UpSettings {
   throw new UserError('`kobe up --memory` keeps no state to back up', { fix: 'save single clusters with `kobe save`' })
 }
 
-/** Returns the leases and node operations that the copy has. */
+/**
+ * Copies the state directory, and returns the leases and node operations that the copy contains. Starts over if Kobe
+ * starts or stops during the copy.
+ */
 async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { env, signal }: CommandContext) {
   const { namespace = env.namespace } = settings
   const isRunning = async () => (await runningProcess(dir.lockFile)) !== undefined
@@ -113,7 +120,8 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     const members = await copyMembers(dir, copy, signal)
     const after = await observe()
     if ((before === undefined) !== (after === undefined)) continue
-    // The host's copy may call a member free whose own copy already has a tenant's data. Without its files, it is replaced.
+    // If a member's phase changed during the copy, the host's copy may list it as free while its own copy already has a
+    // tenant's data. Its files are therefore left out, so that a restored Kobe replaces the member.
     const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
     for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
     return before ?? settings
@@ -127,7 +135,10 @@ async function observeHost(client: KubeClient, namespace: string) {
   return { phases, leases: await listHeldLeases(client, namespace), nodeWork: await readNodeWork(client, namespace) }
 }
 
-/** Logs, caches and the files that name running processes stay behind. */
+/**
+ * Copies the TLS files, the host's kubeconfig and the diagnostics. Logs, caches and the files that name running
+ * processes are not backed up.
+ */
 async function copyFixedEntries(dir: StateDir, copy: StateDir): Promise<void> {
   await mkdir(copy.members, { recursive: true, mode: 0o700 })
   markStateDir(copy)
@@ -140,7 +151,10 @@ async function copyFixedEntries(dir: StateDir, copy: StateDir): Promise<void> {
     })
 }
 
-/** Returns the names of the members. The files beside their folders are snapshots, which never change. */
+/**
+ * Copies the folder of each pool member, and returns the members' names. The `.snapshot` files beside those folders
+ * never change, so a plain file copy is safe for them.
+ */
 async function copyMembers(dir: StateDir, copy: StateDir, signal: AbortSignal): Promise<string[]> {
   const entries = existsSync(dir.members) ? await readdir(dir.members, { withFileTypes: true }) : []
   for (const entry of entries) {

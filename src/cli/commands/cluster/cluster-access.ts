@@ -1,4 +1,7 @@
-/** How `kobe cluster create` and `kobe cluster set` get the kubeconfig that they upload. */
+/**
+ * Obtains the kubeconfig that `kobe cluster create` and `kobe cluster set` upload, either from a file or by setting up
+ * a ServiceAccount.
+ */
 
 import { resolve } from 'node:path'
 import { isRecord } from '../../../base/is-record.ts'
@@ -8,10 +11,13 @@ import { type CommandContext, type CommandInput, stringOption } from '../../defi
 import { UserError, usageError } from '../../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
 
-/** It contains a Kubernetes client, which other commands should not have to load. */
+/**
+ * Loads the code that sets up the ServiceAccount. The import is lazy because it pulls in a Kubernetes client, which
+ * other commands do not need.
+ */
 const loadAccess = () => import('../../../operator/start/access-command.ts')
 
-/** Parses it here too, to report a mistake with its line. */
+/** Returns the text of a kubeconfig file. The file is also parsed here, so that a YAML error is reported with its line number. */
 export async function readKubeconfig(path: string, cwd: string): Promise<string> {
   const file = readUserFile(path, { flag: '--kubeconfig', cwd, maxBytes: MAX_UPLOAD_BYTES })
   await parseYaml(file)
@@ -40,7 +46,7 @@ export async function printAccess(
   await output.data({ apiVersion: 'v1', kind: 'List', items }, format === 'json' ? 'json' : 'yaml')
 }
 
-/** Sets up Kobe's account with `--admin-kubeconfig`, and returns the kubeconfig of that account. */
+/** Creates Kobe's ServiceAccount in the cluster with the credentials of `--admin-kubeconfig`, and returns a kubeconfig for that account. */
 export async function setUpAccess(
   context: CommandContext,
   input: CommandInput,

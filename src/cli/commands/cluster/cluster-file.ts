@@ -1,4 +1,7 @@
-/** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
+/**
+ * Reads the `--file` of `kobe cluster create`. The file may hold a whole ManagedCluster, only its spec, or the body of
+ * the HTTP API's request.
+ */
 
 import { DEFAULT_NAMESPACE } from '../../../api/v1alpha1/labels.ts'
 import { API_VERSION } from '../../../api/v1alpha1/resources.ts'
@@ -13,10 +16,16 @@ type Fields = Readonly<Record<string, unknown>>
 
 const TYPE = { kind: 'ManagedCluster', apiVersion: API_VERSION }
 
-/** The API server sets these, so a file from `kubectl get` has them and a new object cannot. */
+/**
+ * The metadata fields that the API server sets. They are accepted and ignored, so that the output of `kubectl get` can
+ * be used as the file.
+ */
 const SERVER_SET = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields']
 
-/** Refuses what the request cannot carry. The server checks the fields of the spec. */
+/**
+ * Reads a cluster's description from a file and converts it to the body of a request. Refuses the metadata and
+ * connection fields that the request cannot carry; the rest of the spec is validated by the server.
+ */
 export async function readDescription(
   { cwd, output }: Pick<CommandContext, 'cwd' | 'output'>,
   path: string,
@@ -50,7 +59,7 @@ function checkObject(file: ParsedFile): void {
   }
 }
 
-/** Returns the connection's fields under their names in the request. */
+/** Converts the fields of `spec.connection` to the top-level fields that the request uses for them. */
 function connectionOf(file: ParsedFile, path: FieldPath): object {
   const { kubeconfigSecretRef, inCluster, endpoints } = fieldsAt(file, path, [
     'kubeconfigSecretRef',
@@ -63,7 +72,10 @@ function connectionOf(file: ParsedFile, path: FieldPath): object {
   return omitUndefined({ kubeconfigSecret: name, inCluster, endpoints })
 }
 
-/** Returns the mapping at `path`, which is empty if the file has none. With `known`, any other field is refused. */
+/**
+ * Returns the YAML mapping at `path`, or an empty one if the file has none. If `known` is given, a field that is not
+ * listed in it is an error.
+ */
 function fieldsAt(file: ParsedFile, path: FieldPath, known?: readonly string[]): Fields {
   const value = mappingAt(file, path)
   const other = known && Object.keys(value).find((key) => !known.includes(key))

@@ -104,7 +104,7 @@ const register = (context: CommandContext, body: ClusterDescription) =>
 
 async function registerAccount(context: CommandContext, input: CommandInput, body: ClusterDescription) {
   const { name } = body
-  // Kobe is asked first, so that nothing is created in the cluster while Kobe is unreachable.
+  // Kobe's API is called before the ServiceAccount is set up, so that nothing is created in the cluster if Kobe is unreachable.
   const { clusters } = await context.call('listClusters', {})
   const kubeconfig = await setUpAccess(context, input, body)
   if (!clusters.some((cluster) => cluster.name === name)) return await register(context, { ...body, kubeconfig })
@@ -146,7 +146,10 @@ async function bodyOf(context: CommandContext, input: CommandInput): Promise<Clu
 type Connection = Pick<ClusterDescription, 'kubeconfig' | 'kubeconfigSecret' | 'inCluster'>
 type Nullable<T> = { readonly [K in keyof T]: T[K] | undefined }
 
-/** Passes on all that the file has, so that the server refuses a file with two ways to connect. */
+/**
+ * Returns the connection that `--file` describes, and throws if it describes none. All connection fields are passed on,
+ * so that the server refuses a file with two ways to connect.
+ */
 function describedConnection(described: Nullable<Connection>): Connection {
   const { kubeconfig, kubeconfigSecret, inCluster } = described
   if ((kubeconfig ?? kubeconfigSecret) !== undefined || inCluster === true) return omitUndefined(described)
@@ -156,7 +159,7 @@ function describedConnection(described: Nullable<Connection>): Connection {
   )
 }
 
-/** Options take precedence over the file. */
+/** Returns the connection that the options name, or undefined if they name none. It takes precedence over the connection in `--file`. */
 async function givenConnection(input: CommandInput, cwd: string): Promise<Connection | undefined> {
   const path = stringOption(input, 'kubeconfig')
   const secret = stringOption(input, 'kubeconfigSecret')

@@ -5,7 +5,10 @@ import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 const PATIENCE_MS = 10_000
 const POLL_MS = 500
 
-/** Returns what the deletion still waits for, or undefined once the cluster is gone and its name is free. */
+/**
+ * Waits up to `PATIENCE_MS` for a cluster's registration to be deleted. Returns undefined once it is gone, and
+ * otherwise a message that says what the deletion waits for.
+ */
 async function awaitDeletion({ call, signal }: CommandContext, name: string): Promise<string | undefined> {
   for (const until = Date.now() + PATIENCE_MS; ; await pause(POLL_MS, undefined, { signal })) {
     const { clusters } = await call('listClusters', {})

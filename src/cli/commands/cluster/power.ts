@@ -15,7 +15,7 @@ interface Power {
   readonly options?: readonly OptionDefinition[]
 }
 
-/** These operations drain nothing, because they affect every machine. */
+/** Defines `kobe cluster start`, `stop` or `destroy`. These operations drain no nodes, because they affect every machine of the cluster. */
 function powerCommand({ type, details, options = [] }: Power): CommandDefinition {
   const verb = type.toLowerCase()
   return defineCommand({

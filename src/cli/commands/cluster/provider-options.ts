@@ -56,7 +56,7 @@ const prefixOf = (type: string): string => ({ awsAutoScaling: 'aws', clusterApi:
 export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
   const type = PROVIDERS.find((known) => known === stringOption(input, 'provider')) ?? described?.type
   if (type === undefined) throw usageError('what runs its machines?', 'add --provider, or `provider` to --file')
-  // The file's settings are dropped if they belong to another provider.
+  // The provider settings from `--file` are dropped if `--provider` names a different provider.
   const provider: Provider = described?.type === type ? { ...described } : { type }
   const blocks = {
     reboot: {

@@ -1,6 +1,7 @@
 /**
- * `kobe __complete <words>`, in kubectl's plugin format: one `value<tab>description` per line, then `:4` (no files) or `:0`
- * (let the shell offer files). Errors yield no candidates.
+ * Answers `kobe __complete <words>`, which shells call for tab completion. The output has kubectl's plugin format: one
+ * `value<tab>description` per line, then `:4` (offer no files) or `:0` (let the shell offer files). After an error, no
+ * candidates are printed.
  */
 
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -14,7 +15,7 @@ import { isActive } from '../../leases/find-lease.ts'
 import { printable } from '../../terminal/printable.ts'
 import { type Candidate, complete, type GivenOptions, type NameLookup } from './candidates.ts'
 
-/** A shell that hangs at a key press is worse than one that offers nothing. */
+/** How long completion waits for Kobe's API. It is short, because the user's shell is blocked until the answer comes. */
 const TIMEOUT_MS = 2_000
 
 export async function answerCompletion({ argv, env, cwd, stdout }: CliIo): Promise<number> {
@@ -62,7 +63,10 @@ async function clusters(api: KobeApi, signal: AbortSignal): Promise<readonly Can
   return answer.clusters.map(({ name, state }) => ({ value: name, description: state }))
 }
 
-/** Clusters come first, because users usually refer to an operation by its cluster. */
+/**
+ * Returns the names of clusters, then of node operations. Clusters come first, because users usually refer to an
+ * operation by its cluster.
+ */
 async function operations(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   const [held, answer] = await Promise.all([clusters(api, signal), api.call('listOperations', {}, { signal })])
   const own = answer.operations.map(({ name, type, phase, cluster }) => ({
@@ -72,7 +76,7 @@ async function operations(api: KobeApi, signal: AbortSignal): Promise<readonly C
   return [...held, ...own]
 }
 
-/** The groups and group types of the cluster named earlier on the command line. */
+/** Returns the node groups and group types of the cluster that was named earlier on the command line. */
 async function groups(api: KobeApi, signal: AbortSignal, name = ''): Promise<readonly Candidate[]> {
   const cluster = await api.call('getCluster', { params: { name } }, { signal })
   const types = [...new Set(cluster.groups.map(({ type }) => type))]
@@ -82,12 +86,12 @@ async function groups(api: KobeApi, signal: AbortSignal, name = ''): Promise<rea
   return [...named, ...others.map((value) => ({ value, description: `every group of type ${value}` }))]
 }
 
-/** IDs and aliases. */
+/** Returns the IDs and aliases of the active leases. */
 async function leases(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   return candidatesOf((await api.call('listLeases', {}, { signal })).filter(isActive))
 }
 
-/** Ended leases come first, because only they have diagnostics. */
+/** Returns the IDs and aliases of all leases. Ended leases come first, because only they have diagnostics. */
 async function anyLeases(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   const all = await api.call('listLeases', {}, { signal })
   return candidatesOf(all.toSorted((left, right) => Number(isActive(left)) - Number(isActive(right))))

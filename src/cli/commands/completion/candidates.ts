@@ -1,4 +1,7 @@
-/** Completion candidates, derived from the command table. Resource names are looked up through a callback. */
+/**
+ * Computes the candidates for tab completion from the command table. The names of pools, leases and other resources are
+ * looked up through a callback.
+ */
 import type {
   ArgumentDefinition,
   CommandDefinition,
@@ -13,7 +16,7 @@ export interface Candidate {
   readonly description?: string
 }
 
-/** Candidates, or `files` to let the shell complete paths. */
+/** The candidates to offer, or `files` to let the shell complete paths. */
 export type Completions = readonly Candidate[] | 'files'
 
 /** Looks up the names of a resource kind, given the options and arguments typed so far. */
@@ -33,7 +36,10 @@ interface CommandScope {
 
 const ROOT_OPTIONS = [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]
 
-/** `words` are those after the program's name; the last is the one being typed, and may be empty. */
+/**
+ * Returns the completions for a command line. `words` are the words after the program's name; the last one is being
+ * typed, and may be empty.
+ */
 export async function complete(
   words: readonly string[],
   entries: readonly CommandEntry[],
@@ -64,7 +70,7 @@ async function argumentValues({ scope, values }: ParseState, source: CompletionR
   return argument === undefined ? [] : await valuesOf(refineArgument(argument, values), source)
 }
 
-/** For `--target=ci`, each candidate includes the `--target=` prefix. */
+/** Completes an option that is written as `--flag=value`. Each candidate includes the `--flag=` prefix. */
 async function completeAssignment(
   { options }: CommandScope,
   { typed, ...source }: CompletionRequest,
@@ -79,7 +85,7 @@ async function completeAssignment(
 
 interface ParseState {
   readonly scope: CommandScope
-  /** Arguments so far. */
+  /** The positional arguments that have been typed so far. */
   readonly values: readonly string[]
   readonly given: GivenOptions
   /** The option whose value is being typed. */
@@ -114,7 +120,7 @@ function scopeOf({ args = [], options = [], subcommands = [], offline = false }:
   return { args, options: [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS], subcommands }
 }
 
-/** `explain pool <name>` names a pool, `explain lease <name>` a lease. */
+/** Makes a lease argument complete pool names if the first argument is `pool`, as in `kobe explain pool <name>`. */
 function refineArgument(argument: ArgumentDefinition, values: readonly string[]): ArgumentDefinition {
   if (values[0] !== 'pool' || argument.complete !== 'lease') return argument
   return { ...argument, complete: 'pool' }

@@ -1,9 +1,9 @@
-/** Completion scripts. Each asks `kobe __complete`, so what is offered is always that of the installed version. */
+/** The completion scripts for each shell. They call `kobe __complete`, so the candidates always match the installed version of Kobe. */
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof SHELLS)[number]
 
-/** It keeps to bash 3.2, which macOS ships. */
+/** The completion script for bash. It uses only features of bash 3.2, which macOS ships. */
 const BASH = `# bash completion of kobe. Load it in this shell:  eval "$(kobe completion bash)"
 _kobe() {
     local line directive=4

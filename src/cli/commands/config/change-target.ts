@@ -1,4 +1,4 @@
-/** `kobe config set | remove | edit`. */
+/** Defines `kobe config set`, `remove` and `edit`, which change the targets (named endpoints) in a config file. */
 
 import { spawn } from 'node:child_process'
 import { resolve } from 'node:path'
@@ -64,7 +64,7 @@ async function changeTargets(
 
 function targetOf(context: CommandContext, input: CommandInput, before: TargetConfig | undefined): TargetConfig {
   const endpoint = endpointOf(input, before)
-  // The token of another endpoint is not carried over to a new one.
+  // The stored token is kept only if the endpoint stays the same, so that it is never sent to another server.
   const { auth: oldAuth, token: oldToken, ...rest }: Partial<TargetConfig> = before ?? {}
   const given = tokenOf(context, input)
   const token = given ?? (endpoint === before?.endpoint ? oldToken : undefined)
@@ -123,7 +123,7 @@ export const editCommand = defineCommand({
     if (editor === undefined) throw usageError('no editor is configured', `set EDITOR, or edit ${path} yourself`)
     if (readGlobalConfig(context.env.configHome) === undefined) writeUserConfig(context, { targets: {} })
     const code = await new Promise<number>((done, fail) => {
-      // EDITOR may include arguments, so it goes through a shell.
+      // EDITOR may include arguments, so the editor is started through a shell.
       const child =
         process.platform === 'win32'
           ? spawn(`${editor} "${path}"`, { stdio: 'inherit', shell: true })

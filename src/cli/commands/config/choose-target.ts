@@ -1,4 +1,4 @@
-/** `kobe config list | current | use | view`. */
+/** Defines `kobe config list`, `current`, `use` and `view`, which show the targets (named endpoints) and select one. */
 import { ignoreError } from '../../../client/errors.ts'
 import { configFiles, findTarget, resolveTarget } from '../../../client/target.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'

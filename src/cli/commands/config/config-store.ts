@@ -1,4 +1,4 @@
-/** Writes the config files that src/client reads. They may contain tokens, so a new one gets mode 0600. */
+/** Writes the config files that src/client reads. They may contain tokens, so a new file gets mode 0600. */
 import { join } from 'node:path'
 import { decodeText } from '../../../base/text-encoding.ts'
 import {
@@ -21,12 +21,12 @@ export interface StoredConfig {
   readonly targets: Readonly<Record<string, TargetConfig>>
 }
 
-/** Empty if the file does not exist. */
+/** Returns the user's config, or an empty config if the file does not exist. */
 export function readUserConfig({ env }: ConfigLocation): StoredConfig {
   return readGlobalConfig(env.configHome) ?? { targets: {} }
 }
 
-/** The nearest .kobe.toml; empty if there is none. */
+/** Returns the config in the nearest .kobe.toml. If there is no such file, returns an empty config with a path in the working directory. */
 export async function readProjectConfig({ cwd }: ConfigLocation): Promise<StoredConfig & { readonly path: string }> {
   return (await readLocalConfig(cwd)) ?? { path: join(cwd, LOCAL_CONFIG), targets: {} }
 }
@@ -54,12 +54,15 @@ export function saveConfig(output: Output, path: string, content: Buffer | strin
   if (exposure !== undefined) output.note(`warning: ${exposure}`)
 }
 
-/** Uses the current field names. */
+/** Converts a config to the fields of its file. Legacy field names are never written. */
 function toFileFormat({ currentTarget, targets }: StoredConfig) {
   return { ...(currentTarget === undefined ? {} : { current_target: currentTarget }), targets }
 }
 
-/** Preserves the fields of other clients, and drops the legacy names of ours. */
+/**
+ * Returns the fields of a config file that this CLI does not know, so that a rewrite preserves what other clients
+ * stored. The legacy top-level fields `endpoint`, `auth` and `token` are dropped.
+ */
 function foreignFields(file: ConfigFile | undefined): Record<string, unknown> {
   const ours = new Set([...CONFIG_FIELDS, 'endpoint', 'auth', 'token'])
   return Object.fromEntries(Object.entries(file?.raw ?? {}).filter(([name]) => !ours.has(name)))

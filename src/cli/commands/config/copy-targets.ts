@@ -1,4 +1,4 @@
-/** `kobe config export | import`: the same shape as the user's own file. */
+/** Defines `kobe config export` and `import`. The exported JSON has the same format as the user's config file. */
 
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -28,7 +28,10 @@ export const exportCommand = defineCommand({
   },
 })
 
-/** A path means nothing on the machine that imports the target. */
+/**
+ * Replaces the path of a target's CA file with the file's content, because the path would not exist on the machine that
+ * imports the target.
+ */
 function embedCa(context: CommandContext, target: TargetConfig): TargetConfig {
   const { ca, ...rest } = target
   if (ca === undefined) return target

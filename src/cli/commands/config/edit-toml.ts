@@ -6,7 +6,10 @@ const STRING_OR_COMMENT = /"""(?:\\.|[^\\])*?"""|'''.*?'''|"(?:\\.|[^"\\\n])*"|'
 interface TomlLine {
   readonly code: string
   readonly comment: string | undefined
-  /** The table and key, which identify the line in both versions. Empty for a line without them. */
+  /**
+   * The line's TOML table and key, which identify the same line before and after the edit. It is empty for a blank line
+   * or a comment line.
+   */
   readonly place: string
 }
 
@@ -21,7 +24,10 @@ function linesOf(text: string): readonly TomlLine[] {
   })
 }
 
-/** Each comment stays above or beside its key. If the key is gone, the comment moves to the end. */
+/**
+ * Returns `value` as TOML, with the comments of the old text `before`. Each comment stays above or beside its key. If
+ * the key is gone, the comment moves to the end.
+ */
 export function editToml(before: string, value: Record<string, unknown>): string {
   const lines = linesOf(stringify(value).trimEnd()).map((line) => ({ ...line, above: [] as string[] }))
   const homeless: string[] = []

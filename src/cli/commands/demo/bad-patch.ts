@@ -1,4 +1,4 @@
-/** The last part of the demo: a node cannot run pods after its restart, and Kobe stops before the second node. */
+/** Runs the last part of the demo: a node cannot run pods after its restart, so Kobe stops the rollout before the second node. */
 
 import { NODES } from '../../../api/builtin/node.ts'
 import { DEFAULT_NAMESPACE } from '../../../api/v1alpha1/labels.ts'
@@ -10,10 +10,13 @@ import type { Session } from './session.ts'
 import { demoFailure } from './session.ts'
 
 const CLUSTER = { name: DEMO_CLUSTER, namespace: DEFAULT_NAMESPACE }
-/** In place of the two minutes for which Kobe lets a pod fail. */
+/** How long the demo lets a moved pod fail before the rollout is stopped. Kobe normally waits two minutes. */
 const PATIENCE = '6s'
 
-/** Returns the node that Kobe has named as suspect. */
+/**
+ * Runs a rollout in which the first restarted node is broken, and returns the name of that node. Throws unless Kobe
+ * stops there and names the node as the suspect.
+ */
 export async function rollBadPatch({ kobe, say, until, host }: Session): Promise<string> {
   const { spec } = await host.get(MANAGED_CLUSTERS, CLUSTER)
   const setSpec = (changes: object): Promise<unknown> =>

@@ -1,4 +1,4 @@
-/** The first part of the demo: a pool is upgraded while one of its members is leased and in use. */
+/** Runs the first part of the demo: a pool is upgraded while one of its members is leased and in use. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DEFAULT_NAMESPACE } from '../../../api/v1alpha1/labels.ts'
@@ -16,7 +16,7 @@ import { demoFailure, type Session } from './session.ts'
 export interface PoolFigures {
   readonly replacedMembers: number
   readonly fewestReadyMembers: number
-  /** To the leased cluster, during the upgrade. One that fails ends the demo. */
+  /** The number of requests that the leased cluster answered during the upgrade. A single failed request ends the demo. */
   readonly answeredRequests: number
 }
 
@@ -55,7 +55,7 @@ export async function rollPool({ kobe, say, patch, until, host, folder, signal }
   return { replacedMembers: idle.length, fewestReadyMembers, answeredRequests }
 }
 
-/** Sends one request, without a retry. */
+/** Sends one request to the leased cluster, without a retry, and throws unless it is answered with status 200. */
 async function requireAnswer(lease: ApiTarget, signal: AbortSignal): Promise<void> {
   const problem = await exchange(lease, { method: 'GET', path: '/api/v1/namespaces', timeoutMs: 30_000, signal }).then(
     ({ status }) => (status === 200 ? undefined : `a request got status ${status}`),

@@ -1,4 +1,4 @@
-/** The second part of the demo: workers are replaced, and a disruption budget holds up a drain. */
+/** Runs the second part of the demo: workers are replaced, and a PodDisruptionBudget makes a drain wait. */
 
 import { NODES } from '../../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -14,20 +14,23 @@ import { demoFailure, type Session } from './session.ts'
 export interface NodeFigures {
   readonly replacedNodes: number
   readonly budgetWaitSeconds: number
-  /** The only node that got the bad patch. */
+  /** The node at which Kobe stopped the demo's bad patch. No other node got that patch. */
   readonly suspectNode: string
   readonly workloads: readonly { readonly name: string; readonly pods: number; readonly fewestReadyPods: number }[]
 }
 
 const BUDGET = { name: 'db', namespace: 'default' }
-/** Long enough for the drain to retry, and for the reader to see it wait. */
+/**
+ * How long the demo lets the database's PodDisruptionBudget block a drain. This is long enough for the drain to retry,
+ * and for the viewer to see it wait.
+ */
 const HOLD_MS = 5_000
 
 export async function rotateNodes(session: Session): Promise<NodeFigures> {
   const { kobe, say, patch, until, host, signal } = session
   const pods = createInformer(host, PODS, { namespace: BUDGET.namespace })
   await pods.start(signal)
-  // Each budget is named after the label of its pods, and lets one of them be away.
+  // Each PodDisruptionBudget of the demo is named after the `app` label of its pods, and allows one of them to be unavailable.
   const podsOf = (app: string) => pods.list().filter(({ metadata }) => metadata.labels?.['app'] === app)
   const readyOf = (app: string) =>
     podsOf(app).filter((pod) => hasReadyCondition(pod) && !pod.metadata.deletionTimestamp)
@@ -68,7 +71,10 @@ export async function rotateNodes(session: Session): Promise<NodeFigures> {
   }
 }
 
-/** Opens the budget once a drain has waited for it. Returns the seconds of that wait. */
+/**
+ * Waits until the database's PodDisruptionBudget has blocked a drain for `HOLD_MS`, then changes it to allow one
+ * eviction. Returns the seconds that the drain waited.
+ */
 async function holdDrain({ say, patch, until, host }: Session, readyPods: () => Pod[]): Promise<number> {
   const guarded = readyPods()
   const nodes = guarded.map(({ spec }) => spec.nodeName)

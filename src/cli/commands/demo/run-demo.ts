@@ -1,4 +1,7 @@
-/** `kobe demo`: starts a Kobe in a temporary folder, rolls a pool and nodes, prints what it measured, and removes everything. */
+/**
+ * Implements `kobe demo`. It starts Kobe in a temporary folder, upgrades a pool, rolls nodes, prints what it measured,
+ * and removes everything.
+ */
 import { realpathSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { plural } from '../../../base/plural.ts'
@@ -34,7 +37,8 @@ export async function runDemo(context: CommandContext, keep: boolean): Promise<v
     say('The demo has stopped its Kobe and removed its folder. With --keep, it leaves both for you to explore.')
   }
   await withStops(async (onStop) => {
-    // While somebody listens, repeated signals do not end the process before the cleanup.
+    // An empty signal listener stays registered until the cleanup is done, because without a listener a repeated Ctrl-C
+    // would end the process first.
     onStop(
       cleanUp,
       context.onSignal(() => undefined),

@@ -1,4 +1,7 @@
-/** The terminal session that the demo shows: its commands run as processes, in a folder and an environment of their own. */
+/**
+ * Provides the terminal session that the demo shows. Its `kobe` commands run as child processes, in a folder and an
+ * environment of their own.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -18,9 +21,15 @@ import type { OnStop } from '../../local-kobe/with-stops.ts'
 import type { Tone } from '../../terminal/live/line.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
-/** These would lead a command to the user's own Kobe, clusters or files. */
+/**
+ * Matches the environment variables that the demo's commands do not inherit, because they would point a command at the
+ * user's own Kobe, clusters or files.
+ */
 const FOREIGN_VARIABLE = /^(KOBE_|KUBE|GITHUB_|OPERATOR_NAMESPACE$)/
-/** The further lines of a long message of a command begin under its text. */
+/**
+ * Matches the prefix of a line of output: its indentation, and a time or a label such as `warning: `. When a long line
+ * is wrapped, the continuation lines are indented past this prefix.
+ */
 const INDENT = /^ *(\d\d:\d\d:\d\d +|\w+: )?/
 const POLL_MS = 100
 const PATIENCE_MS = 180_000
@@ -28,7 +37,10 @@ const PATIENCE_MS = 180_000
 export type Say = (text?: string, tone?: Tone) => void
 export type Session = Awaited<ReturnType<typeof startSession>>
 
-/** With `-o json` or `-o yaml`, stdout has only the figures. */
+/**
+ * Returns the function that prints the demo's narration. With `-o json` or `-o yaml` the narration goes to stderr, so
+ * that stdout has only the measured figures.
+ */
 export function narrator({ output, format, quiet }: CommandContext): Say {
   const isData = format === 'json' || format === 'yaml'
   return (text = '', tone = 'plain') => {
@@ -38,14 +50,17 @@ export function narrator({ output, format, quiet }: CommandContext): Say {
 }
 
 interface RunOptions {
-  /** Any other exit code is a failure. Default 0. */
+  /** The exit code that the command must return. Any other code is a failure. Defaults to 0. */
   readonly exitCode?: number
   readonly variables?: Readonly<Record<string, string | undefined>>
   readonly signal?: AbortSignal
   readonly onLine?: (line: string) => void
 }
 
-/** Resolves when the command has exited, also after an abort. `line` has no quotes. */
+/**
+ * Runs `kobe <line>` in `folder`. `line` is split at spaces, so it cannot contain quoted arguments. Even after an
+ * abort, the promise settles only when the process has exited.
+ */
 export async function runKobe(
   folder: string,
   line: string,
@@ -54,7 +69,7 @@ export async function runKobe(
   signal?.throwIfAborted()
   const inherited = Object.entries(processEnv()).filter(([name]) => !FOREIGN_VARIABLE.test(name))
   const env = { ...Object.fromEntries(inherited), HOME: folder, XDG_CONFIG_HOME: folder, ...variables }
-  // In a process group of its own, the command that cleans up survives another Ctrl-C.
+  // `detached` gives the child its own process group, so that another Ctrl-C does not kill the command that cleans up.
   const child = spawn(process.execPath, [LAUNCHER, ...line.split(' ')], { cwd: folder, env, detached: true })
   const printed: string[] = []
   for (const input of [child.stdout, child.stderr])
@@ -70,7 +85,10 @@ export async function runKobe(
     throw new UserError(`\`kobe ${line}\` failed in ${folder}`, { why: printed.slice(-3).join(' ') })
 }
 
-/** Starts a Kobe in `folder`. `onStop` ends the session's commands and connections, but not that Kobe. */
+/**
+ * Starts Kobe in `folder`, and returns the helpers with which the demo drives it. The cleanup that is registered with
+ * `onStop` ends the session's commands and connections, but leaves Kobe running.
+ */
 export async function startSession(context: CommandContext, folder: string, onStop: OnStop) {
   const say = narrator(context)
   const ended = new AbortController()
@@ -88,7 +106,7 @@ export async function startSession(context: CommandContext, folder: string, onSt
   await kobe('up --detach --memory --demo nodes --http-port 0 --https-port 0', { isShown: false })
   const dir = stateDirAt(join(folder, '.kobe'))
   const { endpoint, token }: ClientFile = JSON.parse(readFileSync(dir.clientFile, 'utf8'))
-  // Otherwise, should this Kobe stop, a command would look for another one in the parent folders.
+  // The endpoint is set explicitly. Otherwise, if the demo's Kobe stopped, a command would look for another Kobe in the parent folders.
   Object.assign(variables, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
   const host = createKubeClient({ kubeconfigPath: dir.hostKubeconfig })
   onStop(
@@ -103,7 +121,7 @@ export async function startSession(context: CommandContext, folder: string, onSt
     signal,
     say,
     kobe,
-    /** Prints the kubectl command, and sends its request. */
+    /** Applies a merge patch to an object on the host, and prints the equivalent kubectl command. */
     async patch(type: ResourceType, ref: Required<ObjectRef>, body: object): Promise<void> {
       signal.throwIfAborted()
       const kubectl = `kubectl --kubeconfig ${relative(folder, dir.hostKubeconfig)} -n ${ref.namespace}`

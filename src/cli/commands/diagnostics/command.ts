@@ -45,13 +45,17 @@ export const diagnosticsCommand = defineCommand({
 
 const POLL_INTERVAL_MS = 500
 
-/** A CI job asks right after the release, while the capture is still running. The server bounds how long that takes. */
+/**
+ * Waits until the capture of a lease's diagnostics has finished, and returns their summary. A CI job typically asks
+ * right after the release, while the capture is still running. The server limits how long a capture takes.
+ */
 async function getWhenCaptured(context: CommandContext, params: { id: string }): Promise<DiagnosticsSummary> {
   const { output, signal } = context
   const isCapturing = () =>
     context.call('planLease', { params }).then(
       ({ upcoming }) => upcoming.some(({ kind }) => kind === 'DiagnosticsTimeout'),
-      // Diagnostics outlive their lease, and the request below reports any other refusal.
+      // Errors from Kobe itself are ignored here. The lease may be gone although its diagnostics still exist, and the
+      // `getLeaseDiagnostics` request reports any real problem.
       ignoreError(({ code, fromGateway }) => code !== 'unreachable' && !fromGateway),
     )
   while (await isCapturing()) {

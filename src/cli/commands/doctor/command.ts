@@ -12,7 +12,7 @@ type Finding = Answer<'getDoctor'>['findings'][number]
 
 interface Report {
   readonly findings: readonly Finding[]
-  /** Set if the operator gave no findings. */
+  /** The exit code, if the request to the operator failed. Otherwise the exit code is derived from the findings. */
   readonly exitCode?: ExitCode
 }
 
@@ -63,7 +63,7 @@ async function examine(context: CommandContext, input: CommandInput): Promise<Re
   if (namespace !== undefined)
     throw usageError('--namespace needs --kubeconfig', 'an operator checks its own namespace')
   try {
-    // The user wants to hear of an outage, not to wait for its end.
+    // The request is retried only briefly, because the user wants an outage to be reported, not waited out.
     return await context.call('getDoctor', {}, { patienceMs: 3_000 })
   } catch (error) {
     if (!(error instanceof KobeError)) throw error

@@ -1,4 +1,4 @@
-/** `kobe doctor --kubeconfig`: the checks that an administrator can make while the operator does not answer. */
+/** Implements `kobe doctor --kubeconfig`, which runs its checks through the host cluster's API and so works while the operator is down. */
 import { DEPLOYMENTS, type Deployment } from '../../../api/builtin/apps.ts'
 import { SECRETS, SERVICE_ACCOUNTS } from '../../../api/builtin/core.ts'
 import { OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'

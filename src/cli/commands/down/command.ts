@@ -44,7 +44,7 @@ export const downCommand = defineCommand({
   },
 })
 
-/** A damaged state directory must not keep Kobe from stopping. */
+/** Returns the content of a file, or undefined on any error, so that a damaged state directory does not prevent stopping Kobe. */
 function readIfPossible(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')
@@ -58,7 +58,8 @@ function findStateDir({ cwd, env }: CommandContext, purge: boolean): string {
   const lockFile = findUpwards(cwd, join(env.stateDir, LOCK_FILE))
   if (lockFile === undefined || (purge && existsSync(own))) return own
   if (!purge) return dirname(lockFile)
-  // A project's clean-up script must not delete the clusters of a Kobe that runs in the home directory.
+  // --purge never applies to a state directory that was found in a parent folder. Otherwise a project's cleanup script
+  // could delete the clusters of a Kobe that runs in the home directory.
   throw usageError(
     `the state of the running Kobe is in a parent folder: ${dirname(lockFile)}`,
     `to delete it, run \`kobe down --purge --state-dir ${shellQuoted(dirname(lockFile))}\``,

@@ -1,4 +1,4 @@
-/** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
+/** Implements `kobe down`, which stops a running `kobe up`, or the processes that a crashed `kobe up` left behind. */
 
 import { existsSync } from 'node:fs'
 import {
@@ -34,7 +34,7 @@ interface DownOptions {
   readonly stateDir: string
   readonly purge: boolean
   readonly yes: boolean
-  /** The state directory was found in a parent folder, and not named. */
+  /** True if the state directory was found by searching the parent folders, and not given with `--state-dir`. */
   readonly isOfParent: boolean
 }
 
@@ -48,7 +48,7 @@ export async function runDown(options: DownOptions, context: CommandContext): Pr
     await say(false, `Nothing is running here: ${stateDir} ${absence(stateDir)}`)
     return
   }
-  // Read before the stop, because a Kobe that runs in memory deletes its own state.
+  // The state directory is inspected before Kobe is stopped, because `kobe up --memory` deletes its own state when it stops.
   const hasNoHost = !existsSync(dir.host) && [dir.hostKubeconfig, dir.members].some(existsSync)
   const running = await runningProcess(dir.lockFile)
   const atStake = await findAtStake(dir, context, { purge, hasNoHost, isRunning: running !== undefined })
@@ -70,9 +70,9 @@ async function whatStays({ path }: StateDir, hasNoHost: boolean): Promise<string
 }
 
 interface AtStake {
-  /** The leases whose clusters are destroyed. */
+  /** The leases whose clusters this `kobe down` would destroy. */
   readonly lost: readonly HeldLease[]
-  /** The lines that name node operations and registered clusters. */
+  /** The lines of the warning that name the affected node operations and registered clusters. */
   readonly nodeLines: readonly string[]
 }
 
@@ -89,21 +89,25 @@ async function findAtStake(
   return { lost, nodeLines: losesHost && seeded ? [NOT_RECORDED] : [] }
 }
 
-/** Returns the settings, with what the host says in place of their records. */
+/**
+ * Returns the settings of `kobe up`. If the host's API can be asked, its current leases and node operations replace
+ * those that the settings file recorded.
+ */
 async function currentSettings(
   dir: StateDir,
   { env, output }: CommandContext,
   isRunning: boolean,
 ): Promise<UpSettings> {
   const settings = settingsIfReadable(dir.settingsFile)
-  // After a crash there is no record of the leases, and the host may still run.
+  // A clean stop records the leases in the settings file. After a crash that record is missing, so the host's API
+  // server is asked, because it may still be running.
   if (!isRunning && settings.leases !== undefined) return settings
   const { namespace = env.namespace } = settings
   const current = await withHost(dir, async (client) => ({
     leases: await listHeldLeases(client, namespace),
     nodeWork: await readNodeWork(client, namespace),
   })).catch((error: unknown) => {
-    // A host that does not answer must not keep Kobe from stopping.
+    // The error is only a warning, because an API server that does not answer must not prevent stopping Kobe.
     if (isRunning) output.note(`warning: the leases that this may end are not known: ${errorMessage(error)}`)
     return undefined
   })

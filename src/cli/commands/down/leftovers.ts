@@ -1,4 +1,4 @@
-/** Stops the host and member processes left by a crashed `kobe up`, and keeps their files. */
+/** Stops the host and member processes that a crashed `kobe up` left running, and keeps their files. */
 import { basename } from 'node:path'
 import { createEmbeddedBackend } from '../../../backends/embedded/embedded-backend.ts'
 import { createLauncher, memberNodeFlags } from '../../../backends/embedded/launcher.ts'
@@ -8,7 +8,7 @@ import { silentLog } from '../../../kube/log.ts'
 import type { StateDir } from '../../../operator/start/state-dir.ts'
 import { UserError } from '../../user-error.ts'
 
-/** Returns how many processes were running. */
+/** Stops the processes that belong to the state directory, and returns how many of them were running. */
 export async function stopLeftovers(dir: StateDir): Promise<number> {
   const common = { clock: systemClock, log: silentLog }
   const backend = createEmbeddedBackend({ stateDir: dir.path, ...common })

@@ -99,13 +99,14 @@ async function runSuite(
   const folder = writingTo(tmpdir(), () => mkdtempSync(resolve(tmpdir(), 'kobe-envtest-')))
   try {
     const variables = writingTo(folder, () => writeStandIns(folder, setup, processEnv()))
-    // Go caches a test's result without regard to the variables that TestMain reads, so a pass on Kobe would count for real binaries
-    // too, and the reverse. GODEBUG is always part of the key, and unknown settings are ignored.
+    // Go's test cache ignores the environment variables that TestMain reads, so a test that passed on Kobe would count
+    // as passed on the real binaries too, and the reverse. A unique GODEBUG setting prevents that: GODEBUG is always
+    // part of the cache key, and Go ignores settings that it does not know.
     variables['GODEBUG'] = [processEnv()['GODEBUG'], `kobe=${basename(folder)}`].filter(Boolean).join(',')
     const exitCode = await runChild(context, command, { variables, gracePeriodMs: DEFAULT_GRACE_PERIOD_MS })
     return conclude(context, folder, exitCode, needsServer)
   } finally {
-    // This also ends the servers of tests that the command has left running.
+    // Deleting the folder also stops any API servers that the test command left running.
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   }
 }
@@ -116,7 +117,7 @@ const NOT_STARTED = {
   fix: 'check that the command runs the suite, and leave those settings unset',
 }
 
-/** Prints what the stand-ins have reported, and returns the exit code. */
+/** Prints what Kobe's stand-ins for kube-apiserver and etcd reported during the tests, and returns the exit code of `kobe envtest`. */
 function conclude({ output, signal }: CommandContext, folder: string, exitCode: number, needsServer: boolean): number {
   const started = readReports(folder, 'started')
   const refused = readReports(folder, 'refused')

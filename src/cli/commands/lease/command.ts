@@ -161,7 +161,7 @@ function flagConflicts(flags: LeaseFlags): ReadonlyArray<readonly [boolean, stri
 
 interface HeldLease {
   readonly lease: ShownLease
-  /** Created by this command, which may therefore cancel it. */
+  /** True if this command created the lease. Only then may the command cancel it after a failure. */
   readonly isNew: boolean
 }
 
@@ -222,7 +222,10 @@ async function waitOrCancel(
   }
 }
 
-/** The advice after a timeout is to go on waiting, which would lead to a cluster without the file. */
+/**
+ * Replaces the advice of a timeout error for `--from-file`, where the request is cancelled. The usual advice is to keep
+ * waiting, which would yield a cluster without the file's content.
+ */
 function asCancelled(error: unknown): unknown {
   if (!(error instanceof KobeError) || error.code !== 'timeout') return error
   return new KobeError('timeout', error.message, { why: error.why, fix: adviceAfterTimeout(error) })
@@ -242,7 +245,10 @@ interface BoundLease {
   readonly flags: LeaseFlags
 }
 
-/** Releases a new lease if its files cannot be written; otherwise the cluster would leak. */
+/**
+ * Writes the kubeconfig and the `--dotenv` file, and prints the lease. If the files cannot be written, a new lease is
+ * released so that its cluster does not leak.
+ */
 async function writeLeaseFiles(
   context: CommandContext,
   api: KobeApi,

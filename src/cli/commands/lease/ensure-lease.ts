@@ -1,4 +1,4 @@
-/** `kobe lease --ensure`: reuses the lease with that alias, and extends it if requested and allowed. */
+/** Implements `kobe lease --ensure`, which reuses the active lease with a given alias, and extends it if that is requested and allowed. */
 
 import type { CallOptions, LeaseSummary } from '../../../client/api.ts'
 import { KobeError } from '../../../client/errors.ts'
@@ -10,7 +10,7 @@ interface Wanted {
   readonly pool: string | undefined
   readonly verified?: boolean | undefined
   readonly fresh?: boolean | undefined
-  /** The ID of the source. */
+  /** The ID of the lease that the wanted lease must be a fork of (`--from`). */
   readonly from: string | undefined
 }
 
@@ -35,7 +35,7 @@ function mismatchOf(lease: LeaseSummary, { pool, verified, from }: Wanted): stri
   return verified && lease.cleanup_mode === undefined ? 'was leased without --verified' : undefined
 }
 
-/** A rejected extension is only a warning: the lease is still usable. */
+/** Extends a bound lease by `ttl`, if one is given. A rejected extension is only a warning, because the lease is still usable. */
 export async function extendIfAsked(
   context: CommandContext,
   lease: LeaseSummary,

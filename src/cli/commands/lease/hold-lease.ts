@@ -1,4 +1,4 @@
-/** `kobe lease --keepalive`: heartbeats and extensions until Ctrl-C, then the lease is released. */
+/** Implements `kobe lease --keepalive`, which sends heartbeats and extends the lease until Ctrl-C, and then releases it. */
 import { once } from 'node:events'
 import { parseDuration } from '../../../api/duration.ts'
 import type { KobeApi } from '../../../client/api.ts'
@@ -12,7 +12,10 @@ import { interruptCode } from '../../interrupt.ts'
 import { cleanUp, filesOf } from '../../leases/lease-files.ts'
 import { EXIT } from '../../user-error.ts'
 
-/** Returns the exit code for the signal, or `unavailable` if the lease ended first. */
+/**
+ * Keeps the lease alive until a signal arrives, and then releases it. Returns the exit code for that signal, or
+ * `EXIT.unavailable` if the lease ended first.
+ */
 export async function holdLease(
   context: CommandContext,
   api: KobeApi,
@@ -38,7 +41,10 @@ export async function holdLease(
   return alive.signal.aborted ? EXIT.unavailable : interruptCode(signal)
 }
 
-/** Also keeps the process alive, because the heartbeat timers are unref'd. */
+/**
+ * Resolves when any of the signals is aborted. An idle timer keeps the process alive meanwhile, because the heartbeat
+ * timers are unref'd.
+ */
 async function firstAbort(signals: readonly AbortSignal[]): Promise<void> {
   if (signals.some(({ aborted }) => aborted)) return
   const hold = setInterval(() => undefined, 2 ** 30)

@@ -1,4 +1,4 @@
-/** `kobe login` and `kobe logout`. */
+/** Defines `kobe login` and `kobe logout`. */
 import { existsSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { createApi, type KobeApi } from '../../../client/api.ts'
@@ -62,7 +62,10 @@ interface Accepted {
   readonly identity: string
 }
 
-/** The status is also given to anonymous callers, so only another request says why a credential is refused. */
+/**
+ * Returns the identity as which the server knows the caller. `listPools` is called first to get an error for a refused
+ * credential, because `getStatus` also answers anonymous callers.
+ */
 async function identityAt(api: KobeApi, signal: AbortSignal): Promise<string> {
   await api.call('listPools', {}, { signal })
   return (await api.call('getStatus', {}, { signal })).auth.sessions[0]?.identity ?? 'anonymous'
@@ -71,7 +74,7 @@ async function identityAt(api: KobeApi, signal: AbortSignal): Promise<string> {
 async function logInAtIssuer(context: CommandContext, target: ApiTarget, isDevice: boolean): Promise<Accepted> {
   const { discoverLogin, inBrowser, onDevice } = await import('./oidc-flows.ts')
   const offer = await discoverLogin(target, context.signal)
-  // Issuers may revoke a whole grant, which the new login would share, so the old one ends first.
+  // The old login is revoked before the new one begins. An issuer may revoke the whole grant, and the new login could share that grant.
   const path = loginPath(context.env.configHome, target.endpoint)
   if (readIfIntact(path)?.method === 'oidc') await logOut(context, path)
   const login: OidcLogin = await (isDevice ? onDevice : inBrowser)(context, offer)
@@ -116,9 +119,9 @@ export const logoutCommand = defineCommand({
   },
 })
 
-/** Returns whether a refresh token was revoked. */
+/** Deletes the stored login, and returns true if its refresh token was revoked. */
 async function logOut(context: CommandContext, path: string): Promise<boolean> {
-  // The lock keeps a renewal that is under way from writing the file again.
+  // The lock keeps a concurrent token renewal from writing the login file again after it is deleted.
   const login = await withLock(path, () => {
     const stored = readIfIntact(path)
     rmSync(path, { force: true })
@@ -131,7 +134,7 @@ function readIfIntact(path: string): Login | undefined {
   try {
     return readLogin(path)
   } catch (error) {
-    // A damaged login is removed or replaced all the same.
+    // An unreadable login file is treated as no login, so that it can still be removed or replaced.
     return ignoreError()(error)
   }
 }

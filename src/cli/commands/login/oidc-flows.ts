@@ -1,4 +1,4 @@
-/** The two interactive logins: the authorization code with PKCE, and the device code. */
+/** Implements the two interactive OIDC logins: the authorization code flow with PKCE, and the device code flow. */
 import { once } from 'node:events'
 import * as oidc from 'openid-client'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -12,7 +12,10 @@ import { openBrowser } from './open-browser.ts'
 
 type Offer = Answer<'getAuthDiscovery'>
 
-/** The published client uses the same address, so one registration at the issuer serves both. */
+/**
+ * The redirect URI of the browser login. The separately published Kobe CLI uses the same URI, so one client
+ * registration at the issuer serves both CLIs.
+ */
 const REDIRECT = new URL('http://localhost:8329/callback')
 const PATIENCE_MS = 600_000
 
@@ -37,7 +40,8 @@ export function onDevice({ output, signal }: CommandContext, offer: Offer): Prom
   const logIn = async (config: oidc.Configuration) => {
     if (config.serverMetadata().device_authorization_endpoint === undefined)
       throw notLoggedIn(`${offer.issuer} offers no device login`, undefined, 'run `kobe login` without --device')
-    // Keycloak requires PKCE here too if the client does. An issuer that does not know it must ignore it.
+    // PKCE is sent in the device flow too, because Keycloak requires it there if the OIDC client is configured for
+    // PKCE. An issuer that does not know these parameters must ignore them.
     const verifier = oidc.randomPKCECodeVerifier()
     const parameters = { ...parametersOf(offer), ...(await challengeOf(verifier)) }
     const device = await oidc.initiateDeviceAuthorization(config, parameters)
@@ -75,9 +79,12 @@ export function inBrowser({ output, signal, env }: CommandContext, offer: Offer)
   return withIssuer(offer, logIn, signal)
 }
 
-/** Requests without this login's state are ignored, so that another page cannot end the login. */
+/**
+ * Listens on localhost for the issuer's redirect, and returns its URL. Requests without this login's `state` are
+ * ignored, so that another web page cannot end the login.
+ */
 async function awaitRedirect(state: string, signal: AbortSignal, onListening: () => void): Promise<URL> {
-  // Not imported, for the reason in net/node-http.ts.
+  // `node:http` is loaded without `import`, because an import triggers its lazy `WebSocket` getter, which loads all of undici.
   const server = process.getBuiltinModule('node:http').createServer((request, response) => {
     const url = URL.canParse(request.url ?? '', REDIRECT.href) ? new URL(request.url ?? '', REDIRECT) : REDIRECT
     const isOurs = url.pathname === REDIRECT.pathname && url.searchParams.get('state') === state

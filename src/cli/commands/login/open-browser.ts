@@ -1,7 +1,7 @@
 import spawn from 'cross-spawn'
 import type { Environment } from '../../../config.ts'
 
-/** Failures are ignored, because the caller prints the address too. */
+/** Opens a URL in the user's browser. Failures are ignored, because the caller also prints the URL. */
 export function openBrowser(url: string, { browser }: Pick<Environment, 'browser'>): void {
   if (browser === undefined) {
     import('open').then(({ default: open }) => open(url)).catch(() => undefined)

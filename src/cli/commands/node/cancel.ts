@@ -29,7 +29,7 @@ export const cancelCommand = defineCommand({
   },
 })
 
-/** An operation that has ended in the meantime is returned as it is. */
+/** Cancels a node operation and returns it. If the operation has already ended, it is returned unchanged. */
 async function cancel({ call }: CommandContext, name: string): Promise<OperationAnswer> {
   const input = { params: { name } }
   const cancelled = await call('cancelOperation', input).catch(

@@ -9,7 +9,10 @@ type Notes = ReturnType<typeof shownNotes>
 
 const RECENT_NOTES = 10
 
-/** The current notes, the warnings and the latest steps. The forecast of a blocked drain would repeat its cause in other words. */
+/**
+ * Returns the notes that are shown without `-o wide`: the current ones, all warnings and the latest steps.
+ * `DrainPreview` notes are dropped, because they repeat the cause of a blocked drain in other words.
+ */
 const essential = (notes: Notes): Notes =>
   notes
     .filter(({ reason }) => reason !== 'DrainPreview')
@@ -30,7 +33,7 @@ export const explainOperationCommand = defineCommand({
     const explanation = await context.call('explainOperation', { params: { name } })
     await output.result(explanation, ({ operation, notes }) => {
       printOperation(context, operation)
-      // The table has the notes about nodes.
+      // Notes about single nodes are left out, because `printOperation` has shown them in its table.
       const others = shownNotes(notes, format === 'wide').filter(
         ({ about }) => !operation.nodes.some(({ name }) => name === about),
       )

@@ -15,14 +15,17 @@ export const KUBECONFIG_OPTIONS: readonly OptionDefinition[] = [
 export interface ClusterChoice {
   readonly files: readonly string[]
   readonly context: string | undefined
-  /** The user has named nothing and the process runs in a pod, so its ServiceAccount stands in for a missing file. */
+  /**
+   * True if the process runs in a pod and the user has named no kubeconfig or context. The pod's ServiceAccount is then
+   * used if ~/.kube/config does not exist.
+   */
   readonly mayUsePod: boolean
 }
 
 export function clusterChoice({ env, cwd }: CommandContext, input: CommandInput): ClusterChoice {
   const [file, context] = (['kubeconfig', 'context'] as const).map((name) => {
     const value = stringOption(input, name)
-    // An unset shell variable must not select the default cluster.
+    // An empty value is refused, so that an unset shell variable in `--context "$CTX"` does not silently select the default cluster.
     if (value === '') throw usageError(`--${name} is empty`, 'give it a value, or remove it')
     return value
   })

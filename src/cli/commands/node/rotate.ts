@@ -60,7 +60,8 @@ export const rotateCommand = defineCommand({
     const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options.dryRun === true) return await printDryRun(context, plan)
     const forecast = announcePlan(context, plan, 'Rollout')
-    // Servers up to 0.6 do not say in the plan that the drain is forced.
+    // The timeout is taken from the request first, because the plan from a server of version 0.6 or earlier does not
+    // say that the drain is forced.
     await askBeforeForcing(context, input, {
       cluster: plan.cluster,
       forcesDrainAfter: body.drainTimeout ?? plan.forcesDrainAfter,
@@ -71,7 +72,10 @@ export const rotateCommand = defineCommand({
   },
 })
 
-/** In `kobe node maintain`, the old name fails the drain and deletes nothing. */
+/**
+ * The warning for `--drain-timeout`, the deprecated name of `--force-drain-after`. The name is misleading, because in
+ * `kobe node maintain` it fails the drain and deletes nothing.
+ */
 const RENAMED = [
   'warning: here, --drain-timeout deletes pods despite their disruption budgets.',
   '         Its new name is --force-drain-after.',

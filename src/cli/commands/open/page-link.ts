@@ -1,7 +1,7 @@
 import type { KobeApi } from '../../../client/api.ts'
 import { KobeError } from '../../../client/errors.ts'
 
-/** Returns a link that logs in once if the server makes such links, and otherwise the address of the page. */
+/** Returns a single-use login link to Kobe's web page. If the server does not issue one, returns the page's plain URL. */
 export async function pageLink(api: KobeApi, signal: AbortSignal): Promise<{ url: string; logsIn: boolean }> {
   const base = api.target.endpoint.replace(/\/+$/, '')
   try {

@@ -1,4 +1,4 @@
-/** `kobe operator`: the operator on an existing host cluster, until SIGTERM. */
+/** Implements `kobe operator`, which runs the operator against an existing host cluster until it gets SIGTERM. */
 import { hostname } from 'node:os'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type LogLevel, processEnv, readChartSettings } from '../../../config.ts'
@@ -22,14 +22,14 @@ import { otherHostError } from '../../host/same-host.ts'
 interface OperatorCommandOptions extends ListenerOptions, HostOptions {
   readonly namespace: string
   readonly stateDir: string
-  /** If set, the operator keeps nothing in `stateDir`. */
+  /** The settings of `--stateless`. If they are present, the operator stores nothing in `stateDir`. */
   readonly stateless?: StatelessFlags
   readonly httpsPort: number
   readonly httpPort: number
   readonly installCrds: boolean
   readonly logLevel: LogLevel
   readonly syncImage?: string
-  /** `KOBE_NODE_NAME`. */
+  /** The node on which the operator's own pod runs, from `KOBE_NODE_NAME`. */
   readonly nodeName?: string
 }
 
@@ -53,7 +53,8 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
       syncImage,
       log,
     })
-    // The current context of a kubeconfig can change between two starts. The host of a pod cannot.
+    // The operator refuses to start if the host knows none of the members in the state directory, because the
+    // kubeconfig's current context may have changed since the last start. In a pod, the host cannot change.
     if (options.kubeconfig !== undefined && (await backends.hasOnlyOrphans())) {
       const why = `the host ${client.server} has no ClusterInstance with the UID of any of them`
       const fix = 'use the kubeconfig and context that the operator ran with, or choose another --state-dir'
@@ -94,7 +95,8 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
 }
 
 function openTlsFolder(stateDir: string, { tlsCert }: ListenerOptions, log: Log): string {
-  // A provided certificate may well lie in the directory's `tls` folder, which Kobe then leaves alone.
+  // With `--tls-cert`, the state directory may contain files that are not Kobe's, because the user's certificate may be
+  // in its `tls` folder.
   const dir = openStateDir(stateDir, { onlyAdds: tlsCert !== undefined })
   const notIgnored = gitWarning(dir)
   if (notIgnored !== undefined) log.warn({}, notIgnored)

@@ -1,4 +1,4 @@
-/** `kobe pool undo`, `pause`, `resume` and `restart`. */
+/** Defines `kobe pool undo`, `pause`, `resume` and `restart`. */
 
 import type { CommandDefinition, CommandInput } from '../../define-command.ts'
 import { stringOption } from '../../define-command.ts'
@@ -19,7 +19,8 @@ function changeCommand(verb: Verb, help: CommandDefinition): CommandDefinition {
       const body = undoBody(input)
       const params = { name: await poolArgument(context, input, verb) }
       const result = await (verb === 'undo' ? call('undoPool', { params, body }) : call(`${verb}Pool`, { params }))
-      // A program reads one document, which with --wait is the result of the upgrade.
+      // With --wait and JSON or YAML output, this first result is not printed, so that stdout has a single document:
+      // the result of the upgrade.
       if (follow === undefined || format === 'text' || format === 'wide')
         await output.result(result, () => output.line(`${result.message}.`))
       for (const warning of result.warnings) output.note(`kobe: note: ${warning}`)

@@ -1,4 +1,7 @@
-/** `kobe pool diff`. As with `kubectl diff`, exit code 1 means a difference, so no error may have it. */
+/**
+ * Defines `kobe pool diff`. As with `kubectl diff`, exit code 1 means that there is a difference, so every error must
+ * have another exit code.
+ */
 
 import { errorMessage } from '../../../base/error-message.ts'
 import { plural } from '../../../base/plural.ts'

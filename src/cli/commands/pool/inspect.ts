@@ -1,4 +1,7 @@
-/** The commands that also have the spellings `kobe pools`, `kobe explain pool`, `kobe plan pool` and `kobe wait pool`. */
+/**
+ * Defines `kobe pool list`, `explain`, `plan` and `wait`, which are other spellings of `kobe pools`, `kobe explain
+ * pool`, `kobe plan pool` and `kobe wait pool`.
+ */
 
 import type { CommandDefinition } from '../../define-command.ts'
 import { defineCommand } from '../../define-command.ts'

@@ -13,7 +13,7 @@ export const UPGRADE_WAIT_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--timeout <duration>', description: 'give up waiting after this long; implies --wait' },
 ]
 
-/** Returns undefined without `--wait` or `--timeout`. */
+/** Returns the options for following an upgrade, or undefined if neither `--wait` nor `--timeout` is given. */
 export function followOptions(input: CommandInput): FollowUpgradeOptions | undefined {
   const timeoutMs = durationOption(input, 'timeout')
   return input.options.wait === true || timeoutMs !== undefined ? { timeoutMs } : undefined
@@ -55,7 +55,10 @@ function printHolders(output: Output, { holders }: PoolUpgrade): void {
   )
 }
 
-/** @throws UserError unless the upgrade is complete or untried */
+/**
+ * Follows a pool's upgrade until it has a result, and prints that result.
+ * @throws UserError if the upgrade fails, stalls, is undone or is superseded.
+ */
 export async function showUntilResult(
   context: CommandContext,
   name: string,
@@ -68,7 +71,8 @@ export async function showUntilResult(
       (sum, { revision, ready }) => (revision === status.revision ? sum : sum + ready),
       0,
     )
-    // A log leaves out a message that differs only in its numbers, but each replaced member deserves a line.
+    // Ending the progress line forces a new one for each replaced member. Without a terminal, a progress message that
+    // differs only in its numbers would be suppressed.
     if (outdated < lastOutdated && status.undoTo === undefined) output.progressDone()
     lastOutdated = outdated
     output.progress(`${name}: ${describeProgress(status)}`, { status })

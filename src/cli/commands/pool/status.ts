@@ -1,4 +1,4 @@
-/** `kobe pool status` and `kobe pool history`. */
+/** Defines `kobe pool status` and `kobe pool history`. */
 
 import { shortDuration } from '../../../base/short-duration.ts'
 import { changesOf, describeJobs, remarksOn } from '../../../client/describe-revision.ts'

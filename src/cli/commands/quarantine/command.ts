@@ -80,7 +80,10 @@ function printMembers({ output }: CommandContext, members: readonly Member[]): v
   output.table(['MEMBER', 'POOL', 'LEASE', 'AGE', 'REASON', 'LEFT'], rows)
 }
 
-/** Returns undefined if the member has left the quarantine. */
+/**
+ * Waits until the operator has handled the retry or release of a member. Returns the member if it is still quarantined,
+ * and otherwise undefined.
+ */
 async function waitForOperator(
   context: CommandContext,
   name: string,

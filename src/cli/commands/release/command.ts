@@ -37,7 +37,8 @@ export const releaseCommand = defineCommand({
       ? 'released'
       : 'not_found'
     const files = filesOf(context, api, [id])
-    // Someone else's lease is not found either, and its kubeconfig is still in use.
+    // "Not found" can also mean that the lease is someone else's and still in use. In that case, a kubeconfig is
+    // cleaned up only if its lease is confirmed to have ended.
     const { removed, updated } = await cleanUp(
       context,
       status === 'released' ? files : await orphansAmong(api, files, []),

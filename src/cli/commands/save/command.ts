@@ -28,7 +28,7 @@ export const saveCommand = defineCommand({
     requireFree(path, force)
     const lease = await boundLease(context, await findLease(context, target), 'save')
     const bytes = await saveCluster(lease, signal)
-    // Another job may have written the file meanwhile.
+    // The path is checked again, because another job may have created the file during the download.
     requireFree(path, force)
     writing(path, () => writePrivate(linkTarget(path), bytes))
     await output.result({ leaseId: lease.id, path, bytes: bytes.length }, () =>

@@ -41,9 +41,9 @@ interface StatusReport {
   readonly leases: readonly LeaseSummary[]
   /** The node operations that have not ended. */
   readonly operations?: Answer<'listOperations'>['operations']
-  /** Why pools and leases could not be read. */
+  /** The error with which the server refused to list the pools or leases. */
   readonly refused?: KobeError
-  /** Kubeconfigs of ended leases. */
+  /** The paths of local kubeconfigs whose leases have ended. */
   readonly orphans: readonly string[]
 }
 
@@ -51,7 +51,8 @@ async function loadStatus(context: CommandContext, api: KobeApi, all: boolean): 
   const { call } = context
   const files = recordedFiles(context, api)
   const reads = Promise.all([call('listPools', {}), call('listLeases', {})])
-  // A caller without a grant for clusters, and a server without them, refuse the list of operations.
+  // A refused `listOperations` is not an error, because the caller may have no access to managed clusters, or the
+  // server may not support them.
   const [status, lists, work] = await Promise.all([
     call('getStatus', {}),
     reads.catch(refusedOnly),

@@ -7,8 +7,9 @@ import { requireServerRuntime } from '../../host/listener-options.ts'
 import { UserError, usageError } from '../../user-error.ts'
 
 /**
- * The syncer mostly waits, and every member pays for its memory. So V8 uses only its baseline compilers, also for the HTTP
- * parser, and keeps the heap tight. NODE_OPTIONS does not accept these flags.
+ * The V8 flags for a process that runs only the syncer. The syncer is mostly idle, and every pool member runs one, so
+ * memory matters more than speed. The flags turn off the optimizing compilers, also for the WebAssembly HTTP parser,
+ * and keep the heap small. They are set in code because NODE_OPTIONS does not accept them.
  */
 const SMALL_MEMORY = [
   '--no-turbofan',
@@ -18,7 +19,10 @@ const SMALL_MEMORY = [
   '--optimize-for-size',
 ]
 
-/** An API server has to be quick under load, so it keeps the compilers that cost little. */
+/**
+ * The V8 flags for a process that also runs the guest's API server. The server has to be fast under load, so the
+ * WebAssembly optimizer, which costs little memory, stays on.
+ */
 const SERVER_MEMORY = ['--no-turbofan', '--no-maglev', '--optimize-for-size']
 
 async function loadProgram(serverSettingsPath: string | undefined) {
@@ -28,7 +32,8 @@ async function loadProgram(serverSettingsPath: string | undefined) {
     return { isExplained, run: runSyncCommand }
   }
   const { isExplained, runGuestServer } = await import('../../../embedded-kubernetes/vkobe/server/main.ts')
-  // A changed flag makes V8 discard the compiled code of Node.js's own modules, so a server loads them first.
+  // The flags are set only after the server's modules are loaded, because changing a flag makes V8 discard the
+  // precompiled code of Node.js's built-in modules.
   for (const flag of SERVER_MEMORY) setFlagsFromString(flag)
   const run = (command: SyncCommand, signal: AbortSignal) => runGuestServer({ ...command, serverSettingsPath }, signal)
   return { isExplained, run }

@@ -85,7 +85,10 @@ export const upCommand = defineCommand({
   },
 })
 
-/** Returns the given flags again, without those that concern only this process. */
+/**
+ * Rebuilds the command-line flags for the background process of `kobe up --detach`. `--detach`, `--output` and
+ * `--quiet` are left out, because they concern only this process.
+ */
 function foregroundFlags({ options: { detach, output, quiet, ...options } }: CommandInput): string[] {
   return Object.entries(options).flatMap(([name, value]) => {
     if (name === 'pool') return value === false ? ['--no-pool'] : []
@@ -125,7 +128,6 @@ export function upOptions(context: CommandContext, input: CommandInput) {
   }
 }
 
-/** The demo brings its own nodes. */
 function parseDemo(text: string, simulateNodes: string | undefined): Demo {
   if (simulateNodes !== undefined) throw new ConfigError('--demo brings its own nodes: leave out --simulate-nodes')
   if (text === 'nodes' || text === 'node-pools') return text

@@ -1,4 +1,7 @@
-/** `kobe up --demo node-pools`: an old pool with workloads, and an empty new pool in which one node has a bad image. */
+/**
+ * Sets up `kobe up --demo node-pools`: an old node pool with workloads, and an empty new node pool in which one node
+ * cannot pull images.
+ */
 import { NODES } from '../../../api/builtin/node.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { NODE_ANNOTATIONS } from '../../../embedded-kubernetes/simulation/annotations.ts'
@@ -12,7 +15,10 @@ export const OLD_POOL: readonly NodeSpec[] = ['old-1', 'old-2'].map((name) => ({
 
 const labels = { pool: 'new' }
 
-/** The scheduler prefers the node with the most room, so the first moved pod lands on the bad one. */
+/**
+ * The nodes of the new pool. The broken node is the largest, because the scheduler prefers the node with the most room,
+ * and the first moved pod should land there.
+ */
 const NEW_POOL: readonly NodeSpec[] = [
   {
     name: 'new-1',
@@ -24,11 +30,17 @@ const NEW_POOL: readonly NodeSpec[] = [
   { name: 'new-3', labels },
 ]
 
-/** After a restart, the user may have broken a workload or a node on purpose, so the demo starts anyway after this time. */
+/**
+ * How long the demo's setup waits for Ready nodes and pods before it continues anyway. After a restart they may never
+ * be Ready, because the user may have broken them on purpose.
+ */
 const PATIENCE_MS = 30_000
 const POLL_MS = 100
 
-/** The new nodes join only once the workloads are running, which keeps those on the old pool. */
+/**
+ * Creates the demo's workloads, and then the nodes of the new pool. The new nodes are added only once the workloads are
+ * running, so that all pods start on the old pool.
+ */
 export async function seedNodePools(client: KubeClient, world: SimulatedWorld): Promise<void> {
   const deadline = systemClock.monotonic() + PATIENCE_MS
   const waitUntil = async (isDone: () => Promise<boolean>): Promise<void> => {

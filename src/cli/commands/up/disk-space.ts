@@ -1,4 +1,4 @@
-/** A full disk surfaces as unrelated failures in several processes, so `kobe up` checks the free space itself. */
+/** Checks the free disk space for `kobe up`. Without this check, a full disk would show up as unrelated failures in several processes. */
 
 import { statfsSync } from 'node:fs'
 import { shellQuoted } from '../../../base/shell-quoted.ts'
@@ -6,9 +6,9 @@ import type { Attention } from '../../../core/attention/entry.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 const MIB = 1024 * 1024
-/** The host API's write-ahead log alone grows to 4 MiB. */
+/** The free space that `kobe up` needs to start. The write-ahead log of the host API server alone grows to 4 MiB. */
 export const BYTES_TO_START = 8 * MIB
-/** Below this, the next SQLite transaction may not fit. */
+/** The free space below which the disk counts as full, because the next SQLite transaction may not fit. */
 const BYTES_TO_RUN = MIB / 4
 const CHECK_INTERVAL_MS = 1_000
 
@@ -57,7 +57,7 @@ export function watchDiskSpace(path: string, report: (message: string, full: boo
 function freeBytes(path: string): number {
   try {
     const { blocks, bavail, bfree, bsize } = statfsSync(path)
-    // ramfs and some FUSE file systems report no size. Root may use the reserved blocks.
+    // ramfs and some FUSE file systems report a size of 0, which is treated as unlimited. For root, the reserved blocks count as free.
     return blocks === 0 ? Number.POSITIVE_INFINITY : (process.getuid?.() === 0 ? bfree : bavail) * bsize
   } catch {
     // The free space is unknown, for example because the directory was deleted. The next write reports the real error.

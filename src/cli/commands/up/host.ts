@@ -1,4 +1,4 @@
-/** The host control plane of `kobe up`. */
+/** Starts the API server that holds Kobe's own objects under `kobe up`, or connects to the one of `--host-kubeconfig`. */
 
 import { type HostHandle, HostStartError, startHost } from '../../../backends/embedded/host-process.ts'
 import { errorMessage } from '../../../base/error-message.ts'
@@ -17,7 +17,10 @@ import { EXIT, UserError } from '../../user-error.ts'
 
 export type Storage = 'sqlite' | 'memory'
 
-/** A state directory keeps its storage type, because switching to memory would silently lose its clusters. */
+/**
+ * Returns the storage type for this start, and throws if the state directory was created with the other one. Switching
+ * to memory would silently lose its clusters.
+ */
 export function storageOf(options: UpOptions, settings: UpSettings, dir: StateDir): Storage {
   const wanted = options.memory ? 'memory' : 'sqlite'
   if (settings.storage === undefined || settings.storage === wanted) return wanted
@@ -54,7 +57,10 @@ function givenHost(path: string): HostHandle {
   }
 }
 
-/** Explains why a host was too slow, or why one from `--host-kubeconfig` turned a request down. Returns undefined for any other error. */
+/**
+ * Returns a user-facing error if the host API server was too slow, or if the host of `--host-kubeconfig` was
+ * unreachable or refused a request. Returns undefined for any other error.
+ */
 export function givenHostError(error: unknown, { hostKubeconfig }: UpOptions): UserError | undefined {
   if (hostKubeconfig === undefined || !isKubeError(error)) return slowHostError(error)
   const fix = HOST_FIXES[error.code]
@@ -68,7 +74,11 @@ const HOST_FIXES: Partial<Record<KubeErrorCode, string>> = {
   Unreachable: 'check the address in that file, and that its API server runs',
 }
 
-/** Loopback is allowed only while nobody on another machine can lease a cluster. A public URL means that a proxy lets them. */
+/**
+ * Returns the addresses that admission webhooks of the embedded clusters may call. Loopback is allowed by default only
+ * if nobody on another machine can lease a cluster, that is, if both the listen address and any public URL are
+ * loopback.
+ */
 export function webhookAllowFor({ listen, publicUrl }: Pick<UpOptions, 'listen' | 'publicUrl'>): string[] {
   const urls = [
     `https://${listen.includes(':') ? `[${listen}]` : listen}`,

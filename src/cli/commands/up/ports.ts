@@ -1,4 +1,4 @@
-/** The ports of `kobe up`. Those of the last start are used again, because kubeconfigs contain them. */
+/** Chooses the HTTP and HTTPS ports of `kobe up`. The ports of the last start are preferred, because existing kubeconfigs contain them. */
 import { createServer } from 'node:net'
 import { codeOf } from '../../../base/error-code.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -35,7 +35,10 @@ export async function choosePorts(
   return { httpsPort, httpPort }
 }
 
-/** Any other error comes again when Kobe listens, and is reported then. */
+/**
+ * Returns true if another program listens on the port. Any other error counts as free here, because it recurs and is
+ * reported when Kobe itself listens.
+ */
 function isTaken(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer((socket) => socket.destroy())

@@ -1,4 +1,7 @@
-/** What `kobe up` asks on a terminal. The questions come before the start, because a Kobe in the background has no terminal. */
+/**
+ * Asks the questions of `kobe up` on a terminal. They come before the start, because a Kobe that runs in the background
+ * has no terminal.
+ */
 
 import { stateDirAt } from '../../../operator/start/state-dir.ts'
 import type { CommandContext, CommandInput } from '../../define-command.ts'
@@ -11,7 +14,10 @@ import type { UpOptions } from '../../local-kobe/up-options.ts'
 import { confirm } from '../../terminal/choose.ts'
 import { UserError } from '../../user-error.ts'
 
-/** Returns the input with the options that the answers stand for. */
+/**
+ * Asks whether to resume unfinished node operations and whether to destroy expired leases. Returns the command's input,
+ * with `--keep-expired` added if the user wants to keep the leases.
+ */
 export async function askBeforeStart(
   context: CommandContext,
   input: CommandInput,

@@ -1,4 +1,4 @@
-/** The serving phase of `kobe up`: seed, warm up, print the summary, wait for Ctrl-C. */
+/** Runs the last phase of `kobe up`: it creates the first pool, waits for it to warm up, prints the summary, and serves until Ctrl-C. */
 
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
@@ -72,11 +72,11 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     await refreshing
   }
   rmSync(dir.clientFile, { force: true })
-  // A stop must also work when the host is gone or the disk is full.
+  // A failure to record the leases is only logged, because Kobe must be able to stop when the host is gone or the disk is full.
   await recordLeases(up).catch((err: unknown) => up.log.warn({ err }, 'the bound leases cannot be recorded'))
 }
 
-/** Returns whether there is at least one pool to wait for. */
+/** Applies the user's pool file, or creates the default pool if one is needed. Returns true if there is a pool to wait for. */
 async function seedPool({ options }: UpContext, served: RunningServices): Promise<boolean> {
   const { namespace, strict, containers, kubernetes, firstPool } = options
   const { client, storage, poolFile } = served
@@ -88,7 +88,7 @@ async function seedPool({ options }: UpContext, served: RunningServices): Promis
   if (!strict && !(firstPool && (containers || isNewHost(served)))) return false
   await ensureFirstPool(client, { ...options, storage, version: EMBEDDED_VERSION })
   if (!strict && !containers) return true
-  // The user may have edited the pool, so only what the flags name changes.
+  // The patch changes only the fields that the flags name, because the user may have edited the rest of the pool.
   const spec = {
     backend: { embedded: chosenFields({ ...options, containers: undefined }) },
     ...(kubernetes && { cluster: { version: kubernetes } }),
@@ -98,7 +98,7 @@ async function seedPool({ options }: UpContext, served: RunningServices): Promis
     { name: firstPoolName(options), namespace },
     { type: 'merge', body: { spec } },
   )
-  // The start waits only for the pools that the cache has.
+  // The patched pool is written to the cache right away, because the warm-up waits only for the pools as the cache shows them.
   pools.record(pool)
   return true
 }
@@ -144,7 +144,10 @@ async function announceAndWait(
   await untilStopped(up, operator)
 }
 
-/** After a crash, the settings can outlive a host that ran in memory. */
+/**
+ * Returns true if the host API server has none of the objects of an earlier start. The `seeded` setting is not enough,
+ * because after a crash the settings file can outlive a host that ran in memory.
+ */
 function isNewHost({ settings, storage, host }: RunningServices): boolean {
   return settings.seeded !== true || (storage === 'memory' && !host.adopted)
 }
@@ -164,7 +167,10 @@ function rememberChoices({ dir, options }: UpContext, { host, storage, operator 
 /** After this timeout, the summary is printed even if the pools are not warm. */
 const WARM_TIMEOUT_MS = { simulated: 60_000, containers: 150_000 }
 
-/** A member that the controllers leave stopped must not use up the whole wait. */
+/**
+ * How long the start waits for existing members to restart. It is shorter than the warm-up timeout, so that a member
+ * that the controllers leave stopped does not use up the whole wait.
+ */
 const RESUME_TIMEOUT_MS = 20_000
 const RESUME_POLL_MS = 25
 const DEMO_POLL_MS = 200
@@ -184,7 +190,8 @@ async function warmUp(served: RunningServices, { context, diskFull, options }: U
     }
   }
   await waitWhile('restarting the members', isResuming, RESUME_POLL_MS)
-  // Otherwise the first plan would warn of every pod. An earlier demo, or another host, may have workloads that are meant to be broken.
+  // A new demo waits for its workloads, or the user's first rollout plan would warn about every pod. A restarted demo
+  // or an external host does not wait, because its workloads may be broken on purpose.
   if (options.demo === 'nodes' && options.hostKubeconfig === undefined && isNewHost(served)) {
     const { hasDemoStarted } = await import('../../local-kobe/demo-nodes.ts')
     await waitWhile("starting the demo's workloads", async () => !(await hasDemoStarted(client)), DEMO_POLL_MS)

@@ -1,4 +1,7 @@
-/** `kobe up --simulate-nodes N` and `--demo`: a simulated world on the host API, in this process. */
+/**
+ * Implements `kobe up --simulate-nodes` and `--demo`, which simulate nodes and workloads on the host API server from
+ * within this process.
+ */
 
 import type { NodeSpec } from '../../../embedded-kubernetes/simulation/node-spec.ts'
 import type { SimulatedWorld, WorldControllerName } from '../../../embedded-kubernetes/simulation/world.ts'
@@ -11,7 +14,7 @@ interface Simulation {
   stop(): Promise<void>
 }
 
-/** Returns undefined, and loads nothing, if no simulation was requested. */
+/** Starts the requested simulation. If none was requested, returns undefined without loading the simulation's code. */
 export async function startSimulation(
   {
     simulateNodes,
@@ -22,7 +25,8 @@ export async function startSimulation(
   client: KubeClient,
   log: Log,
 ): Promise<Simulation | undefined> {
-  // The volumes of another host may hold data, and the simulation deletes those that are released.
+  // Volumes are simulated only on the embedded host. The simulation deletes released volumes, and those of an external
+  // host may hold real data.
   const volumes = hostKubeconfig === undefined ? (['claim', 'volume'] as const) : []
   if (demo === 'nodes') return await startNodesDemo(client, namespace, log, volumes)
   if (demo === 'node-pools') return await startNodePoolsDemo(client, log)

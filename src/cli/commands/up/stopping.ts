@@ -1,4 +1,7 @@
-/** How a running `kobe up` stops: what it waits for, what it names, and what it records for the commands that come after it. */
+/**
+ * Handles the stop of a running `kobe up`: it waits for node operations, warns about what is lost, and records the
+ * leases and operations for later commands.
+ */
 import { once } from 'node:events'
 import { systemClock } from '../../../kube/clock.ts'
 import type { RunningOperator } from '../../../operator/operator.ts'
@@ -9,10 +12,16 @@ import { readSettings, writeSettings } from '../../local-kobe/settings.ts'
 import type { UpContext } from '../../local-kobe/up-options.ts'
 import { EXIT } from '../../user-error.ts'
 
-/** npm forwards a Ctrl-C that this process has also received from the terminal. */
+/**
+ * A second SIGINT within this time counts as the same Ctrl-C, because npm forwards the signal that this process has
+ * also received from the terminal.
+ */
 const DUPLICATE_SIGNAL_MS = 500
 
-/** Resolves when Kobe is to stop, and rejects if the operator fails. */
+/**
+ * Resolves when Kobe should stop, and rejects if the operator fails. After a Ctrl-C on a terminal, it first waits for
+ * running node operations to end, or for a second Ctrl-C.
+ */
 export async function untilStopped({ context, options }: UpContext, { caches, done }: RunningOperator): Promise<void> {
   const { signal, output } = context
   if (!signal.aborted) await Promise.race([once(signal, 'abort'), done])
@@ -30,11 +39,15 @@ export async function untilStopped({ context, options }: UpContext, { caches, do
     if (operations.length === 0) resolve()
   })
   await Promise.race([promise, done]).finally(stopFollowing)
-  // The duplicate of this signal must not count as the third, which skips the cleanup.
+  // The signal listener stays a little longer, to swallow npm's duplicate of the second Ctrl-C. Without a listener,
+  // that duplicate would end the process before the cleanup.
   systemClock.setTimer(DUPLICATE_SIGNAL_MS, stopListening)
 }
 
-/** Keeps the record up to date until the returned function is called. */
+/**
+ * Writes the unfinished node operations and the registered clusters to the settings file whenever they change. Returns
+ * a function that stops this.
+ */
 export function recordNodeWork({ dir, log }: UpContext, { caches }: RunningOperator): () => void {
   return followNodeWork(caches, (nodeWork) => {
     try {

@@ -1,6 +1,6 @@
 /**
- * `kobe up`: runs the host API, the operator and a first pool on one machine until Ctrl-C. The host and the members are
- * separate processes, which the next start adopts after a crash.
+ * Implements `kobe up`, which runs the host API server, the operator and a first pool on one machine until Ctrl-C. The
+ * host and the members are separate processes, which the next start adopts after a crash.
  */
 
 import { existsSync } from 'node:fs'
@@ -63,7 +63,8 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
   if (tooFull !== undefined) throw tooFull
   const notIgnored = gitWarning(dir)
   if (notIgnored !== undefined) context.output.note(`kobe: ${notIgnored}`)
-  // Each step is checked at once, because stopping the host frees its write-ahead log.
+  // Wraps a step so that its error is reported as a full disk if the disk is full. The space is checked right when the
+  // step fails, because stopping the host afterwards frees its write-ahead log.
   const blamingDisk = (step: () => unknown) => async () => {
     try {
       await step()
@@ -79,7 +80,7 @@ export async function runUp(options: UpOptions, given: CommandContext): Promise<
   context.output.hint((await describeRunningContainers(dir.path)) ?? 'Everything is stopped.')
 }
 
-/** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
+/** Starts the components in order and serves until Ctrl-C. Cleanups that are registered later with `onStop` run first. */
 async function startParts(
   given: Pick<UpContext, 'options' | 'context' | 'dir' | 'notes' | 'containers'>,
   onStop: OnStop,
@@ -143,11 +144,13 @@ async function startParts(
   onStop(backends.close)
   await requireSameGivenHost(given, backends)
   const lostWrites = watchForLostWrites(dir, onStop)
-  // A refused start or a loss of writes leaves the members running, because those in memory would lose their data.
+  // The members are left running if the start was refused above, or if the host has lost writes, because members that
+  // run in memory would lose their data.
   onStop(() => lostWrites.aborted || backends.stopLocalMembers())
   writePrivate(dir.hostKubeconfig, host.kubeconfig)
   await ensureNamespace(client, namespace)
-  // The leases come first, because retiring the members marks the loss as handled.
+  // The leases are handled before `retireUnleasedMembers`, because that call marks a loss of the host's latest writes
+  // as handled, and `hasNewLoss` is false after it.
   const expired = await (hasNewLoss(dir) ? keepLeasesAfterLoss : settleExpiredLeases)(client, options, clock.now())
   if (expired !== undefined) output.note(expired)
   const retired = await retireUnleasedMembers(client, dir, namespace)
@@ -164,7 +167,8 @@ async function startParts(
       ownChecks: given.containers && examineEngine,
       ownAttention: () => [...diskAttention(dir.path), ...lostWritesAttention(dir)],
       namespace,
-      // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
+      // This identity for leader election is the same on every start, so that a restarted Kobe becomes leader
+      // immediately. The lock on the state directory ensures that only one process uses it.
       identity: `kobe-up-${host.url}`,
       listen: { host: options.listen, ...ports },
       tls: tls.initial,
@@ -208,7 +212,7 @@ function noteDroppedFlags(
     )
 }
 
-/** The first release had a serving certificate and no CA. */
+/** Returns true if the folder has a CA or a serving certificate. State from Kobe's first release has only the serving certificate. */
 const hasCertificates = (dir: string): boolean => [CA_FILE, 'serving.crt'].some((name) => existsSync(join(dir, name)))
 
 const newCaNote = (dir: string): string =>

@@ -10,11 +10,14 @@ import { describeTimeLeft } from '../../terminal/progress.ts'
 interface EndWait {
   readonly id: string
   readonly timeoutMs: number | undefined
-  /** Also stop waiting once it is bound. */
+  /** Whether the wait also ends once the lease is Bound. */
   readonly orBound: boolean
 }
 
-/** Throws `KobeError`: `timeout` or an API error. A deleted lease counts as ended. */
+/**
+ * Polls a lease until it has ended, and returns it. A deleted lease counts as ended.
+ * @throws KobeError if the timeout passes or the API fails.
+ */
 export function waitForEnd(
   { output, signal }: CommandContext,
   api: KobeApi,

@@ -130,7 +130,7 @@ function parseFlags(input: CommandInput, { strict }: PoolChoice) {
     onFailure: { keep, dir: stringOption(input, 'reportDir'), strict },
     verified: request.verified || receiptFile !== undefined,
     receiptFile,
-    // It is empty if `--` comes first.
+    // The pool argument is an empty string if `--` comes before it.
     pool: input.args[0] || undefined,
     command: input.rest,
     contextName: stringOption(input, 'contextName'),
@@ -165,7 +165,8 @@ async function runLocally(context: CommandContext, flags: Flags, choice: LocalCh
         'run `kobe with-lease --local -- <command>`',
       )
     }
-    // Only the operator knows the template that a file is compared with, and this request starts it.
+    // This request starts the local operator, which is otherwise started only on demand. `--from-file` needs it,
+    // because only the operator knows the pool template that the file is compared with.
     if (flags.openFile !== undefined) await api.call('listPools', {})
     return runWithLease(context, api, { ...flags, pool, onLeased }, { KOBE_ENDPOINT: endpoint, KOBE_TOKEN: token })
   })
@@ -180,7 +181,10 @@ async function runOnEndpoint(context: CommandContext, flags: Flags): Promise<num
   return await runWithLease(context, api, { ...flags, from, ...chosen, waitTimeoutMs: leftMs() })
 }
 
-/** The pool may also follow `--`, as in `kobe with-lease -- ci-small make test`. */
+/**
+ * Chooses the pool when none was given before `--`. The first word of the command is taken as the pool if it names one,
+ * as in `kobe with-lease -- ci-small make test`.
+ */
 async function withPool(context: CommandContext, command: readonly string[], leftMs: number | undefined) {
   const limits = { patienceMs: leftMs, leftMs }
   const [first, ...others] = command
@@ -285,7 +289,7 @@ function variablesOf({ id, pool, clusterName, expiresAt, url, kubeconfigPath }: 
   )
 }
 
-/** A failed release does not change the exit code: the idle timeout ends the lease anyway. */
+/** Releases the lease. A failure is only a warning and does not change the exit code, because the idle timeout ends the lease anyway. */
 async function releaseCluster({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
   try {
     await cluster.release()

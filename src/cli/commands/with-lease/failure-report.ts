@@ -1,6 +1,7 @@
 /**
- * What `with-lease`, the action and the template say and leave when a job fails. The cluster is read with the job's kubeconfig, so
- * the server needs no storage. Nothing here throws, because that would hide the job's own failure.
+ * Reports on a leased cluster after a job has failed, for `kobe with-lease` and the CI integrations. The cluster is
+ * read with the job's own kubeconfig, so the server needs no storage. Nothing here throws, because that would hide the
+ * job's own failure.
  */
 import { join } from 'node:path'
 import { codeOf } from '../../../base/error-code.ts'
@@ -21,7 +22,11 @@ interface Lease {
   readonly kubeconfig: string
 }
 
-/** When `stop` aborts, the report is written with what has been read by then. The log does not repeat the causes in `told`. */
+/**
+ * Prints a summary of what is wrong in the cluster and, if `dir` is given, writes its objects, Events and logs there.
+ * When `stop` aborts, the report is made from what has been read so far. Causes in `told` were printed earlier, and are
+ * not printed again.
+ */
 export async function reportFailure(
   lease: Lease,
   dir: string | undefined,
@@ -51,7 +56,7 @@ export async function reportFailure(
   }
 }
 
-/** Returns whether the cluster is kept. */
+/** Waits for the request to keep a failed job's cluster, and prints the outcome. Returns true if the cluster is kept. */
 export async function reportKeeping(id: string, expiry: Promise<string>, say: Say): Promise<boolean> {
   try {
     say(`${id} is kept until ${await expiry}; open it with \`kobe wait lease ${id} --kubeconfig kept.yaml\``)

@@ -1,4 +1,4 @@
-/** When `with-lease` reports on its cluster: after the command has failed, or as soon as a signal ends the job. */
+/** Decides when `kobe with-lease` reports on its cluster: after the command has failed, or as soon as a signal ends the job. */
 
 import { resolve } from 'node:path'
 import type { LeasedCluster } from '../../../client/leased-cluster.ts'
@@ -9,28 +9,40 @@ import { followSimulation, reportSimulation, STRICT_FAILURES, type Told } from '
 
 interface FailureOptions {
   readonly dir: string | undefined
-  /** How long to keep the cluster. */
+  /** How long to keep the cluster after a failure (`--keep-on-failure`). */
   readonly keep: string | undefined
   readonly gracePeriodMs: number
-  /** `--strict`. Without it, only the cluster can say whether it is strict. */
+  /** True with `--strict`. If it is undefined, the cluster may still be strict because of its pool, and has to be asked. */
   readonly strict: boolean | undefined
 }
 
 interface JobReport {
-  /** Says what the simulation of an embedded cluster has let through. Returns the job's exit code. */
+  /**
+   * Prints what an embedded cluster's simulation accepted although Kubernetes would not have, and returns the job's
+   * exit code. On a strict cluster, that can turn a success into a failure.
+   */
   afterCommand(exitCode: number): Promise<number>
-  /** Returns whether the cluster is kept. A job that was cancelled has not failed. */
+  /**
+   * Prints the failure report and applies `--keep-on-failure`. Returns true if the cluster is kept, which it never is
+   * after a signal, because a cancelled job has not failed.
+   */
   afterFailure(): Promise<boolean>
-  /** Waits for a report in progress, which needs the cluster. */
+  /** Stops watching the job, and waits for a report that is in progress. Call it before releasing the cluster, which the report reads. */
   finish(): Promise<void>
 }
 
 const EXIT_CODES = { podCannotStart: EXIT.failure, brokenReference: EXIT.failure, noVerdict: EXIT.withLease } as const
 
-/** The rest of the grace period is for writing the files and releasing the cluster. */
+/**
+ * The fraction of the grace period that the report may spend on reading the cluster. The rest is for writing the files
+ * and releasing the cluster.
+ */
 const READING_SHARE = 0.7
 
-/** A job that times out gets a signal and is killed soon after, so its report cannot wait for the command to exit. */
+/**
+ * Watches a job, and returns the hooks that report on its cluster. After a signal, the report starts without waiting
+ * for the command to exit, because a CI job that times out is killed soon after the signal.
+ */
 export function watchJob(
   { output, signal, cwd }: CommandContext,
   cluster: LeasedCluster,
@@ -49,14 +61,17 @@ export function watchJob(
     return report
   }
   const onSignal = (): void => {
-    // Somebody who presses Ctrl-C wants no summary, but GitHub also ends a job with SIGINT.
+    // A plain Ctrl-C gets no report. With `--report-dir` every signal does, because GitHub Actions also ends a job with SIGINT.
     const isWanted = dir !== undefined || interruptCode(signal) === EXIT.terminated
     timer = setTimeout(() => stop.abort(), isWanted ? Math.min(gracePeriodMs * READING_SHARE, 60_000) : 0)
     if (isWanted) report = start()
   }
   signal.addEventListener('abort', onSignal)
   const stopFollowing = followSimulation(cluster, say, told)
-  /** A signal leaves no time for a verdict, so only a cluster that is known not to be strict lets the job pass. */
+  /**
+   * Returns the exit code after a signal, which leaves no time to check the pods. A successful command then counts as a
+   * success only if the cluster is known not to be strict.
+   */
   const withoutVerdict = (exitCode: number, isStrict: boolean | undefined): number => {
     if (exitCode !== EXIT.ok || isStrict === false) return exitCode
     say('the command succeeded, but a signal ended the job before its pods were checked')
@@ -90,7 +105,10 @@ export function watchJob(
   }
 }
 
-/** A job that was cancelled says nothing about its cluster. */
+/**
+ * Reports to Kobe whether the job passed or failed. A job that a signal has cancelled is not reported, because it says
+ * nothing about the cluster.
+ */
 export function reportJob({ signal }: CommandContext, cluster: LeasedCluster, exitCode: number, loss: unknown): void {
   if (!signal.aborted) cluster.reportJob(exitCode === 0 && loss === undefined ? 'passed' : 'failed')
 }

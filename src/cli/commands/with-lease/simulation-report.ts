@@ -1,4 +1,8 @@
-/** What `with-lease` and the action say about an embedded cluster's simulation. Other clusters have no report, and nothing is said. */
+/**
+ * Prints the simulation report of an embedded cluster, for `kobe with-lease` and the GitHub Action. The report lists
+ * what waits, and what a real cluster would have done differently. Other clusters have no report, so nothing is printed
+ * for them.
+ */
 
 import { setTimeout as pause } from 'node:timers/promises'
 import { NODE_API } from '../../../api/node-api.ts'
@@ -27,7 +31,7 @@ const POLL_MS = 2_000
 const LIMITS = { timeoutMs: 2 * FINAL_WAIT_MS.strict, maxResponseBytes: 4 << 20 }
 const MAX_LINES = 20
 
-/** Returns the error if the cluster does not answer, and undefined if it has no report. */
+/** Fetches the cluster's simulation report. Returns a KobeError if the cluster does not answer, and undefined if it has no report. */
 async function readReport(
   lease: Lease,
   path: string,
@@ -47,7 +51,10 @@ async function readReport(
   }
 }
 
-/** Kubernetes' own API server cannot serve the first path. */
+/**
+ * Fetches the report at the end of a job. `NODE_API.report` is tried second, because a cluster that runs the real
+ * kube-apiserver cannot serve `SIMULATION_REPORT_PATH`.
+ */
 const readFinalReport = async (lease: Lease, signal?: AbortSignal): ReturnType<typeof readReport> =>
   (await readReport(lease, `${SIMULATION_REPORT_PATH}?final`, signal)) ??
   (await readReport(lease, NODE_API.report, signal))
@@ -55,10 +62,13 @@ const readFinalReport = async (lease: Lease, signal?: AbortSignal): ReturnType<t
 const isReport = (body: unknown): body is SimulationReport =>
   isRecord(body) && Array.isArray(body['waiting']) && Array.isArray(body['passed'])
 
-/** The messages of the causes that a job's log has already. */
+/** The messages that have already been printed to the job's log, and need not be repeated. */
 export type Told = Set<string>
 
-/** One line for each cause, followed by the objects that it affects. A cause that was told before is only referred to. */
+/**
+ * Returns one line for each distinct cause, with the objects that it affects. A cause that is already in `told` is
+ * abbreviated to its reason and "as above".
+ */
 function describe(findings: readonly Finding[], told: Told): string[] {
   const byCause = new Map(findings.map((one) => [`${one.reason}: ${one.message}`, one]))
   const lines = [...byCause].slice(0, MAX_LINES).map(([cause, { reason, message }]) => {
@@ -72,15 +82,16 @@ function describe(findings: readonly Finding[], told: Told): string[] {
   return byCause.size > MAX_LINES ? [...lines, `and ${byCause.size - MAX_LINES} more`] : lines
 }
 
-/** Returns undefined if the cluster does not answer. */
+/** Returns whether the cluster is in strict mode, or undefined if it does not answer. */
 export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promise<boolean | undefined> {
   const report = await readReport(lease, SIMULATION_REPORT_PATH, signal)
   return report instanceof KobeError ? undefined : report?.strict === true
 }
 
 /**
- * Says once what holds up each custom object, and each workload of a strict cluster, until the returned function is called. That function
- * returns whether the cluster is strict, or undefined if it has never answered.
+ * Polls the cluster's simulation report, and prints once why each custom object is waiting, and on a strict cluster
+ * also each workload. Returns a function that stops the polling and returns whether the cluster is strict, or undefined
+ * if it never answered.
  */
 export function followSimulation(lease: Lease, say: Say, told: Told = new Set()): () => Promise<boolean | undefined> {
   const stop = new AbortController()
@@ -94,7 +105,7 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
   async function poll(): Promise<void> {
     const report = await readReport(lease, SIMULATION_REPORT_PATH, stop.signal)
     if (stop.signal.aborted) return
-    // The lease's keep-alive reports a cluster that does not answer.
+    // A failed poll is silently retried, because the lease's keep-alive already reports a cluster that does not answer.
     if (!(report instanceof KobeError)) {
       isStrict ??= report?.strict === true
       if (report === undefined) return
@@ -111,7 +122,7 @@ export function followSimulation(lease: Lease, say: Say, told: Told = new Set())
   }
 }
 
-/** Why a job on a strict cluster fails although its command has succeeded. */
+/** The reasons for which a job on a strict cluster fails although its command has succeeded. */
 export const STRICT_FAILURES = {
   podCannotStart: 'a pod could not start, which fails a job on a strict cluster',
   brokenReference: 'a reference leads nowhere, and the cluster is set to fail a job for that',
@@ -120,7 +131,10 @@ export const STRICT_FAILURES = {
 type StrictFailure = keyof typeof STRICT_FAILURES
 type Levels = Record<'fail' | 'warn' | 'inform', Say>
 
-/** Lists what a real cluster would have done differently. `isStrict` is what was known before, and decides if there is no report. */
+/**
+ * Prints what a real cluster would have done differently, and returns the reason to fail the job, if there is one. If
+ * the report cannot be read, the job fails only if `isStrict`, which was determined earlier, is true.
+ */
 export async function reportSimulation(
   lease: Lease,
   levels: Levels,
@@ -138,11 +152,11 @@ export async function reportSimulation(
   return report.strict && report.isIncomplete ? 'noVerdict' : undefined
 }
 
-/** Returns whether a strict cluster has a pod that could not start. */
+/** Prints a simulation report, and returns true if the cluster is strict and has a pod that could not start. */
 function printReport(report: SimulationReport, { fail, warn, inform }: Levels, told: Told): boolean {
   const { notice, strict, isIncomplete, passed, references = [] } = report
   if (notice !== undefined) warn(notice)
-  // Helm does not wait for every pod, so a command can succeed while one is held up.
+  // On a strict cluster, waiting pods are reported even after a successful command, because Helm does not wait for every pod.
   const waiting = strict ? report.waiting : []
   const stopped = waiting.filter(({ cannotStart }) => cannotStart)
   const others = waiting.filter(({ cannotStart }) => !cannotStart)
@@ -192,7 +206,10 @@ function describeGuesses(passed: readonly Finding[]): string[] {
     : []
 }
 
-/** How to tell the simulation what a program would have done. */
+/**
+ * Returns `fix:` lines that suggest `--assume-present` and `--assume-ready`. With these flags, the user declares what
+ * an operator would have created or made Ready in a real cluster.
+ */
 function remedies(findings: readonly Finding[], told: Told): string[] {
   const missing = findings.filter(({ reason }) => reason !== NO_CONTROLLER)
   const present = declaring('--assume-present', missing)

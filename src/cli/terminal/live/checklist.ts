@@ -1,4 +1,7 @@
-/** Turns the updates of an operation into lines: one for each real change, and a sign of life in a long wait. */
+/**
+ * Turns the status updates of a node operation into lines of output: one for each real change, and a periodic "no
+ * change" line during a long wait.
+ */
 
 import { causeKey } from '../../../api/causes.ts'
 import { elapsed } from '../../../base/short-duration.ts'
@@ -12,30 +15,30 @@ import { holdKind, isInFlight, leftText, phaseText, progressText, shownNodes } f
 export interface Entry {
   readonly label: string
   readonly text: string
-  /** Set for the lines that stay on a terminal too. It draws everything else in place. */
+  /** The line's colour. On a terminal, only entries with a tone are printed as permanent lines, because the live display shows the rest. */
   readonly tone?: Tone
 }
 
-/** What was last printed about a node or a hold. */
+/** The last line that was printed about a node, or about the reason why the operation waits. */
 interface Told {
-  /** A change of this is printed at once. */
+  /** The state that the line was about. When this changes, a new line is printed at once. */
   readonly key: string
   readonly text: string
   readonly at: number
 }
 
-/** Other words for the same cause, such as a new count, are printed at most this often. */
+/** The minimum time between two lines about the same state whose text differs, for example in a count. */
 const REPEAT_MS = 15_000
 const SIGN_OF_LIFE_MS = 60_000
 
 export class Checklist {
   readonly #words: TurnWords
   readonly #turns = new Map<string, NodeTurn>()
-  /** Nodes that the status no longer lists, and does not count as done yet. */
+  /** The nodes that the operation's status has stopped listing, but does not count as done yet. */
   readonly #gone = new Map<string, NodeTurn>()
   readonly #places = new Map<string, number>()
   readonly #told = new WeakMap<object, Told>()
-  /** How many nodes of the operation's count have had their line. */
+  /** How many of the nodes that the operation counts as done have been reported. */
   #counted = 0
   #hold: { readonly key: string; readonly since: number } | undefined
   #last: OperationView | undefined
@@ -50,7 +53,10 @@ export class Checklist {
     return [...this.#turns.values()]
   }
 
-  /** Returns the lines for an update. Call it also while nothing changes, because some lines are due later. */
+  /**
+   * Returns the lines to print for the operation's latest status. Call it periodically even if nothing has changed,
+   * because some lines become due only after a delay.
+   */
   push(operation: OperationView, now: number): Entry[] {
     const about = (text: string): Entry => ({
       label: '',
@@ -90,7 +96,8 @@ export class Checklist {
   }
 
   #nodeLines(operation: OperationView, node: OperationNodeView, now: number): Entry[] {
-    // The server's clock may differ, so its time counts only for a node that began before the viewer came.
+    // The server's timestamp is used only for nodes that are already in progress in the first update. Later nodes are
+    // timed by the local clock, because the two clocks may differ.
     const first = this.#last ? { ...node, since: new Date(now).toISOString() } : node
     const turn =
       this.#turns.get(node.name) ??
@@ -102,7 +109,7 @@ export class Checklist {
     if (isInFlight(node)) return this.#progressLines(operation, turn, now)
     const { label, activity } = turn
     if (!this.#isDue(turn, { key: activity, text: '', at: now })) return []
-    // The result of the operation says why a node has failed, and lists those that were left out.
+    // The reason is omitted for a failed node, and for a left-out node of an ended operation, because the operation's result gives it.
     return [
       node.step === 'Failed'
         ? {
@@ -125,14 +132,21 @@ export class Checklist {
     return !isSilent && this.#isDue(turn, { key, text, at: now }) ? [{ label, text }] : []
   }
 
-  /** A node that is done may be listed again, as a suspect. */
+  /**
+   * Returns the node's position in the operation, such as `[2/5] `. The position is remembered, because a finished node
+   * may be listed again if it turns out to be broken.
+   */
   #placeOf({ name }: OperationNodeView, { progress }: OperationView): string {
     const place = this.#places.get(name) ?? this.#counted + this.#turns.size + this.#gone.size + 1
     this.#places.set(name, place)
     return progress === undefined || place > progress.total ? '' : `[${place}/${progress.total}] `
   }
 
-  /** A node that leaves the list is done once the count says so, because a rotation that freezes also drops the nodes that it gives back. */
+  /**
+   * Returns a "done" line for each node that the status has stopped listing. Such a node is reported only once the
+   * operation's count of done nodes includes it, because a rotation that freezes also unlists nodes, which it returns
+   * to service unchanged.
+   */
   #doneLines(operation: OperationView, now: number): Entry[] {
     const { phase, progress: { done = 0 } = {} } = operation
     const shown = new Set(shownNodes(operation).map(({ name }) => name))
@@ -142,7 +156,8 @@ export class Checklist {
       this.#gone.set(turn.node.name, turn)
     }
     const gone = [...this.#gone.values()].filter(({ node }) => !shown.has(node.name))
-    // A resumed run gets its first count late, and that includes the nodes of its earlier parts.
+    // Until a node has been seen, the server's count of done nodes is taken as the starting point. A resumed run
+    // reports its first count late, and that count includes the nodes from before the resume.
     if (this.#turns.size + this.#gone.size === 0) this.#counted = done
     if (this.#wereDeleted(operation, gone.length)) return this.#deletedLines(gone, done)
     if (phase !== 'Succeeded' && this.#counted + gone.length > done) {
@@ -157,14 +172,20 @@ export class Checklist {
     return gone.map((turn) => ({ label: turn.label, text: turn.describeEnd(), tone: 'good' }))
   }
 
-  /** A node that is deleted in its turn leaves the total, and is never counted as done. */
+  /**
+   * Returns true if the operation's total has shrunk enough to explain the unlisted nodes that are not counted as done.
+   * A Node that is deleted while it is in progress leaves the total, and is never counted as done.
+   */
   #wereDeleted({ phase, progress }: OperationView, unlisted: number): boolean {
     if (progress === undefined || (phase !== 'Running' && phase !== 'Succeeded')) return false
     const uncounted = this.#counted + unlisted - progress.done
     return uncounted > 0 && uncounted <= (this.#last?.progress?.total ?? 0) - progress.total
   }
 
-  /** If other nodes have finished in the same update, the counts do not show which ones were deleted. */
+  /**
+   * Returns the lines for nodes that were deleted while in progress. If other nodes finished in the same update, the
+   * counts do not show which is which, so the text allows for both.
+   */
   #deletedLines(turns: readonly NodeTurn[], done: number): Entry[] {
     const text = done > this.#counted ? 'is done or was deleted' : 'was deleted before it was done'
     for (const { node } of turns) this.#gone.delete(node.name)
@@ -174,7 +195,8 @@ export class Checklist {
 
   #signOfLife(operation: OperationView, now: number): string[] {
     const due = Math.floor((now - this.#changedAt) / SIGN_OF_LIFE_MS)
-    // After five minutes, one line in five minutes still keeps a CI system from ending the job.
+    // After five minutes without a change, the line is printed only every five minutes. That is still enough to keep a
+    // CI system from ending the job as idle.
     if (due === this.#signsOfLife || (due > 5 && due % 5 !== 0)) return []
     this.#signsOfLife = due
     const busy = this.turns

@@ -1,4 +1,7 @@
-/** Prints the gaps of an operation in the order in which they began. */
+/**
+ * Prints an operation's gaps (the times in which a workload had no Ready pod, or a database no majority), in the order
+ * in which they began.
+ */
 
 import { elapsed } from '../../../base/short-duration.ts'
 import type { CommandContext } from '../../define-command.ts'

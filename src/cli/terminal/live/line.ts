@@ -1,7 +1,10 @@
-/** Represents a line as pieces with a tone, so that callers need not handle width and colour. */
+/**
+ * Represents a line of output as pieces of text, each with a tone (a colour or weight), and lays such lines out.
+ * Callers then need not handle escape codes or widths.
+ */
 import { printable } from '../printable.ts'
 
-/** `busy` marks what is in progress or needs attention. */
+/** The style of a piece of text. `busy` is for what is in progress or needs attention. */
 export type Tone = 'plain' | 'strong' | 'faint' | 'good' | 'busy' | 'bad'
 
 export interface Piece {
@@ -35,7 +38,7 @@ export function painted(line: Line): string {
   return line.map(({ text, tone }) => (tone === 'plain' ? text : `\u001b[${CODES[tone]}m${text}\u001b[0m`)).join('')
 }
 
-/** Columns padded to their widest cell; the last one is not. */
+/** Lays out rows as aligned columns. Each cell is padded to the widest in its column, except for the last cell of a row. */
 export function aligned(rows: readonly (readonly Piece[])[], indent = ''): Line[] {
   const widths: number[] = []
   for (const row of rows) {
@@ -53,10 +56,13 @@ export function aligned(rows: readonly (readonly Piece[])[], indent = ''): Line[
   })
 }
 
-/** The width of running text. `-o wide` keeps each message on one line, for grep. */
+/** Returns the width at which running text is wrapped. With `-o wide` it is unlimited, so that each message stays on one line for grep. */
 export const textColumns = (format: string): number => (format === 'wide' ? Number.POSITIVE_INFINITY : 80)
 
-/** Breaks the text at spaces, and indents it to the end of the label. A command in backticks stays whole, so that it can be copied. */
+/**
+ * Wraps `text` at spaces, with `label` before the first line and the other lines indented to match. A command in
+ * backticks is kept on one line if it fits, so that it can be copied.
+ */
 export function wrapped(label: string, text: string, columns: number, tone: Tone = 'plain'): Line[] {
   const room = columns - label.length
   const words = (printable(text).match(/(?:`[^`]*`|\S)+/g) ?? []).flatMap((word) =>
@@ -75,7 +81,10 @@ export function wrapped(label: string, text: string, columns: number, tone: Tone
   )
 }
 
-/** A terminal would break a long line inside a word. This breaks it at spaces, and keeps the spacing of its columns. */
+/**
+ * Wraps a long line at spaces, where a terminal would break it inside a word. Runs of spaces are preserved, so that
+ * columns stay aligned, and continuation lines are indented by `indent`.
+ */
 export function folded(line: string, columns: number, indent: number): string[] {
   if (line.length <= columns) return [line]
   const lines = ['']

@@ -1,4 +1,4 @@
-/** One node's way through an operation, as a viewer sees it. */
+/** Tracks one node's progress through an operation, with the time that each step took, and describes it for the live view. */
 
 import { plural } from '../../../base/plural.ts'
 import { elapsed } from '../../../base/short-duration.ts'
@@ -6,21 +6,21 @@ import { ACTIVITIES, describeStages, obstacleOf } from '../../../client/node-ste
 import type { OperationNodeView, OperationView } from './operation-view.ts'
 import { holdKind, isInFlight } from './operation-view.ts'
 
-/** What the server's status does not say. */
+/** The settings for describing a node's progress that do not come from the server's status. */
 export interface TurnWords {
-  /** Adds the internal step and the reason. */
+  /** True with `-o wide`, which adds the internal step name and the reason code. */
   readonly isWide: boolean
-  /** The program that `kobe node maintain` runs for each node. */
+  /** The name of the program that `kobe node maintain` runs for each node. */
   readonly command?: string | undefined
-  /** Such as `rebooted`, for a node that is done. */
+  /** Returns a remark to append to a finished node's line, such as `rebooted`. */
   readonly remarkOn?: ((node: string) => string | undefined) | undefined
 }
 
-/** Every healthy step waits for a moment, so a shorter wait is not worth a line. */
+/** Waits that are shorter than this are not shown, because every step waits for a moment even when all is well. */
 export const BRIEF_MS = 3_000
 
 export class NodeTurn {
-  /** Such as `[2/5] worker-2`, with the space that follows it. */
+  /** The prefix of the node's lines, such as `[2/5] worker-2`, including the spaces after it. */
   readonly label: string
   node: OperationNodeView
   readonly #words: TurnWords
@@ -33,7 +33,8 @@ export class NodeTurn {
     this.label = `${place}${node.name}  `
     this.node = node
     this.#words = words
-    // A viewer who attaches late only knows when the current step began. The server's clock may be ahead.
+    // Timing starts when the current step began, which is all that is known if the user starts watching late. It is
+    // capped at `now`, because the server's clock may be ahead.
     this.#seenAt = Math.min(Date.parse(node.since) || now, now)
     this.#obstacleSince = this.#seenAt
     this.see(node, now)
@@ -62,13 +63,16 @@ export class NodeTurn {
     return isWide ? `${words} (${step})` : words
   }
 
-  /** What it has been waiting for, for more than a moment. */
+  /** What the node is waiting for, or undefined if it has waited for less than `BRIEF_MS`. */
   get obstacle(): string | undefined {
     const isCommand = this.node.step === 'Changing' && this.#words.command
     return isCommand || this.#seenAt - this.#obstacleSince < BRIEF_MS ? undefined : obstacleOf(this.node)
   }
 
-  /** The operation's own hold or failure is left out, because another line has it. */
+  /**
+   * Describes what the node is doing or waiting for. A wait or failure that applies to the whole operation is not
+   * explained here, because the operation's own line does that.
+   */
   describe(operation: OperationView): string {
     const { step, podsLeft, cause, waitingFor } = this.node
     if (!isInFlight(this.node)) {
@@ -93,7 +97,7 @@ export class NodeTurn {
     return this.#words.isWide ? ` (${[this.node.step, this.node.cause?.reason].filter(Boolean).join(', ')})` : ''
   }
 
-  /** A pod that takes long to stop is named. */
+  /** Says how many pods a drain has left. If the drain is slow, the server's message is added, which names the pod that it waits for. */
   #podsLeft(count: number): string {
     const left = count === this.#mostPods ? plural(count, 'pod') : `${count} of ${this.#mostPods} pods`
     const isSlow = (this.#steps.at(-1)?.durationMs ?? 0) >= SLOW_DRAIN_MS && this.node.cause?.message

@@ -1,4 +1,4 @@
-/** What the live view needs to know of an operation. */
+/** Defines the fields of a node operation that the live view uses, and the phrases that it derives from them. */
 
 import { withoutCodes } from '../../../api/causes.ts'
 import { type RemedySubject, remedyText } from '../../../api/remedy.ts'
@@ -32,15 +32,18 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
     >
   >
 
-/** Nodes that failed or were skipped stay in the list, though nothing is done to them any more. */
+/** Returns true if a listed node is still being worked on. Nodes that failed or were skipped also stay in the operation's list. */
 export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'
 
-/** An operation that succeeded or was cancelled keeps its last batch in its status. Only unfinished nodes are shown then. */
+/**
+ * Returns the nodes to display. An operation that succeeded or was cancelled keeps its last batch in its status, so
+ * only its failed and skipped nodes are shown.
+ */
 export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'nodes'>): readonly OperationNodeView[] {
   return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
 }
 
-/** `3/8 done, 2 in progress, 1 failed`; empty while nothing is known of any node. */
+/** Returns text such as `3/8 done, 2 in progress, 1 failed`, or an empty string if the operation has no nodes yet. */
 export function progressText({ progress }: Pick<OperationView, 'progress'>): string {
   if (progress === undefined || progress.total === 0) return ''
   const { total, done, inFlight, failed, skipped } = progress
@@ -53,25 +56,31 @@ export function progressText({ progress }: Pick<OperationView, 'progress'>): str
   return [`${done}/${total} done`, ...counts].join(', ')
 }
 
-/** Returns text such as `about 2m left`, or undefined if there is no estimate, it has passed, or something blocks. */
+/**
+ * Returns text such as `about 2m left`. Returns undefined if there is no estimate, if the estimated end has passed, or
+ * if the operation is blocked.
+ */
 export function leftText(operation: OperationView, now: number): string | undefined {
   const left = Date.parse(operation.eta ?? '') - now
   return left >= 1_000 && !operation.ended && !isBlocked(operation) ? `about ${elapsed(left)} left` : undefined
 }
 
-/** A refused request has the phase Failed or Cancelled, which would suggest that it did something. */
+/**
+ * Returns the phase to display. A refused request is shown as `Refused`, because its real phase, Failed or Cancelled,
+ * would suggest that it changed something.
+ */
 export const shownPhase = ({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string =>
   refused ? 'Refused' : phase
 
-/** Returns what to do about a failure or a freeze. Servers up to 0.6 do not send that, so it is worked out here for them. */
+/** Returns what to do about a failure or a freeze. Servers up to version 0.6 send no `remedy`, so it is derived here for them. */
 export const nextStep = (operation: RemedySubject & Pick<OperationView, 'remedy'>): string | undefined =>
   operation.remedy ?? remedyText(operation)
 
-/** Returns the message for a person to read. `-o wide` keeps its reason code. */
+/** Returns the operation's message without reason codes. With `-o wide`, the codes are kept. */
 export const plainMessage = ({ message = '' }: Partial<OperationView>, isWide = false): string =>
   isWide ? message : withoutCodes(message)
 
-/** Such as `is running` or `has succeeded`. */
+/** Returns the operation's phase as a verb phrase, such as `is running` or `has succeeded`. */
 export function phaseText({ phase, refused }: Pick<OperationView, 'phase' | 'refused'>): string {
   if (refused) return 'was refused'
   const verbs: Partial<Record<typeof phase, string>> = {
@@ -83,7 +92,10 @@ export function phaseText({ phase, refused }: Pick<OperationView, 'phase' | 'ref
   return `${verbs[phase] ?? 'is'} ${phase.toLowerCase()}`
 }
 
-/** The reasons of the causes that an operation's own status gives, so that no note has to. */
+/**
+ * Returns the reason codes that the display of the operation's status already explains. Notes with these reasons need
+ * not be printed as well.
+ */
 export function reasonsShown(operation: OperationView): string[] {
   const { reason, ended, nodes, result } = operation
   return [
@@ -97,7 +109,10 @@ export function reasonsShown(operation: OperationView): string[] {
 
 type HoldKind = NonNullable<OperationView['hold']>['kind']
 
-/** Servers up to 0.4 give the kind of a hold only in their sentence. */
+/**
+ * Maps the start of an operation's message to the kind of its wait. Servers up to version 0.4 send no `hold.kind`, so
+ * the message is the only source.
+ */
 const PREFIXES: readonly (readonly [string, HoldKind])[] = [
   ['paused', 'Paused'],
   ['frozen', 'Frozen'],
@@ -108,15 +123,19 @@ const PREFIXES: readonly (readonly [string, HoldKind])[] = [
 export const holdKind = ({ hold, message }: Partial<OperationView> = {}): HoldKind | undefined =>
   hold?.kind ?? PREFIXES.find(([prefix]) => message?.startsWith(prefix))?.[1]
 
-/** Whether the message of an ended operation says more than its count of nodes. */
+/** Returns true if the message of an ended operation says more than how many nodes it changed. */
 export const hasRemarks = ({ result, message = '' }: OperationView): boolean =>
   result === undefined ? message.includes('. ') : message !== result.summary
 
-/** Says what is down, or that nothing is. Undefined if that is unknown, or if the result's headline has it. */
+/**
+ * Returns a sentence that says which workloads are down, or that none is. Returns undefined if that is unknown, or if
+ * the result's headline already says it.
+ */
 export function outageText({ gaps, result }: OperationView): string | undefined {
   const down = (gaps?.items ?? []).filter(({ ongoing }) => ongoing).map(({ name }) => name)
   if (down.length > 0) return result?.headline ? undefined : `Down: ${someOf(down)}`
-  // The headline also names workloads that have been down since an earlier operation.
+  // Even without an ongoing gap, the headline can name workloads that have been down since an earlier operation. Saying
+  // that nothing is down would contradict it.
   if (result?.headline?.startsWith('Down: ')) return undefined
   if (gaps === undefined || gaps.unwatched !== undefined) return undefined
   return gaps.items?.length ? 'Every workload that went down is back' : 'No workload went down'

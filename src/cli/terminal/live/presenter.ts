@@ -1,4 +1,7 @@
-/** Shows a followed operation: redrawn in place, as log lines, as one JSON value per event, or only at its end. */
+/**
+ * Shows a node operation while it runs: redrawn in place on a terminal, as log lines in a pipe, as one event per line
+ * with `-o json`, or only at its end with `-o yaml`.
+ */
 
 import type { KobeError } from '../../../client/errors.ts'
 import type { OperationNote, OperationView } from '../../../client/follow-operation.ts'
@@ -12,16 +15,16 @@ import { renderOperation } from './render-operation.ts'
 interface Presenter {
   operation(operation: OperationView): void
   note(note: OperationNote): void
-  /** Called with undefined when the connection is restored. */
+  /** Reports that the connection to Kobe is lost. It is called with undefined when the connection is restored. */
   trouble(error: KobeError | undefined): void
-  /** Called last, with the final state if the operation has ended. */
+  /** Finishes the display. `ended` is the operation's final state, or undefined if it has not ended. */
   done(ended: OperationView | undefined): Promise<void>
 }
 
 interface Shown extends Omit<TurnWords, 'isWide'> {
-  /** The last line of the screen, while it is drawn. */
+  /** The last line of the live display, such as what Ctrl-C does. */
   readonly footer: string
-  /** The warnings that the plan has printed. */
+  /** The warnings that were already printed with the plan, and are not repeated. */
   readonly forecast?: readonly OperationNote[] | undefined
 }
 
@@ -41,16 +44,25 @@ export function createPresenter(context: CommandContext, shown: Shown): Presente
 }
 
 const SECOND_MS = 1_000
-/** A note may arrive this long before or after the status that has the same cause. */
+/**
+ * How long before or after a status update a note about the same cause may arrive. Warnings are delayed by this time,
+ * so that such duplicates can be dropped.
+ */
 const NOTE_LAG_MS = 2_000
 
-/** The line of a node, and the result, say what holds up a drain and why it was skipped. */
+/**
+ * The reasons of notes that are not printed as warnings, because the node's own line and the result already say what
+ * blocks a drain and why it was skipped.
+ */
 const TOLD_BY_NODES = ['DrainPreview', 'DrainSkipped']
 
 const troubleText = ({ message, why }: KobeError): string =>
   `not connected: ${message}${why === undefined ? '' : ` (${why})`}; trying again`
 
-/** Holds each warning back until it is known whether the status gives its cause too. */
+/**
+ * Returns a queue of warning notes. Each is delayed by `NOTE_LAG_MS`, and dropped if the operation's status shows the
+ * same cause in that time.
+ */
 function createWarnings(forecast: readonly OperationNote[]) {
   const shownAt = new Map<string, number>()
   const told = new Set(forecast.map(({ message }) => message))
@@ -98,12 +110,12 @@ function textPresenter(
         isLast || current.ended ? [] : renderOperation({ operation: current, turns, footer }, now, size),
       )
   }
-  // Times advance, and lines fall due, without any event.
+  // The display is also updated every second, because elapsed times advance and delayed lines become due without any event.
   const ticking = setInterval(update, SECOND_MS).unref()
   return {
     operation(next) {
       operation = next
-      // The last notes follow the end, and `done` prints both in order.
+      // An ended operation is not drawn yet. Its last notes arrive after it, and `done` prints both in the right order.
       if (!next.ended) update()
     },
     note(note) {
@@ -119,13 +131,14 @@ function textPresenter(
       clearInterval(ticking)
       operation = ended ?? operation
       update(true)
-      // A timeout or Ctrl-C must not erase what the operation waits for. The error of a freeze has its cause.
+      // If watching stops early (timeout or Ctrl-C), what the operation waits for is printed permanently, because the
+      // live display is erased. A frozen operation does not need this, because its error gives the cause.
       if (terminal && operation?.phase === 'Running') for (const line of waitLines(operation, checklist)) print(line)
     },
   }
 }
 
-/** Returns a warning for each pod of a forced drain that is not in `told` yet, and adds it there. */
+/** Returns a warning for each pod that a forced drain has deleted and whose UID is not in `told` yet. The UIDs are then added to `told`. */
 function newDeletions({ forcedPods = [] }: OperationView, told: Set<string>): Entry[] {
   const news = forcedPods.filter(({ uid }) => !told.has(uid))
   for (const { uid } of news) told.add(uid)

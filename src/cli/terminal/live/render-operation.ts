@@ -1,4 +1,4 @@
-/** Renders the present state of an operation: its nodes, its progress, and last what stops it. */
+/** Renders the current state of a node operation: its nodes, then its progress, and last whatever is blocking it. */
 
 import { printable } from '../printable.ts'
 import { since } from './elapsed.ts'
@@ -22,11 +22,11 @@ interface ScreenView {
   readonly turns: readonly NodeTurn[]
   /** The last line, such as what Ctrl-C does. */
   readonly footer?: string | undefined
-  /** Keeps the reason code in the cause. */
+  /** True with `-o wide`, which keeps the reason codes in the operation's message. */
   readonly isWide?: boolean
 }
 
-/** Returns at most `rows` lines. `now` is in milliseconds. */
+/** Returns the lines that show the operation, at most `rows` of them. `now` is in epoch milliseconds. */
 export function renderOperation(view: ScreenView, now: number, { rows, columns }: ScreenSize): Line[] {
   const { operation, footer = '' } = view
   const foot = [
@@ -55,7 +55,10 @@ function headline(operation: OperationView, now: number, columns: number): Line[
   ]
 }
 
-/** Whoever sees a wait or a failure first asks whether anything is down. */
+/**
+ * Returns a line that says whether any workload is down. It is shown during an outage, and also during a wait or
+ * failure, because that is the first thing that the user then wants to know.
+ */
 function outageLines({ operation, turns }: ScreenView, columns: number): Line[] {
   const isDown = operation.gaps?.items?.some(({ ongoing }) => ongoing)
   const outage =
@@ -68,7 +71,7 @@ function causeLines({ operation, turns, isWide }: ScreenView, { rows, columns }:
   const { hold } = operation
   const message = plainMessage(operation, isWide)
   const next = nextStep(operation)
-  // A long cause must not push the next command off the screen.
+  // The cause is limited to this many lines, so that a long one does not push the suggested command off the screen.
   const most = Math.max(1, rows - 10)
   if (next !== undefined)
     return [
@@ -76,12 +79,12 @@ function causeLines({ operation, turns, isWide }: ScreenView, { rows, columns }:
       ...wrapped('Next   ', next, columns, 'strong'),
     ]
   const isHeld = holdKind(operation) !== undefined
-  // The message of a running batch only counts the steps that the nodes' lines have.
+  // The operation's message is hidden while a batch simply runs, because it only counts the steps that the nodes' own lines show.
   const isRepeated = !isHeld && turns.length > 0 && turns.every(({ node }) => isInFlight(node))
   return wrapped('', isRepeated ? '' : message, columns, isHeld ? 'busy' : 'plain').slice(0, most)
 }
 
-/** Nodes that wait for the same thing share its text. */
+/** Returns the lines for one node. If an earlier node waits for the same thing, the text is shortened to `waiting, like <that node>`. */
 function linesOf(turn: NodeTurn, { operation, turns }: ScreenView, columns: number): Line[] {
   const { label, obstacle, node } = turn
   const first = (obstacle && isInFlight(node) && turns.find((other) => other.obstacle === obstacle)) || turn
@@ -91,7 +94,7 @@ function linesOf(turn: NodeTurn, { operation, turns }: ScreenView, columns: numb
   ])
 }
 
-/** The nodes that do not fit are counted. */
+/** Returns the lines for as many nodes as fit into `rows`, followed by `and N more` for the rest. */
 function nodeLines(view: ScreenView, { rows, columns }: ScreenSize): Line[] {
   const lines: Line[] = []
   for (const [at, turn] of view.turns.entries()) {

@@ -6,7 +6,7 @@ import type { Sink } from '../progress.ts'
 import { cutTo, type Line, painted, plainText, widthOf } from './line.ts'
 
 export interface ScreenSize {
-  /** The number of lines that fit. Lines that scroll away could not be erased. */
+  /** The number of lines that the drawing may have. More would scroll off the top, where they could not be erased. */
   readonly rows: number
   readonly columns: number
 }
@@ -14,13 +14,16 @@ export interface ScreenSize {
 interface Screen extends ScreenSize {
   /** Replaces what was drawn before. */
   draw(lines: readonly Line[]): void
-  /** Lets `print` write whole lines above the drawing. */
+  /** Erases the drawing, calls `print` to write permanent lines, and draws it again below them. */
   above(print: () => void): void
 }
 
 const ERASE_LINE_END = '\u001b[K'
 const ERASE_BELOW = '\u001b[J'
-/** Terminals that support synchronized output show the whole drawing at once; others ignore it. */
+/**
+ * The escape sequences that begin and end synchronized output. Terminals that support it show the whole drawing at
+ * once; others ignore them.
+ */
 const BEGIN = '\u001b[?2026h'
 const END = '\u001b[?2026l'
 
@@ -30,7 +33,8 @@ const DEFAULT_ROWS = 24
 export function createScreen(sink: Sink): Screen {
   let drawn: readonly Line[] = []
   const columns = (): number => Math.max(20, (sink.columns || DEFAULT_COLUMNS) - 1)
-  // If the window was made narrower, the terminal has wrapped the old lines.
+  // Returns the number of terminal rows that the last drawing occupies. If the window was made narrower, the terminal
+  // has wrapped its lines, so that each may take several rows.
   const height = (): number =>
     drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / (columns() + 1))), 0)
   return {

@@ -15,15 +15,18 @@ import { createPresenter } from './presenter.ts'
 export interface Watched {
   readonly operation: Pick<OperationView, 'name' | 'cluster' | 'type'>
   readonly timeoutMs: number | undefined
-  /** The warnings that the plan has printed. */
+  /** The warnings that were already printed with the plan, and are not repeated. */
   readonly forecast?: readonly OperationNote[] | undefined
-  /** The user asked for the cancellation, so `Cancelled` counts as success. */
+  /** True if the user asked for the cancellation, so that the phase `Cancelled` counts as success. */
   readonly isCancelWanted?: boolean
   readonly exitOnFreeze?: boolean
   readonly failOnLeftOut?: boolean
 }
 
-/** Returns the exit code. Throws `UserError` if the operation did not succeed, and `KobeError` on a timeout or an API error. */
+/**
+ * Shows an operation's progress until it ends, and returns the exit code.
+ * @throws UserError if the operation does not succeed, or KobeError on a timeout or an API error.
+ */
 export async function watchOperation(
   context: CommandContext,
   { operation, timeoutMs, forecast, exitOnFreeze = false, ...wishes }: Watched,
@@ -72,7 +75,10 @@ const leftOutError = (operation: OperationView): UserError =>
     exitCode: EXIT.operationFailed,
   })
 
-/** The counts do not say which nodes were removed or left out, nor what was interrupted. */
+/**
+ * Returns the line that sums up an ended operation. A successful one gets its full message if that says more than the
+ * node counts, such as which nodes were removed or left out, or which workloads were interrupted.
+ */
 function resultLine(ended: OperationView): string | undefined {
   const saysMore = ended.type === 'Scale' || ended.type === 'Upgrade' || hasRemarks(ended)
   if (ended.phase === 'Succeeded' && saysMore) return ended.message
@@ -81,7 +87,10 @@ function resultLine(ended: OperationView): string | undefined {
     .join(' ')
 }
 
-/** The message of an ended operation, without the headline and the gaps that `printResult` has printed. */
+/**
+ * Returns the cause from an ended operation's message. In text output, the parts that `printResult` has already printed
+ * (the headline and the outages) are left out.
+ */
 export function causeText(
   { format }: CommandContext,
   { message, result }: Partial<OperationView> = {},
@@ -99,7 +108,7 @@ export function printResult({ output, format }: CommandContext, ended: Operation
   printGaps(output, ended)
 }
 
-/** How to watch it again, and how to end it. */
+/** Returns a sentence that tells the user that the operation continues, and how to watch or cancel it. */
 export const goesOn = ({ cluster, name }: Watched['operation']): string =>
   `${name} goes on: \`kobe node status ${cluster} --follow\` watches it, \`kobe node cancel ${cluster}\` ends it`
 

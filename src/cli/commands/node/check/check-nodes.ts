@@ -1,4 +1,4 @@
-/** `kobe node check`: connects to a cluster, and prints what restarting its workers would do. */
+/** Implements `kobe node check`, which connects to a cluster and prints what restarting its workers would do. */
 
 import { plural } from '../../../../base/plural.ts'
 import { checkWorkers } from '../../../../controllers/cluster/check-cluster.ts'

@@ -1,4 +1,7 @@
-/** The commands for the workers of a cluster of `--nodes`. */
+/**
+ * Defines `kobe node power` and `kobe node drill`. Both work only on the workers of a temporary cluster that was
+ * started with `--nodes`.
+ */
 
 import { defineCommand } from '../../../define-command.ts'
 import { requireCurrentNode } from '../../../host/listener-options.ts'

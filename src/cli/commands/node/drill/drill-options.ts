@@ -15,9 +15,15 @@ export interface DrillOptions extends Omit<DrillRequest, 'targets'> {
   readonly hasHost: boolean
 }
 
-/** With more, the control node would use a source port again too soon. */
+/**
+ * The maximum number of URLs in one drill. With more, the control node would send so many requests that it would reuse
+ * a source port while the kernel still tracks that port's previous connection.
+ */
 const MAX_URLS = 5
-/** kube-proxy gives up a connection whose pings take 15 s. */
+/**
+ * The maximum of `--endpoint-delay`. It stays well below 15 s, because kube-proxy drops its connection to the API
+ * server if a ping takes that long.
+ */
 const MAX_DELAY_MS = 10_000
 
 function parseUrl(text: string): URL {
@@ -29,7 +35,7 @@ function parseUrl(text: string): URL {
   return url
 }
 
-/** The message leaves the text out, because it may be a credential. */
+/** Parses a `--header` value. The error message does not quote the value, because it may be a credential. */
 function parseHeader(text: string): [string, string] {
   const [, name = '', value = ''] = /^([^:]*):\s*(.*)$/.exec(text) ?? []
   try {

@@ -1,4 +1,4 @@
-/** What a drill says at its end. */
+/** Prints the result of `kobe node drill`, and chooses its exit code. */
 
 import { plural } from '../../../../base/plural.ts'
 import { someOf } from '../../../../base/some-of.ts'
@@ -9,7 +9,10 @@ import { isText } from '../maintain/session.ts'
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`
 
-/** `isComplete` is false if the rollout has failed. */
+/**
+ * Prints the drill's timeline, request counts and likely causes of failures. `isComplete` is false if the restart of
+ * the workers failed, in which case the drill has not passed.
+ */
 export async function printDrill(context: CommandContext, result: DrillResult, isComplete: boolean): Promise<void> {
   const { output, format } = context
   const passed = isComplete && result.problems.length === 0

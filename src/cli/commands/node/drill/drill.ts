@@ -1,4 +1,7 @@
-/** `kobe node drill`: `kobe node maintain` restarts the workers, while the control node calls the URLs. */
+/**
+ * Implements `kobe node drill`. It restarts the workers with the code of `kobe node maintain`, while the control node
+ * keeps calling the given URLs.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { SERVICES, type Service } from '../../../../api/builtin/core.ts'
@@ -48,7 +51,8 @@ export function drill(context: CommandContext, input: CommandInput): Promise<Exi
     })
     const pods = await listInPages(client, PODS, (pod) => pod)
     const budgets = await listInPages(client, DISRUPTION_BUDGETS, (budget) => budget)
-    // Pods may have started while the URLs were checked, so they are judged only now.
+    // The pods are listed and checked only after `startCalls`, because more of them may have started while it waited
+    // for the URLs to answer.
     const failure =
       whyRefused(targets, pods, before, options) ??
       (await restartWorkers(context, input, { ...cluster, workers: before.length }))
@@ -75,7 +79,8 @@ function requireUsable(workers: readonly Node[]): void {
       `the cluster has ${plural(workers.length, 'worker')}, so evicted pods would have no place`,
       'start it with --nodes 3',
     )
-  // The cordon of another drill is reported as that drill.
+  // A cordoned node with Kobe's own taints or annotations is skipped here. It belongs to another drill or rollout,
+  // which a later check reports more precisely.
   const name = workers.find((node) => node.spec?.unschedulable && !hasTraces(node))?.metadata.name
   if (name !== undefined) throw refusal(REFUSED, `${name} is cordoned`, `run \`kubectl uncordon ${name}\``)
 }
@@ -105,7 +110,10 @@ function targetsOf({ urls, namespace }: DrillOptions, services: readonly Service
   })
 }
 
-/** Returns the function that ends the calls. They also end when the heartbeats do. */
+/**
+ * Makes the control node start calling the URLs, and returns a function that stops the calls and returns their record.
+ * The control node also stops by itself if this process stops sending heartbeats.
+ */
 async function startCalls(
   { output, signal }: CommandContext,
   client: KubeClient,
@@ -117,10 +125,10 @@ async function startCalls(
     .raw('POST', path, request, { signal })
     .catch(refusedAs(REFUSED, 'remove that cause, and run the drill again'))
     .finally(output.progressDone)
-  // If too many heartbeats fail, the last request reports it.
+  // A failed heartbeat is ignored. If too many fail, the cluster forgets the drill, and the final DELETE request reports that.
   const heartbeat = setInterval(() => client.raw('GET', path).catch(() => undefined), HEARTBEAT_MS).unref()
   return async () => {
-    // The last changes of endpoints have yet to reach kube-proxy.
+    // The calls continue for the endpoint delay, so that the last endpoint changes reach kube-proxy while requests are still counted.
     await systemClock.after(request.endpointDelayMs + HEARTBEAT_MS, signal)
     clearInterval(heartbeat)
     return (await client.raw('DELETE', path).catch((error: unknown) => {
@@ -134,7 +142,10 @@ async function startCalls(
   }
 }
 
-/** A blocked drain would wait out its timeout, and then look like a fault of the application. */
+/**
+ * Refuses the drill if the plan shows that a drain would be blocked. That drain would otherwise run into its timeout,
+ * which would look like a fault of the application.
+ */
 function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
   const blocked = batches
     .flatMap(({ nodes }) => nodes)
@@ -156,7 +167,7 @@ function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
   )
 }
 
-/** Returns the error if the rollout does not finish. */
+/** Drains and restarts each worker. Returns the error, without throwing it, if the rollout does not finish, and otherwise undefined. */
 async function restartWorkers(
   context: CommandContext,
   { options }: CommandInput,
@@ -173,7 +184,7 @@ async function restartWorkers(
     `--context=${cluster.context}`,
     ...kubeconfig,
   ]
-  // No load balancer outside of the cluster sends requests to these nodes.
+  // The load balancer delay is 0, because no load balancer outside of the cluster sends requests to these nodes.
   const settings = { context: cluster.context, yes: true, reboots: true, loadBalancerDelay: '0s' }
   const input = { args: [], rest, options: { ...options, ...settings } }
   try {

@@ -1,4 +1,7 @@
-/** Connects to a cluster of `--containers`, and refuses every other. */
+/**
+ * Connects to a temporary cluster whose workers Kobe can switch on and off (one started with `--kubernetes` and
+ * `--nodes`), and refuses any other cluster.
+ */
 
 import { NODE_API } from '../../../../api/node-api.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
@@ -19,7 +22,7 @@ export async function withOwnCluster<T>(
   try {
     context.signal.addEventListener('abort', close)
     await requireNodeApi(cluster)
-    // From here on, a drill needs its connection to finish after Ctrl-C.
+    // From here on, Ctrl-C does not close the connection, because an interrupted drill still needs it to clean up.
     context.signal.removeEventListener('abort', close)
     return await use(cluster)
   } catch (error) {
@@ -43,7 +46,10 @@ async function requireNodeApi({ client, context }: UserCluster): Promise<void> {
   }
 }
 
-/** The API answers a request that it refuses with 400 and the reason. */
+/**
+ * Returns a `catch` handler that turns an HTTP 400 from the cluster's node API into a refusal for the user, with the
+ * server's message as the reason.
+ */
 export const refusedAs =
   (message: string, fix: string) =>
   (error: unknown): never => {

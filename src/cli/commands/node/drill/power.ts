@@ -1,4 +1,4 @@
-/** `kobe node power`. */
+/** Implements `kobe node power`, which stops, starts or restarts a worker of a temporary cluster. */
 
 import { findCondition } from '../../../../api/builtin/common.ts'
 import { NODES } from '../../../../api/builtin/node.ts'
@@ -43,7 +43,8 @@ async function untilBooted(
   const deadline = systemClock.monotonic() + timeoutMs
   for (;;) {
     const node = await getIfPresent(client, NODES, { name })
-    // The conditions of the earlier boot stay until the kubelet reports.
+    // The Ready condition counts only once the Node shows the new boot ID, because the conditions of the previous boot
+    // remain until the kubelet reports again.
     const ready = node && currentBootId(node) === bootId ? findCondition(node.status?.conditions, 'Ready') : undefined
     if (ready?.status === 'True') return
     if (systemClock.monotonic() > deadline)

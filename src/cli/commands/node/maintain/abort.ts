@@ -1,4 +1,4 @@
-/** `--abort` of `kobe node maintain` and `kobe node retire`. */
+/** Implements `--abort` of `kobe node maintain` and `kobe node retire`, which gives up an unfinished run. */
 
 import { CONFIG_MAPS } from '../../../../api/builtin/core.ts'
 import type { Node } from '../../../../api/builtin/node.ts'
@@ -22,13 +22,16 @@ import {
   withRetries,
 } from './session.ts'
 
-/** What the user has to know before the run is forgotten. */
+/**
+ * What an unfinished run leaves behind: workloads that have not recovered (`damage`), and nodes whose change was not
+ * verified. The user is warned about these before the run's record is deleted.
+ */
 interface Leftovers {
   readonly damage: readonly string[]
   readonly unverified: readonly string[]
-  /** Only for a retirement: the nodes that return to service. */
+  /** The nodes that the abort returns to service. Set only for `kobe node retire`. */
   readonly givenBack?: readonly string[]
-  /** Those of them for which a command has started. */
+  /** The nodes in `givenBack` for which the user's command has already started. */
   readonly commanded?: readonly string[]
 }
 
@@ -54,14 +57,20 @@ function warningsOf({ damage, unverified, commanded = [] }: Leftovers): string[]
   ].filter((warning) => warning !== false)
 }
 
-/** The record is the only trace of such a machine if its Node is gone. */
+/**
+ * Returns a warning for each node of a retirement whose command did not finish. If the Node is already deleted, the
+ * run's record is the only sign that its machine may still exist.
+ */
 const unfinishedMachines = (record: RunRecord | undefined): string[] =>
   (record?.options.retirement?.hasCommand ? unfinishedCommands(record) : []).map(
     ([name, command]) =>
       `${name}: ${describeOutcome(command)}. Check its machine${mayStillRun(command) ? ', because the command may still be running' : ''}.`,
   )
 
-/** A selector that is meant for other nodes must not end the unfinished run. */
+/**
+ * Throws if `--abort` comes with selectors that differ from those of the unfinished run, so that an abort that is meant
+ * for other nodes does not end that run.
+ */
 function refuseOtherSelectors({ request }: Session, record: RunRecord | undefined): void {
   if (record !== undefined && request.hasSelectors && !sameStatus(request.selection, record.selection))
     throw usageError(

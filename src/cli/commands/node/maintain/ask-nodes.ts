@@ -1,4 +1,7 @@
-/** What a run asks about each node before it drains any: whether the node needs work, and whether the playbook would reach it. */
+/**
+ * Runs two checks for each node before any is drained: the `--only-if` command, which says whether the node needs work,
+ * and `ansible-playbook --list-hosts`, which says whether the playbook reaches it.
+ */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { parseDuration } from '../../../../api/duration.ts'
@@ -31,7 +34,10 @@ export interface SkippedNode {
   readonly why: string
 }
 
-/** No further node is asked once an answer refuses the run, because each could take the whole timeout. */
+/**
+ * Runs `command` for each node, a few at a time, and returns the results. Once `refuses` is true for a result, no
+ * further node is started, because each one could take the whole timeout.
+ */
 async function askEach(
   { context, request }: Session,
   command: readonly string[],
@@ -65,13 +71,16 @@ function describeAnswer({ values, outcome, lastLine }: Answer): string {
 }
 
 export function warnOfShellSyntax({ output }: CommandContext, option: string, command: readonly string[]): void {
-  // What follows `ssh` is read by the node's shell.
+  // The search stops at `ssh`, because a shell operator after it is interpreted by the node's shell and needs no warning.
   const operator = command.find((word) => /^(\|\|?|&&|;|>|<)$|(^|\/)ssh$/.test(word))
   if (operator?.endsWith('ssh') === false)
     output.note(`kobe: ${option} has no shell, so "${operator}" is only an argument; for a shell, write: sh -c '...'`)
 }
 
-/** Returns the nodes that need nothing. @throws UserError if an answer is neither yes nor no */
+/**
+ * Runs the `--only-if` command for each node, and returns the nodes that need no work (exit code 1).
+ * @throws UserError if the command ends with anything but exit code 0 or 1.
+ */
 export async function askOnlyIf(
   session: Session,
   onlyIf: readonly string[],
@@ -92,7 +101,10 @@ export async function askOnlyIf(
     .map(({ values, lastLine }) => ({ node: values.node, why: lastLine }))
 }
 
-/** @throws UserError if the command is a playbook that would skip one of the nodes */
+/**
+ * Checks that an `ansible-playbook` command has a play for each of the nodes. Other commands are not checked.
+ * @throws UserError if the playbook would skip one of the nodes.
+ */
 export async function requirePlaysFor(session: Session, nodes: readonly Node[]): Promise<void> {
   const { command, checksHosts } = session.request
   const limit = playbookLimit(command)

@@ -1,4 +1,4 @@
-/** What only a run of commands has to add to its plan, or to refuse. */
+/** Adds the refusals and notes that apply only to `kobe node maintain` and `kobe node retire` to the planner's rollout plan. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { isControlNode } from '../../../../api/node-facts.ts'
@@ -52,7 +52,8 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
     return { reason: NodeReason.SelectorRefused, message: 'the cluster has only control nodes: add --group control' }
   },
   function otherOperation({ record, nodes }) {
-    // A resumed retirement takes an emptied node again if it has got a command.
+    // A node's taints and annotations belong to this run if the run has a command record for it. A resumed retirement
+    // also owns every node that it has chosen, because it handles emptied nodes again if the resume adds a command.
     const isOwn = (name: string): boolean =>
       record.commands.has(name) || Boolean(record.options.retirement && record.lastBatch && isChosen(record, name))
     const traced = nodes.filter((node) => hasTraces(node) && !isOwn(node.metadata.name))
@@ -92,7 +93,10 @@ const REFUSALS: readonly ((planned: Planned) => RolloutPlan['refused'])[] = [
   },
 ]
 
-/** A resume accepts the reboots of finished nodes. If no run was watching at the time, this is the user's only warning. */
+/**
+ * Adds a warning to the plan about nodes that rebooted after the run had finished with them. A resume accepts such
+ * reboots, so if no run was watching at the time, the user learns of them only here.
+ */
 export function withLateReboots(plan: RolloutPlan, stored: StoredRun | undefined, nodes: readonly Node[]): RolloutPlan {
   const rebooted = nodes.filter((node) => stored?.record && hasRebootedSinceFinished(stored.record, node))
   if (rebooted.length === 0 || stored?.record?.options.retirement) return plan

@@ -1,4 +1,4 @@
-/** Cleans up after a run, says what is left, and chooses the exit code. */
+/** Cleans up after a run of `kobe node maintain` or `retire`, reports what is left to do, and chooses the exit code. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { remedyFor } from '../../../../api/causes.ts'
@@ -53,14 +53,20 @@ function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
   return ['repeat your command line with --resume', ...choices, 'or give up with --abort'].join('; ')
 }
 
-/** Whether `--until` has left nodes for a resume. A result lists only its first nodes that were left out. */
+/**
+ * Returns true if the run stopped at the time of `--until` and left nodes for a resume. The result lists at most
+ * `MAX_LISTED` left-out nodes, so a full list is assumed to hide such a node.
+ */
 function isPostponed({ request: { until } }: Run, ended: OperationView | undefined): boolean {
   const { leftOut = [] } = ended?.result ?? {}
   const mayHaveOne = leftOut.length === MAX_LISTED || leftOut.some(({ reason }) => reason === NodeReason.WindowClosed)
   return ended?.phase === 'Succeeded' && until !== undefined && Date.now() >= until && mayHaveOne
 }
 
-/** A retired node that is gone is done, and no versions of it are worth reporting. */
+/**
+ * Returns what changed on the nodes during the run. For a retirement, a node that was deleted after its command
+ * finished does not count as vanished, and no OS or kubelet versions are reported.
+ */
 function changesOf(
   record: RunRecord,
   nodes: readonly Node[],
@@ -96,7 +102,10 @@ async function cleanUp(run: Run, ended: OperationView | undefined): Promise<RunR
   return { done, notDone, suspects, skipped: run.skipped, cordoned, unreleased, resumable, ...changes }
 }
 
-/** The cluster may not have the last outcomes, so they are printed. */
+/**
+ * Returns the error for a run that lost its lock or the API server. It lists the outcomes of the unfinished commands,
+ * because the record in the cluster may not have them.
+ */
 function lostError({ lock, store }: Run, cause = lock.trouble): UserError {
   const outcomes = unfinishedCommands(store.record).map(
     ([name, one]) => `${name} was left cordoned: ${describeOutcome(one)}`,

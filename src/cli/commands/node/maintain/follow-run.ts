@@ -1,4 +1,4 @@
-/** Shows a run while it works, and reacts to signals and to the loss of its lock or its API server. */
+/** Shows the progress of `kobe node maintain` or `retire`, and reacts to signals and to the loss of the run's lock or API server. */
 
 import { basename } from 'node:path'
 import { formatDuration } from '../../../../api/duration.ts'
@@ -23,7 +23,7 @@ import type { Session } from './session.ts'
 export interface Run extends Session {
   readonly runner: OperationRunner
   readonly store: RunStore
-  /** Aborting it ends the commands. */
+  /** The controller that, when aborted, kills the user's commands that are in progress. */
   readonly ending: AbortController
   readonly log: Log
   readonly checks: RunChecks
@@ -31,11 +31,17 @@ export interface Run extends Session {
 }
 
 const TICK_MS = 250
-/** npm forwards a Ctrl-C that the process has also got from the terminal. */
+/**
+ * A second SIGINT within this time counts as the same Ctrl-C, because npm forwards the signal that the process has also
+ * received from the terminal.
+ */
 const DUPLICATE_MS = 200
 const MAX_OUTAGE_MS = 300_000
 
-/** Prints each error that the controller is going to retry, once. An outage is reported as a whole instead. */
+/**
+ * Returns a logger that prints each distinct error that the controller will retry, once. Conflicts and connection
+ * errors are not printed, because an outage is reported as a whole.
+ */
 export function troubleLog({ context, lock }: Session): Log {
   const told = new Set<string>()
   const tell = (fields: object, message: string): void => {
@@ -58,7 +64,7 @@ function listenForSignals({ context, ending }: Run): () => void {
   const onSignal = (signal: EndingSignal): void => {
     const isFirst = firstAt === undefined
     firstAt ??= clock.monotonic()
-    // A closing terminal sends several hangups.
+    // SIGTERM or a second Ctrl-C kills the commands. A repeated SIGHUP does not, because a closing terminal sends several.
     if (signal === 'SIGTERM' || (signal === 'SIGINT' && clock.monotonic() - firstAt > DUPLICATE_MS)) {
       context.output.note('kobe: ending the commands in progress')
       ending.abort(new Interrupt(signal))
@@ -69,7 +75,10 @@ function listenForSignals({ context, ending }: Run): () => void {
   return context.onSignal(onSignal)
 }
 
-/** Returns a function that reports changes of the lock, and tells whether the run has to give up. */
+/**
+ * Returns a function to be polled during the run. That function prints a line when the lock lapses or is regained, and
+ * returns true when the run has to give up.
+ */
 function watchLock({ context: { output, signal }, lock, runner }: Run): () => boolean {
   const patienceMs = Math.min(MAX_OUTAGE_MS, nodeTimeoutMs(runner.cluster))
   let lapsedAt: number | undefined
@@ -100,12 +109,16 @@ async function windDown({ context, runner, lock, closing }: Run, polling: Promis
   if (lock.lost !== undefined)
     context.output.note(`kobe: the run starts nothing more, and lets its commands finish: ${lock.lost}`)
   const halted = Promise.all([runner.halt(), polling])
-  // Without the lock nothing can be written any more, so no answer is worth waiting for.
+  // If the lock is lost while the runner halts, pending requests are aborted. Nothing may be written without the lock,
+  // so their answers are not needed.
   while (!(await Promise.race([halted, clock.after(TICK_MS)]))) if (!lock.isHeld) closing.abort()
   while (runner.provider.isBusy()) await clock.after(TICK_MS)
 }
 
-/** The operation of a resumed run knows only the gaps since the resume. */
+/**
+ * Adds the gaps (times in which a workload had no Ready pod) from before a resume to the view. The operation of a
+ * resumed run knows only the gaps since the resume.
+ */
 export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
   view: View,
   { earlierGaps = [] }: RunRecord,
@@ -115,7 +128,10 @@ export function withEarlierGaps<View extends Pick<OperationView, 'gaps'>>(
   return { ...view, gaps: { ...gaps, items: [...earlierGaps, ...(gaps.items ?? [])] } }
 }
 
-/** Resolves when no command is running any more, with the operation if it has ended. */
+/**
+ * Starts the run and shows its progress until none of the user's commands is running any more. Returns the operation if
+ * it has ended, and undefined if it was cut short.
+ */
 export async function followRun(run: Run, forecast: readonly Note[]): Promise<OperationView | undefined> {
   const { context, request, cluster, runner, ending, lock, store } = run
   const presenter = createPresenter(context, {
@@ -129,7 +145,7 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
   const stopped = new AbortController()
   let lastNote = ''
   await runner.begin((_about, { type, reason, message }) => {
-    // A node's failure is also that of the operation.
+    // A repeated message is shown once, because the failure of a node is reported again as the failure of the operation.
     if (message !== lastNote) presenter.note({ reason, message, level: type === 'Warning' ? type : 'Info' })
     lastNote = message
   })
@@ -139,7 +155,8 @@ export async function followRun(run: Run, forecast: readonly Note[]): Promise<Op
     const { operation } = runner
     if (operation === undefined || operation.metadata.resourceVersion === version) return
     version = operation.metadata.resourceVersion
-    // That remedy names commands of a server. How to continue a run is known only once it has cleaned up.
+    // The operation's remedy is dropped, because it names commands that need a Kobe server. Advice on how to continue
+    // this run is printed after the cleanup.
     const { remedy: _ofServer, ...own } = operationView(operation, clock.now())
     view = { ...withEarlierGaps(own, store.record), cluster: cluster.context }
     presenter.operation(view)

@@ -9,7 +9,7 @@ export const RUN_DEFAULTS = { commandTimeout: '1h', nodeTimeout: '30m', settleTi
 
 export const ASK_TIMEOUT = '1m'
 
-/** Options of `kobe node rollout` that cannot work here, and why. */
+/** The options of `kobe node rollout` that `kobe node maintain` refuses, each with the reason. */
 export const REFUSED_OPTIONS: Readonly<Record<string, string>> = {
   '--if-required':
     "only Kobe's pods can see a node's marker file; --only-if, --if-condition and --if-annotation work without them",

@@ -1,4 +1,7 @@
-/** `kobe node maintain` and `kobe node retire`: they connect, plan, ask, and then hand over to `follow-run.ts`. */
+/**
+ * Implements `kobe node maintain` and `kobe node retire`. It connects to the cluster, makes the plan and asks for
+ * confirmation; `follow-run.ts` then drives the run.
+ */
 
 import { existsSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -65,7 +68,7 @@ export async function runRequest(
   const cluster = connectUserCluster({ ...context, signal: closing.signal }, choice)
   const lock = new RunLock(cluster.client, `process ${process.pid} on ${hostname()} (${randomHex(4)})`, clock)
   const session = { context, request, cluster, lock, closing }
-  // A process that has taken the lock needs its connection to finish.
+  // Ctrl-C closes the connection only if the lock was never taken. A process that has taken the lock needs the connection to clean up.
   signal.addEventListener('abort', () => lock.wasAcquired || closing.abort(), { once: true })
   if (isText(context)) output.line(describeCluster(cluster))
   try {
@@ -84,7 +87,10 @@ export async function runRequest(
   }
 }
 
-/** Without these, a check that calls kubectl would judge the current context, which may be another cluster. */
+/**
+ * Returns the environment variables that tell the `--healthy-if` and `--next-if` commands which cluster the run works
+ * on. Without them, a check that calls kubectl would use the current context, which may be another cluster.
+ */
 function clusterVariables({ files, mayUsePod }: ClusterChoice, { context }: UserCluster): Record<string, string> {
   const usesPod = mayUsePod && !files.some((file) => existsSync(file))
   return usesPod ? {} : { KUBECONFIG: files.join(delimiter), KOBE_KUBE_CONTEXT: context }
@@ -149,13 +155,19 @@ async function planAndRun(session: Session, stored: StoredRun | undefined, check
   }
 }
 
-/** A resume may have to repair the very node that makes the check fail. */
+/**
+ * Returns true if the `--healthy-if` checks must pass before the run begins. A resume skips that, because it may have
+ * to repair the very node that makes a check fail.
+ */
 const needsHealthyService = ({ mode }: Session['request'], { refused, totalNodes }: RolloutPlan): boolean =>
   mode === 'start' && refused === undefined && totalNodes > 0
 
 const chosenNodes = (plan: RolloutPlan): string[] => [...plannedNodes(plan), ...plan.leftOut.map(({ node }) => node)]
 
-/** The planner decides which nodes are chosen, so with `--only-if` it plans twice. */
+/**
+ * Returns the plan of the run, and the nodes that `--only-if` skips. A first plan determines which nodes to ask; if any
+ * are skipped, the plan is made again without them.
+ */
 async function makePlan(run: Session & Pick<Run, 'runner' | 'store'>, nodes: readonly Node[]): Promise<Choice> {
   const { context, request, runner, store } = run
   const byName = nodesByName(nodes)
@@ -178,7 +190,7 @@ function requireAccepted({ refused }: RolloutPlan): void {
     throw refusal('the run is refused', refused.message, 'remove the cause, and try again; nothing was changed')
 }
 
-/** Asks, takes the lock and stores the record. Returns false if there is nothing to do. */
+/** Asks the user for confirmation, takes the cluster's lock, and stores the run's record. Returns false if there is nothing to do. */
 async function claim(
   session: Session & Pick<Run, 'store' | 'checks'>,
   plan: RolloutPlan,
@@ -195,7 +207,8 @@ async function claim(
   }
   await requireConsent(session, questionOf(session, plan))
   if (isNew) {
-    // Such a check may start a pod, so it runs only after the user has agreed. A node that is down could not pass it.
+    // The per-node checks are tried on one Ready node, since a node that is down could not pass them. They may start a
+    // pod, so this happens only after the user has confirmed.
     const byName = nodesByName(nodes)
     await checks.requireWorkingNodeChecks(
       plannedNodes(plan)
@@ -206,7 +219,7 @@ async function claim(
     refuseUnfinished(await readRun(cluster.client))
     store.record = { ...store.record, nodes: chosenNodes(plan) }
   }
-  // An operator may have begun while the question was open.
+  // The plan is checked again with fresh nodes, because a Kobe operator may have begun its own operation while the user was being asked.
   requireAccepted(completePlan({ plan, request, record: store.record, nodes: await listNodes(cluster.client) }))
   context.signal.throwIfAborted()
   await store.save()

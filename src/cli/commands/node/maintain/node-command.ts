@@ -1,4 +1,4 @@
-/** Runs the user's command for one node, in a session of its own: it has no terminal, and Ctrl-C does not reach it. */
+/** Runs the user's command for one node. The command gets its own process session, so it has no terminal and Ctrl-C does not reach it. */
 
 import { once } from 'node:events'
 import { accessSync, constants as files, statSync } from 'node:fs'
@@ -18,12 +18,12 @@ import { type OutputFile, openOutputFile } from './output-file.ts'
 
 interface NodeCommand {
   readonly command: readonly string[]
-  /** Undefined for a command that is about the whole cluster. */
+  /** The node's values for placeholders such as `{node}`. Undefined for a command that is about the whole cluster. */
   readonly values: CommandValues | undefined
-  /** Further environment variables. */
+  /** Additional environment variables for the command. */
   readonly env?: Readonly<Record<string, string>>
   readonly timeoutMs: number
-  /** Ends the command. */
+  /** The signal that kills the command when it is aborted. */
   readonly signal: AbortSignal
 }
 
@@ -38,7 +38,10 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** A misspelt program must not cost a drain. Windows has other rules for finding one. */
+/**
+ * Throws if the command's program cannot be found, so that a typo is noticed before a node is drained. The check is
+ * skipped on Windows, which has other lookup rules, and if the program's name has a placeholder.
+ */
 export function requireProgram([program]: readonly string[], cwd: string): void {
   if (program === undefined || /^\S*\{(node|address|machine)\}/.test(program) || process.platform === 'win32') return
   const folders = program === basename(program) ? (processEnv()['PATH'] ?? '').split(delimiter) : ['']
@@ -73,7 +76,10 @@ export async function runNodeCommand(
   return outcome
 }
 
-/** `readers` get the lines of stdout and of stderr. A single reader gets both, in their order. */
+/**
+ * Runs a command and returns its outcome. The first of `readers` gets the lines of stdout, and the second those of
+ * stderr. A single reader gets both streams, in the order written.
+ */
 export async function runWithOutput(
   { output, cwd }: CommandContext,
   task: NodeCommand,
@@ -100,7 +106,7 @@ async function supervise(
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
   const [program = '', ...args] = values ? withValues(command, values) : command
-  // Without a terminal, ssh would ask for a password in a window.
+  // `SSH_ASKPASS_REQUIRE=never` keeps ssh from asking for a password in a window, which it would do because the command has no terminal.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),
@@ -124,10 +130,12 @@ async function supervise(
     for (const file of outputs) file.read()
   }
   const isRunning = (): boolean => (child.exitCode ?? child.signalCode) === null
-  // On Windows, a missing program is reported only now. The error is thrown below.
+  // This prevents an unhandled rejection: on Windows, a missing program is reported only after the spawn. The error is
+  // thrown when `exited` is awaited below.
   exited.catch(() => undefined)
   while (isRunning() && !signal.aborted && systemClock.monotonic() < deadline) await pause()
-  // If this process was suspended past the deadline, the news of the command's exit may still be queued.
+  // The command gets one more poll before it is killed. If this process was suspended past the deadline, the command's
+  // exit event may still be queued.
   if (isRunning()) await pause()
   if (!isRunning()) return await exited
   const outcome = signal.aborted ? 'Interrupted' : 'TimedOut'
@@ -135,7 +143,11 @@ async function supervise(
   return outcome
 }
 
-/** The group holds processes whose parent has exited, and the tree those that have left the group. */
+/**
+ * Ends a command and its descendants with SIGTERM, then SIGKILL after a grace period. Both the process tree and the
+ * process group are killed: the tree finds processes that left the group, and the group finds those whose parent has
+ * exited.
+ */
 async function endProcesses(pid: number, pause: () => Promise<void>): Promise<void> {
   const tree = trackProcessTree(pid)
   tree.kill('SIGTERM')

@@ -1,6 +1,6 @@
 /**
- * Takes a command's output through a temporary file without a name. With a pipe, the command would die at its next line if Kobe were
- * killed, perhaps in the middle of an installation.
+ * Captures a command's output in an unlinked temporary file. With a pipe to Kobe, the command would die at its next
+ * write if Kobe were killed, perhaps in the middle of an installation.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
@@ -13,25 +13,32 @@ import { systemClock } from '../../../../kube/clock.ts'
 
 export interface OutputFile {
   readonly fd: number
-  /** Passes on complete lines that are new. */
+  /** Passes the complete lines that were written since the last call to the line callback. */
   read(): void
-  /** Passes on the rest. */
+  /** Passes the remaining output to the line callback, and closes the file. */
   close(): Promise<void>
 }
 
-/** One read takes no more, so that a flood of output does not delay the renewal of the lock. */
+/**
+ * The maximum number of bytes per read, so that a flood of output does not block the event loop and delay the renewal
+ * of the run's lock.
+ */
 const CHUNK_BYTES = 256 << 10
 
-/** A process that the command has left behind may keep the pipe open for good. */
+/**
+ * How long to wait for the `cat` relay to exit after the command has ended. A background process of the command may
+ * keep the pipe open forever.
+ */
 const RELAY_END_MS = 1_000
 
 /**
- * On Linux, `echo >/dev/stderr` opens the file anew and truncates it, which would drop the lines that are not read yet. So the command
- * writes to a pipe, which a `cat` that outlives Kobe copies into the file. Returns undefined where that is not needed or not possible.
+ * Creates a named pipe for the command to write to, and a detached `cat` that copies it into `file`, even after Kobe is
+ * killed. Without this relay, `echo >/dev/stderr` on Linux would reopen and truncate the file, and lose the unread
+ * lines. Returns undefined on other systems, or if the relay cannot be started.
  */
 function startRelay(path: string, file: number): Pick<OutputFile, 'fd' | 'close'> | undefined {
   if (process.platform !== 'linux' || spawnSync('mkfifo', ['-m', '600', path]).status !== 0) return undefined
-  // Opening one end alone would block until the other is open.
+  // The named pipe is first opened for both reading and writing, because opening only one end would block until the other end is open.
   const both = openSync(path, 'r+')
   const source = openSync(path, 'r')
   const fd = openSync(path, 'w')
@@ -63,7 +70,7 @@ export function openOutputFile(onLine: (line: string) => void): OutputFile {
   }
   const emit = (line: string): void => onLine(stripVTControlCharacters(line))
   function read(): void {
-    // Without the relay, the command may have truncated the file.
+    // If the bytes that were read last have changed, reading starts over. Without the `cat` relay, the command can truncate the file.
     if (!bytesAt(offset - last.length, last.length).equals(last)) [offset, last] = [0, Buffer.alloc(0)]
     const chunk = bytesAt(offset, CHUNK_BYTES)
     if (chunk.length === 0) return

@@ -1,4 +1,4 @@
-/** Everything that can refuse a run before it changes a node. */
+/** Builds the record of a new or resumed run, and refuses the run, before any node is changed, if it conflicts with the stored record. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { formatTimestamp } from '../../../../api/timestamp.ts'
@@ -30,7 +30,10 @@ const unfinishedRun = (message: string, why: string, fix: string): UserError =>
 
 const verbOf = ({ options }: RunRecord): MaintainRequest['verb'] => (options.retirement ? 'retire' : 'maintain')
 
-/** The two commands share one record, but neither knows how to finish a run of the other. */
+/**
+ * Throws if `kobe node maintain` finds an unfinished run of `kobe node retire`, or the reverse. Both commands use the
+ * same record in the cluster, but neither can finish the other's run.
+ */
 export function refuseOtherCommand({ verb }: MaintainRequest, stored: StoredRun | undefined): void {
   if (stored?.record === undefined || verbOf(stored.record) === verb) return
   const other = `kobe node ${verbOf(stored.record)}`
@@ -70,7 +73,10 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
   })
 }
 
-/** Checks are never stored, so a resume that lacks them would go on to the next node without anybody noticing. */
+/**
+ * Throws if a resume has fewer `--healthy-if` or `--next-if` checks than the original run. Only their number is stored,
+ * not their commands, so the resume would otherwise continue unchecked without anybody noticing.
+ */
 function requireChecksAgain({ options, dropsChecks }: MaintainRequest, record: RunRecord): void {
   const given: Readonly<Record<string, number>> = options.checks ?? {}
   const missing = Object.entries(record.options.checks ?? {}).filter(([option, count]) => (given[option] ?? 0) < count)

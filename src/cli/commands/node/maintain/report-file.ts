@@ -1,4 +1,4 @@
-/** The report of a run: for `--report`, and for a later `kobe node report` on this machine. */
+/** Writes the report of a run, both to the `--report` file and to the config folder, where a later `kobe node report` finds it. */
 
 import { accessSync, constants, statSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -19,7 +19,7 @@ import type { RunResult } from './run-result.ts'
 import { describeCounts } from './run-result.ts'
 import type { Session } from './session.ts'
 
-/** Fails before any node is touched. */
+/** Throws if the `--report` file cannot be written. This is checked before any node is changed. */
 export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: string): void {
   if (reportFile === undefined) return
   const path = resolve(cwd, reportFile)
@@ -33,7 +33,10 @@ export function requireReportFile({ reportFile, mode }: MaintainRequest, cwd: st
   writing(path, () => accessSync(stats ? path : dirname(path), constants.W_OK))
 }
 
-/** Who the cluster takes the user for. Kubernetes tells that since 1.28. */
+/**
+ * Returns who started the run, for the report: the Kubernetes user name and this machine's hostname. The user name
+ * comes from a SelfSubjectReview, which needs Kubernetes 1.28 or later.
+ */
 export async function askRequester({ cluster, context: { signal } }: Session): Promise<string> {
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' }
   const answer = await cluster.client
@@ -45,7 +48,7 @@ export async function askRequester({ cluster, context: { signal } }: Session): P
   return `${user ?? `the user of context ${cluster.context}`} on ${hostname()}`
 }
 
-/** Returns why the file could not be written. That must not hide the run's result. */
+/** Writes a file, and returns the reason if that fails. It does not throw, so that a failed write does not hide the run's result. */
 function trySave(path: string, text: string): string | undefined {
   try {
     saveFile(path, text)
@@ -56,7 +59,10 @@ function trySave(path: string, text: string): string | undefined {
   }
 }
 
-/** `result` is absent if the run could not clean up. `remedy` replaces that of the operation, which names commands of a server. */
+/**
+ * Writes the report of a run. `result` is undefined if the run could not clean up. `remedy` replaces the operation's
+ * own remedy, which names commands that need a Kobe server.
+ */
 export async function writeReport(
   { context, request, cluster, runner, store }: Run,
   requestedBy: string,
@@ -76,7 +82,7 @@ export async function writeReport(
       requestedBy,
       remedy,
     }),
-    // Its arguments may be secret.
+    // The report names only the program, because the command's arguments may contain secrets.
     request: `${verb === 'retire' ? 'Retire' : 'Drain'} each node${command[0] ? `, and run ${basename(command[0])} for it` : ''}`,
     omissions: [...(whole.operation.ended ? [] : ['The run was interrupted.']), ...whole.omissions],
     ...(result && { counts: describeCounts(result), systems: result.systems }),

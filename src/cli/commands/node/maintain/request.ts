@@ -26,19 +26,19 @@ export interface MaintainRequest extends Resumption {
   readonly verb: 'maintain' | 'retire'
   readonly mode: 'start' | 'resume' | 'abort'
   readonly command: readonly string[]
-  /** What the output calls a command that the user has not typed. */
+  /** The name under which the output shows the command, if Kobe built the command itself, as `kobe node drill` does. */
   readonly commandTitle?: string | undefined
-  /** Throws if the caller does not want this plan to run. */
+  /** An additional check of the plan, which throws to refuse the run. */
   readonly requireRunnable?: (plan: RolloutPlan) => void
-  /** The words of `--only-if`. Like the command, they are never stored. */
+  /** The `--only-if` command, split into words. Like the main command, it is never stored in the cluster. */
   readonly onlyIf: readonly string[] | undefined
-  /** The commands of `--healthy-if` and `--next-if`. They are never stored either. */
+  /** The commands of `--healthy-if` and `--next-if`. They are never stored in the cluster. */
   readonly checks: readonly RunCheck[]
-  /** Whether a resume may have fewer checks than its run. */
+  /** True with `--without-checks`, which lets a resume have fewer checks than the original run. */
   readonly dropsChecks: boolean
   readonly askTimeout: string
   readonly checksHosts: boolean
-  /** Epoch milliseconds. It holds for this process only. */
+  /** The time of `--until`, in epoch milliseconds. It applies only to this process; a later resume does not inherit it. */
   readonly until: number | undefined
   readonly hasSelectors: boolean
   readonly selection: RunRecord['selection']
@@ -108,7 +108,7 @@ function onlyIfOf(input: CommandInput): string[] | undefined {
   return line === undefined || input.options.resume ? undefined : wordsOf('--only-if', line)
 }
 
-/** A ManagedCluster has the same limit. */
+/** The maximum number of `--healthy-if` and `--next-if` checks in a run. A ManagedCluster has the same limit on its health checks. */
 const MAX_CHECKS = 32
 
 function checksOf(input: CommandInput): RunCheck[] {

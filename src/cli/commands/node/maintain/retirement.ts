@@ -1,4 +1,4 @@
-/** What `kobe node retire` checks and says, beside what it shares with `kobe node maintain`. */
+/** The checks and messages that only `kobe node retire` needs. The rest of that command is shared with `kobe node maintain`. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { zoneOf } from '../../../../api/node-facts.ts'
@@ -21,13 +21,19 @@ import { refusal } from './session.ts'
 
 const namesOf = (nodes: readonly Node[]): string[] => nodes.map(({ metadata }) => metadata.name)
 
-/** A replacement may have the name of a chosen node. */
+/**
+ * Returns true if the run chose this very node. Once a command has started for a node, the name is not enough, because
+ * the node's replacement may have the same name.
+ */
 function isChosenNode(record: RunRecord, node: Node): boolean {
   const command = record.commands.get(node.metadata.name)
   return command === undefined ? isChosen(record, node.metadata.name) : isSubjectOf(command, node)
 }
 
-/** Returns no node if a name is unknown or nothing matches. The plan then says why. */
+/**
+ * Returns the names of the nodes to retire. The list is empty if the selector names an unknown node or zone, or matches
+ * nothing; the plan then gives the reason.
+ */
 export function chooseNodes({ selection: { selector = {} } }: MaintainRequest, nodes: readonly Node[]): string[] {
   const matching = nodes.filter((node) => matchesSelector(selector, node))
   if (matching.length > 0 && matching.every(hasHadCommand))
@@ -43,7 +49,10 @@ export function chooseNodes({ selection: { selector = {} } }: MaintainRequest, n
     : nodesToRetire(selector, nodes)
 }
 
-/** A resume keeps `--replace`. It may add a command, but without the earlier one, machines would be left running unnoticed. */
+/**
+ * Merges the stored settings of a retirement into the request that resumes it. `--replace` is kept. A resume may add a
+ * command, but is refused if it omits one that the run had, because machines would be left running unnoticed.
+ */
 export function withStoredRetirement(request: MaintainRequest, { options }: RunRecord): MaintainRequest {
   const stored = options.retirement
   const given = request.options.retirement
@@ -94,14 +103,17 @@ export function retirementResult(record: RunRecord, nodes: readonly Node[], hasS
 
 const MAX_NAMED = 20
 
-/** Returns the last line of a retirement that has succeeded. */
+/** Returns the closing line of a successful retirement, which says which nodes may now be deleted. */
 export function describeDeletable({ deletable, joined }: RetirementResult): string {
   if (deletable.length === 0) return 'The emptied nodes are gone already.'
   const limit = joined.length === 0 ? '' : ` Keep ${someOf(joined, MAX_NAMED)}, which may have pods.`
   return `The emptied nodes may be deleted: ${someOf(deletable, MAX_NAMED)}.${limit}`
 }
 
-/** Returns the nodes that `--abort` takes out of their retirement: those of the record, and retired ones that match the selector. */
+/**
+ * Returns the nodes that `--abort` returns to service: those that the unfinished run chose, and retired nodes that
+ * match the selector. `commanded` lists those of them for which the user's command has started.
+ */
 export function nodesToGiveBack(
   selector: NodeSelector | undefined,
   record: RunRecord | undefined,

@@ -1,4 +1,7 @@
-/** Runs the commands of `--healthy-if` and `--next-if`. Their output is shown here, and never reaches the planner or the cluster. */
+/**
+ * Runs the commands of `--healthy-if` and `--next-if`. Their output is only shown to the user; it is never passed to
+ * the planner or stored in the cluster.
+ */
 
 import { basename } from 'node:path'
 import type { Node } from '../../../../api/builtin/node.ts'
@@ -32,12 +35,12 @@ export class RunChecks implements RunnerChecks {
   readonly timeoutMs: number
   readonly #context: CommandContext
   readonly #env: Readonly<Record<string, string>>
-  /** Both are keyed by the title of a result. */
+  /** Whether each check passed the last time. This map and `#lastFailures` are keyed by `titleOf(result)`. */
   readonly #passes = new Map<string, boolean>()
   readonly #lastFailures = new Map<string, CheckResult>()
   readonly #calls = new Set<Promise<unknown>>()
 
-  /** `env` tells the checks which cluster the run works on. */
+  /** `env` has the environment variables that tell the checks which cluster the run works on. */
   constructor({ context, request }: Session, env: Readonly<Record<string, string>>) {
     this.all = request.checks
     this.timeoutMs = parseDuration(request.askTimeout) ?? 0
@@ -51,7 +54,7 @@ export class RunChecks implements RunnerChecks {
     return result.outcome
   }
 
-  /** Returns a sentence with the last line of each failed check that the message of the operation names. */
+  /** Returns one sentence for each failed check that `message` mentions, which quotes the last line of that check's output. */
   lastLinesFor(message: string): string[] {
     return [...this.#lastFailures.values()]
       .filter(({ check, node = '', line }) => line && message.includes(`${check.name} fails`) && message.includes(node))
@@ -63,7 +66,10 @@ export class RunChecks implements RunnerChecks {
     await Promise.all(this.#calls)
   }
 
-  /** Runs each service check once. @throws UserError if one fails */
+  /**
+   * Runs each `--healthy-if` check once.
+   * @throws UserError if a check fails.
+   */
   async requireHealthyService(): Promise<void> {
     const failures = await this.#failuresOf(({ role }) => role === 'Service', undefined)
     if (failures !== '')
@@ -74,7 +80,11 @@ export class RunChecks implements RunnerChecks {
       )
   }
 
-  /** A check that fails for an unchanged node would make the first changed one suspect. @throws UserError if one fails */
+  /**
+   * Runs the per-node checks once on a node that has not been changed yet. A check that already fails there would later
+   * put the blame on the change of the first node.
+   * @throws UserError if a check fails.
+   */
   async requireWorkingNodeChecks(node: Node | undefined): Promise<void> {
     const failures = node && (await this.#failuresOf(judgesOneNode, node))
     if (failures)
@@ -111,7 +121,7 @@ export class RunChecks implements RunnerChecks {
     return { check, node: values?.node, outcome, line }
   }
 
-  /** Prints a result only if the verdict has changed, because a check runs every few seconds. */
+  /** Prints a check's result only if it has changed from pass to fail or back, because a check runs every few seconds. */
   #show(result: CheckResult): void {
     const { output, format } = this.#context
     const { check, node, outcome, line } = result

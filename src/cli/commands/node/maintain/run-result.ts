@@ -1,4 +1,4 @@
-/** What a run says at its end. */
+/** Prints the summary at the end of `kobe node maintain` or `kobe node retire`. */
 
 import { plural } from '../../../../base/plural.ts'
 import type { OperationView } from '../../../../client/follow-operation.ts'
@@ -17,14 +17,14 @@ import type { CordonedNode } from './session.ts'
 import { describeCordoned, isText, printCordoned } from './session.ts'
 
 export interface RunResult extends NodeChanges {
-  /** Only a retirement has it. */
+  /** The emptied nodes that the user may now delete. Set only for `kobe node retire`. */
   readonly deletable?: readonly string[]
   readonly done: readonly string[]
   readonly notDone: readonly string[]
   readonly suspects: readonly string[]
   readonly skipped: readonly SkippedNode[]
   readonly cordoned: readonly CordonedNode[]
-  /** The nodes from which the cluster did not let Kobe remove its marks. */
+  /** The nodes from which Kobe could not remove the run's annotations and taints, because the cluster refused the write. */
   readonly unreleased: readonly UnreleasedNode[]
   readonly resumable: boolean
 }
@@ -48,7 +48,7 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   const { output, format } = context
   if (format === 'json') output.event({ event: 'result', ...result })
   if (!isText(context)) return
-  // Ctrl-C also ends a `tee` behind Kobe.
+  // If stdout is closed, the summary goes to stderr. That happens with `kobe ... | tee`, because Ctrl-C also ends `tee`.
   if (context.isStdoutClosed?.()) {
     output.note([ended?.result?.headline ?? [], describeCounts(result), result.cordoned.map(describeCordoned)].flat())
     return
@@ -56,7 +56,7 @@ export function printRunResult(run: Run, result: RunResult, ended: OperationView
   printSystems(context, result)
   output.line()
   printResult(context, ended)
-  // An operation that was cut short has no result, which would name these.
+  // The workloads that are still down are printed here if the operation was cut short, because it then has no result that would name them.
   const down = ended === undefined ? namesOfOngoingGaps(run.runner.operation?.status?.gaps) : []
   if (down.length > 0) output.say('', `Down: ${named(down)}.`, 'busy')
   output.say('', describeCounts(result))
@@ -73,7 +73,10 @@ function printRetired({ context: { output } }: Run, result: RunResult, ended: Op
   else output.say('', 'The nodes that are done stay cordoned. Delete none before the run has succeeded.')
 }
 
-/** The error gives the cause of a node that has failed alone. */
+/**
+ * Prints the nodes that stay cordoned, with the reasons. If the only such node is the one that failed, the reason is
+ * left out, because the error that follows gives it.
+ */
 function printStillCordoned({ context, store }: Run, result: RunResult, ended: OperationView | undefined): void {
   const [{ node = '' } = {}, another] = result.cordoned
   const command = store.record.commands.get(node)
@@ -83,7 +86,10 @@ function printStillCordoned({ context, store }: Run, result: RunResult, ended: O
   else printCordoned(context, result.cordoned)
 }
 
-/** The table is too wide for most terminals, so nodes with the same versions share a sentence there. */
+/**
+ * Prints the kernel, OS, runtime and kubelet versions of the nodes. The table is too wide for most terminals, so a
+ * terminal gets one sentence for each set of nodes with the same versions.
+ */
 function printSystems({ output, terminal, format }: Run['context'], { systems }: RunResult): void {
   const rows = systems.map(systemRow)
   if (terminal === undefined || format === 'wide') {

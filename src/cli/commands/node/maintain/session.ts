@@ -1,4 +1,4 @@
-/** What starting, resuming and aborting a run have in common. */
+/** The state and helpers that starting, resuming and aborting a run of `kobe node maintain` or `retire` share. */
 
 import type { Node } from '../../../../api/builtin/node.ts'
 import { remedyFor } from '../../../../api/causes.ts'
@@ -24,7 +24,7 @@ export interface Session {
   readonly request: MaintainRequest
   readonly cluster: UserCluster
   readonly lock: RunLock
-  /** Aborting it ends all requests, and a credential plugin that waits for a login. */
+  /** The controller that, when aborted, ends all requests to the cluster, and any credential plugin that is waiting for a login. */
   readonly closing: AbortController
 }
 
@@ -55,7 +55,11 @@ export async function requireConsent({ context, request }: Session, question: st
 const ATTEMPTS = 5
 const RETRY_MS = 300
 
-/** For the last writes, which no controller repeats. A Node may have changed meanwhile, or a token expired. */
+/**
+ * Retries the final writes of a run, which no controller would repeat. They can fail because a Node has changed or a
+ * token has expired. While the lock is held, conflicts are retried without limit, and other API errors for up to
+ * `ATTEMPTS` attempts.
+ */
 export async function withRetries<T>({ lock }: Session, act: () => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {

@@ -1,4 +1,4 @@
-/** Prints the plan of a run, and words the question that follows it. */
+/** Prints the plan of a run, and builds the confirmation question that follows it. */
 
 import { plural } from '../../../../base/plural.ts'
 import { shellQuoted } from '../../../../base/shell-quoted.ts'
@@ -80,7 +80,10 @@ function printMoves({ output, format }: Session['context'], moves: RolloutPlan['
   output.line()
 }
 
-/** Without text output, no plan stands above the question, so the question names the cluster and the command. */
+/**
+ * Returns the confirmation question. With `-o json` no readable plan is printed above it, so the question then names
+ * the cluster and the command.
+ */
 export function questionOf({ context, request, cluster }: Session, { totalNodes }: RolloutPlan): string {
   const isAlone = context.format === 'json'
   const nodes = `${plural(totalNodes, 'node')}${isAlone ? ` of ${cluster.context}` : ''}`

@@ -1,4 +1,4 @@
-/** `--until` of `kobe node maintain`. */
+/** Parses the `--until` option of `kobe node maintain` and `kobe node retire`. */
 
 import { parseTypedDuration } from '../../../define-command.ts'
 import { usageError } from '../../../user-error.ts'
@@ -6,7 +6,10 @@ import { usageError } from '../../../user-error.ts'
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)$/
 const DATE_AND_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d)?(Z|[+-]\d\d:\d\d)?$/
 
-/** A run that starts just after its window has ended must not take the same time of the next day for its end. */
+/**
+ * A time of day that is more hours ahead than this counts as past. Otherwise a run with `--until 05:30` that starts at
+ * 05:35 would go on until the next morning.
+ */
 const MAX_HOURS_AHEAD = 18
 
 function nextTimeOfDay(hours: number, minutes: number, now: number): number {
@@ -23,7 +26,7 @@ function parseMoment(text: string, now: number): number {
   return /^\d+$/.test(text) ? Number.NaN : now + (parseTypedDuration(text) ?? Number.NaN)
 }
 
-/** Returns epoch milliseconds. A time without a zone is local. */
+/** Returns the time of `--until` in epoch milliseconds. A time without a zone is local time. */
 export function parseUntil(text: string | undefined, now: number): number | undefined {
   if (text === undefined) return undefined
   const moment = parseMoment(text, now)

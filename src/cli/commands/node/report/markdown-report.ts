@@ -1,4 +1,4 @@
-/** The report of an operation as Markdown, for a change ticket. */
+/** Renders the report of a node operation as Markdown, for pasting into a change ticket. */
 
 import { formatTimestamp } from '../../../../api/timestamp.ts'
 import {
@@ -15,7 +15,7 @@ import { printable } from '../../../terminal/printable.ts'
 import type { RunReport } from './run-report.ts'
 import { SYSTEM_COLUMNS, systemRow } from './run-report.ts'
 
-/** Only a code span keeps a ticket system from making links, mentions or HTML of a name. */
+/** Wraps text in a Markdown code span, which keeps a ticket system from turning a name into a link, a mention or HTML. */
 function code(text: string): string {
   const plain = printable(text).trim() || '-'
   const fence = '`'.repeat(Math.max(0, ...(plain.match(/`+/g) ?? []).map(({ length }) => length)) + 1)
@@ -23,7 +23,8 @@ function code(text: string): string {
 }
 
 function section(title: string, header: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  // Renderers disagree on a backslash before an escaped bar, so a space separates the two.
+  // A bar in a cell is escaped. If a backslash precedes it, a space is put between the two, because Markdown renderers
+  // disagree on how to read that sequence.
   const cell = (text: string): string => text.replaceAll('\\|', '\\ |').replaceAll('|', '\\|')
   const table = [header, header.map(() => '---'), ...rows].map((row) => `| ${row.map(cell).join(' | ')} |`)
   return ['', `## ${title}`, '', ...(rows.length === 0 ? ['None recorded.'] : table)]

@@ -1,4 +1,7 @@
-/** What the report of `kobe node maintain` adds to that of an operation, and where it is kept. No server knows of such a run. */
+/**
+ * Defines the report of `kobe node maintain` and `retire`, which extends that of a node operation. The report is kept
+ * on the user's machine, because no Kobe server knows of these runs.
+ */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { OperationReport } from '../../../../client/describe-report.ts'
@@ -15,7 +18,7 @@ interface SystemView {
 }
 
 export interface RunReport extends OperationReport {
-  /** Which nodes are done, and which have joined or vanished. */
+  /** A summary that says how many nodes are done, and which are not done, were skipped, joined or vanished. */
   readonly counts?: string
   readonly systems?: readonly SystemView[]
 }
@@ -29,11 +32,14 @@ export function systemRow({ node, rebooted, before, after }: SystemView): string
   return [node, rebooted ? 'yes' : 'no', ...cells]
 }
 
-/** The name of a run is read from its cluster, so it must not choose the folder. */
+/**
+ * Returns the path of a run's saved report. The run's name is URL-encoded, because it comes from the cluster and must
+ * not be able to point outside the folder.
+ */
 export const keptReportPath = ({ env }: CommandContext, run: string): string =>
   join(env.configHome, 'kobe', 'reports', `${encodeURIComponent(run)}.json`)
 
-/** Returns undefined if no run of this name has ended on this machine. */
+/** Returns the saved report of a run, or undefined if no run of this name has ended on this machine. */
 export function readKeptReport(context: CommandContext, run: string): RunReport | undefined {
   const path = keptReportPath(context, run)
   const report: unknown = existsSync(path) ? parseJson(readUserFile(path)).value : undefined

@@ -1,4 +1,7 @@
-/** The options of `kobe node retire`. They are those of `kobe node maintain`, except for the ones about a node's return. */
+/**
+ * The options of `kobe node retire`. They are those of `kobe node maintain`, without the ones that do not apply to a
+ * node that never returns, such as `--reboots`.
+ */
 
 import { DEFAULT_RECOVERY_TIMEOUT } from '../../../../api/v1alpha1/check-timeouts.ts'
 import type { OptionDefinition } from '../../../define-command.ts'

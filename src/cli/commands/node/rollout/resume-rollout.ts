@@ -1,4 +1,7 @@
-/** `kobe node rollout --resume`: repeats the request of a cluster's last rollout, which then skips the nodes that are done. */
+/**
+ * Implements `kobe node rollout --resume`. It repeats the request of the cluster's last rollout, and the new rollout
+ * skips the nodes that are already done.
+ */
 
 import { restOfRollout, whyNotResumable } from '../../../../client/resume-rollout.ts'
 import type { CommandContext, CommandInput } from '../../../define-command.ts'

@@ -1,4 +1,4 @@
-/** `kobe node status --fleet`: the clusters of a fleet, wave by wave. */
+/** Implements `kobe node status --fleet`, which lists the clusters of a fleet in the order of their rollout waves. */
 import { plural } from '../../../../base/plural.ts'
 import type { CommandContext } from '../../../define-command.ts'
 import { type ClusterView, totalOf } from '../../../nodes/cluster-table.ts'
@@ -6,7 +6,10 @@ import { EXIT, UserError } from '../../../user-error.ts'
 
 const waveOf = ({ policy }: ClusterView): number => policy?.wave ?? 0
 
-/** `settledSince` alone is not enough, because the bake time keeps running during restarts and operations. */
+/**
+ * Returns true if the cluster is on its target and healthy right now. `settledSince` alone does not show that, because
+ * it stays set during restarts and other operations.
+ */
 function isSettled({ policy }: ClusterView): boolean {
   const { settledSince, restarting, fleetState = 'Healthy' } = policy ?? {}
   return settledSince !== undefined && !restarting && fleetState === 'Healthy'

@@ -1,6 +1,7 @@
 /**
- * The lease of a `--local` run whose operator has not started. Its member runs at once, and its name, token and expiry are fixed
- * beforehand. When the operator starts, the request goes through ordinary admission, and the pool gets that member as its first.
+ * Gives `kobe with-lease --local` its lease before the operator has started. The cluster starts at once, and the
+ * lease's name, token and expiry are chosen in advance. When the operator starts, the request goes through normal
+ * admission, and the pool adopts the running cluster as its first member.
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
@@ -32,11 +33,14 @@ export interface EarlyLease {
   readonly id: string
   readonly token: string
   readonly guest: Guest
-  /** What the operator would return for the lease. */
+  /** The lease as the operator's API would return it. */
   readonly view: UsableLease
-  /** Returns the backend for the operator. */
+  /** Returns a backend for the operator that adopts the running cluster as the first member it is asked for. */
   handOver(client: KubeClient): EmbeddedBackend
-  /** Resolves when the operator has bound the lease. `api` must reach it directly. */
+  /**
+   * Creates the lease through the operator's API, and resolves once the operator has bound it. `api` must address the
+   * operator directly, and not the ports that `--local` opens in front of it.
+   */
   admit(api: KobeApi, client: KubeClient, caches: ControllerCaches): Promise<void>
 }
 
@@ -48,7 +52,10 @@ interface EarlyOptions {
   readonly tls: { readonly ca: string }
 }
 
-/** Admission may refuse or change any other field, and the command must not start before it has. */
+/**
+ * Returns true if the request has only a pool, an idempotency key and the default idle timeout. Admission may refuse or
+ * change any other field, so a request with one must wait for the operator.
+ */
 export function cannotBeRefused({ body }: Request): boolean {
   const { profile, idempotencyKey, idle_timeout, ...others } = body
   return idle_timeout === DEFAULT_IDLE_TIMEOUT && Object.keys(others).length === 0
@@ -87,7 +94,11 @@ export async function startEarlyLease(
   const created = Promise.withResolvers<unknown>()
   let adopted: Promise<void> | undefined
 
-  /** The operator makes a token when it binds a lease, and it cannot bind before this has returned. */
+  /**
+   * Stores the token that the job already uses as the lease's Secret, and gives the running cluster the new member's
+   * UID. The operator would create another token when it binds the lease, but it cannot bind before this function
+   * returns.
+   */
   async function adopt(client: KubeClient, { name, uid }: MemberTarget): Promise<void> {
     await created.promise
     await client.create(SECRETS, renderToken(await client.get(CLUSTER_LEASES, { namespace, name: id }), token))
@@ -110,9 +121,10 @@ export async function startEarlyLease(
     async admit(api, client, caches) {
       created.resolve(await api.call('createLease', request))
       const bound = await waitForLease(api, id, { timeoutMs: 60_000 })
-      // The pool has replaced the member, and the command must not go on with an empty cluster.
+      // If the lease was bound to another cluster, the pool has replaced the early one. The lease is then released, so
+      // that the command does not continue on an empty cluster.
       if (bound.cluster_name !== clusterName) return await api.call('releaseLease', { params: { id } })
-      // The lease began when its command got the cluster.
+      // The lease's times are set back to when the command got its cluster, which was before the operator bound it.
       const patch = { type: 'merge', body: { status: times } } as const
       caches.leases.record(
         await client.patch(CLUSTER_LEASES, { namespace, name: id }, patch, { subresource: 'status' }),

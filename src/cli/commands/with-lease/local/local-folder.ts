@@ -1,4 +1,7 @@
-/** The folder of a `--local` run. Its name says whose it is, so that a later run can remove what SIGKILL has left. */
+/**
+ * Manages the temporary folder of `kobe with-lease --local`. Its name contains the process ID, so that a later run can
+ * remove the folder of a process that was killed with SIGKILL.
+ */
 
 import { hash } from 'node:crypto'
 import { lstatSync, readdirSync, rmSync, statSync } from 'node:fs'
@@ -12,7 +15,8 @@ import { makeTemporaryFolder } from '../../../../client/temporary-kubeconfig.ts'
 const LEASE_FILE = 'lease.json'
 
 export async function makeLocalFolder(onError: (error: unknown) => void): Promise<string> {
-  // Containers may share a temporary folder, and a process ID means nothing outside its own.
+  // The name includes a hash of the hostname and PID namespace, because containers may share a temporary folder, and a
+  // process ID is meaningless in another namespace.
   const space = [hostname(), statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino].join()
   const prefix = `kobe-${hash('sha256', space).slice(0, 8)}-`
   const folder = makeTemporaryFolder(`${prefix}${process.pid}-`)
@@ -37,10 +41,10 @@ async function remove(folder: string): Promise<void> {
   const stats = lstatSync(folder, { throwIfNoEntry: false })
   if (!stats?.isDirectory() || stats.uid !== process.getuid?.()) return
   const { kubeconfigPath, kubeconfig } = JSON.parse(contentOf(join(folder, LEASE_FILE))?.toString() ?? '{}')
-  // A kubeconfig to which the job has added something stays.
+  // The lease's kubeconfig is deleted only if it is unchanged, because the job may have added its own entries.
   if (kubeconfigPath && contentOf(kubeconfigPath)?.toString() === kubeconfig)
     rmSync(dirname(kubeconfigPath), { recursive: true, force: true })
-  // A container stays only if the engine's client was killed too, before it had started it.
+  // A container is left over only if the Docker or Podman client was killed too, before it had started the container.
   await removeContainersOf(folder)
   rmSync(folder, { recursive: true, force: true })
 }

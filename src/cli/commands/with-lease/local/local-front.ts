@@ -1,4 +1,7 @@
-/** The ports of a `--local` run. They are open before its operator has started, and hand every request to it afterwards. */
+/**
+ * Serves the HTTP and HTTPS ports of `kobe with-lease --local`. Until the operator has started, requests for the leased
+ * cluster are relayed straight to it. Afterwards, every request is handed to the operator.
+ */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { errorMessage, toError } from '../../../../base/error-message.ts'
@@ -13,10 +16,10 @@ export const LOOPBACK = '127.0.0.1'
 
 export interface FrontOptions {
   readonly tls: ServingTls
-  /** The operator's app, once it knows the lease. */
+  /** Returns the operator's HTTP app, or undefined until the operator has started and knows the lease. */
   started(): ServedApp | undefined
   start(): Promise<ServedApp>
-  /** The cluster that is served until then. */
+  /** Returns the lease and cluster that are served while the operator has not started, if there is such a lease. */
   early(): { readonly id: string; readonly token: string; readonly guest: Guest } | undefined
 }
 
@@ -43,7 +46,8 @@ export function startFront({ tls, started, start, early }: FrontOptions): Promis
     const signal = AbortSignal.any([gone.signal, closing.signal])
     await forward(relayOf(guest, target, incoming, signal), outgoing).catch((error: unknown) => {
       if (outgoing.headersSent || signal.aborted) throw error
-      // A closed connection would mean that Kobe is down, which says nothing about the cluster.
+      // The failure is answered with a 502. A client would take a closed connection to mean that Kobe is down, and not
+      // that the cluster is.
       outgoing
         .writeHead(502, { 'content-type': 'text/plain' })
         .end(`Failed to reach the leased cluster: ${errorMessage(error)}`)
@@ -68,7 +72,8 @@ export function startFront({ tls, started, start, early }: FrontOptions): Promis
       },
       async handleUpgrade(route, incoming, client, head) {
         client.on('error', () => client.destroy())
-        // The operator ends a session with its lease.
+        // Upgraded connections, such as exec and port-forward, always go through the operator, because it closes them
+        // when their lease ends.
         await (await start()).connectProxy.handleUpgrade(route, incoming, client, head)
       },
       finishRequests: () => Promise.resolve(),

@@ -1,4 +1,7 @@
-/** The host API and the operator of a `--local` run. A short command ends before this file is loaded. */
+/**
+ * Starts the host API server and the operator of `kobe with-lease --local`. This file is loaded lazily, so a short
+ * command never loads it.
+ */
 import { randomBytes } from 'node:crypto'
 import type { Draft } from '../../../../api/resource.ts'
 import type { ClusterPool } from '../../../../api/v1alpha1/cluster-pool.ts'
@@ -23,24 +26,31 @@ import { LOOPBACK } from './local-front.ts'
 export interface LocalParts {
   readonly namespace: string
   readonly pool: Draft<ClusterPool>
-  /** The pool of a file, which replaces `pool`. It may have addons, so its lease waits for the operator. */
+  /**
+   * The pool of `--pool-file`, which is used instead of `pool`. Its lease always waits for the operator, because the
+   * pool may have addons to install.
+   */
   readonly chosen: PoolFile | undefined
   readonly backend: EmbeddedBackend
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string }
-  /** The address in kubeconfigs. */
+  /** The base URL that is written into the kubeconfigs of leases. */
   readonly publicUrl: string
   /** The administrator's token for Kobe's API. */
   readonly token: string
   readonly log: Log
 }
 
-/** Resolves when the operator serves, and has bound the early lease if there is one. */
+/**
+ * Starts the host API server and the operator. Resolves once the operator serves requests, and has bound `early`, the
+ * lease that was handed out before its start.
+ */
 export async function startLocalOperator(
   { namespace, pool, chosen, backend, tls, publicUrl, token, log }: LocalParts,
   early: EarlyLease | undefined,
   onStop: OnStop,
 ): Promise<RunningOperator> {
-  // The operator opens some twenty connections, and a client certificate would make each of them dearer.
+  // The operator authenticates with a token, because it opens about twenty connections, and a client certificate would
+  // make each TLS handshake slower.
   const admin = { token: randomBytes(32).toString('hex'), user: 'kobe-admin', groups: ['system:masters'] }
   const host = await startControlPlane({
     storage: { type: 'memory' },
@@ -56,7 +66,7 @@ export async function startLocalOperator(
   const client = createKubeClient({ kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
   onStop(() => client.close())
 
-  // Objects that are stored before the operator's caches start are known to its first request.
+  // These objects are created before the operator starts, so that its caches already have them when its first request arrives.
   await ensureNamespace(client, namespace)
   await ensureLocalAdmin(client, namespace, undefined, token)
   await (chosen?.apply(client) ?? client.create(CLUSTER_POOLS, pool))
@@ -79,7 +89,10 @@ export async function startLocalOperator(
   return operator
 }
 
-/** Installing the CRDs through the API, which validates them, would take a fifth of the start. */
+/**
+ * Returns Kobe's CRDs as initial objects for the API server's storage. Installing them through the API, which validates
+ * them, would take a fifth of the startup time.
+ */
 function storedCrds() {
   return customResourceDefinitions().map((crd) => ({
     resource: 'customresourcedefinitions.apiextensions.k8s.io',

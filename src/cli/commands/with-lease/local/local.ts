@@ -1,7 +1,7 @@
 /**
- * The Kobe of `kobe with-lease --local`. The host API, the operator and the members all run in this process, which is the
- * fastest way to start them, and leaves no process behind however this one ends. A simulated cluster starts first. The operator
- * follows when something needs it, or after a few seconds.
+ * Runs the temporary Kobe of `kobe with-lease --local`. The host API server, the operator and the members all run in
+ * this process, which starts fastest and leaves no process behind, however this one ends. A simulated cluster starts
+ * before the operator, which follows when a request needs it, or after a few seconds.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -40,17 +40,26 @@ interface LocalKobe {
   readonly endpoint: string
   readonly token: string
   readonly pool: string
-  /** For the run's own lease, which it holds without the operator for as long as it can. */
+  /** The client for the command's own lease. It answers by itself where it can, so that the operator need not start. */
   readonly api: KobeApi
   onLeased(cluster: LeasedCluster): void
 }
 
 const namespace = 'kobe-system'
-/** A member is created when a lease asks for one, so no time is spent on a replacement that nobody will use. */
+/**
+ * The sizing of the temporary pool. With size 0, a member is created only when a lease asks for one, so no time is
+ * spent on a replacement that nobody will use.
+ */
 const ON_DEMAND = { size: 0, maxClusters: 10, queueTimeout: '5m' }
-/** The lease outlasts the start limit of a container, so that the job learns why the start failed. */
+/**
+ * The queue timeout of a pool with containers. It is twice a container's start timeout, so that the job learns why a
+ * start failed before its lease times out.
+ */
 const CONTAINER_QUEUE_TIMEOUT = `${(2 * NODE_CONTAINER.startTimeoutMs) / 60_000}m`
-/** Most commands that are this short never need the operator. */
+/**
+ * How long after the lease the operator starts, unless a request needs it earlier. Most commands that finish within
+ * this time never need the operator.
+ */
 const OPERATOR_DELAY_MS = 3_000
 
 /** Starts a Kobe, calls `use`, and then stops it and removes its files. */
@@ -71,7 +80,7 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
     output.note(`kobe: the folder of an earlier run stays: ${errorMessage(error)}`),
   )
   const removeFiles = () => rmSync(stateDir, { recursive: true, force: true })
-  // Repeated signals end the process without running the stops.
+  // The folder is also removed on `exit`, because repeated signals end the process without running the `onStop` callbacks.
   process.once('exit', removeFiles)
   onStop(removeFiles)
   const log = printingSetupWarnings(errorsTo(output), output)
@@ -115,13 +124,17 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
   }
 }
 
-/** Opens the ports. Returns a client that answers for the early lease itself, until the operator starts. */
+/**
+ * Opens Kobe's ports without starting the operator. Returns an API client that creates the first lease by itself if it
+ * can, and starts the operator for any other call.
+ */
 async function serveOnDemand(
   given: Omit<LocalParts, 'publicUrl'>,
   signal: AbortSignal,
   onStop: OnStop,
 ): Promise<KobeApi> {
-  // Only the operator installs the addons of a file, and notices a lost container.
+  // A lease can precede the operator only for the default simulated pool. The operator is needed to install the addons
+  // of a pool file, and to notice a lost container.
   const mayLeaseEarly = given.chosen === undefined && !runsContainers(given.pool.spec.backend)
   let early: EarlyLease | undefined
   let starting: Promise<ServedApp> | undefined
@@ -153,7 +166,8 @@ async function serveOnDemand(
   const parts = { ...given, publicUrl: front.httpsUrl }
   onStop(
     async () => {
-      // A process that the command has left behind must not start the operator now.
+      // A promise that never settles blocks any later start, so that a background process of the command cannot start
+      // the operator during the shutdown.
       starting ??= new Promise(() => undefined)
       stopping.resolve()
       await stopped
@@ -176,7 +190,10 @@ async function serveOnDemand(
     return failOnMistake(await api.call(operation, input, options))
   }
 
-  /** A lease must not wait for a pool whose file is wrong, or whose node cannot start. */
+  /**
+   * Checks an API answer that is a Pending lease, and throws if the pool file is wrong or the cluster cannot start, so
+   * that the lease does not wait in vain. May replace the lease's message with the progress of the start.
+   */
   function failOnMistake(answer: unknown): unknown {
     const { chosen } = given
     if (!isRecord(answer) || answer['phase'] !== 'Pending') return answer
@@ -205,7 +222,10 @@ function mistakeIn(pool: ClusterPool, file: LocalParts['chosen']): Error | undef
   return why === undefined ? undefined : new UserError('the cluster did not start', { why })
 }
 
-/** A log file would be removed with everything else, so errors go to the terminal. */
+/**
+ * Returns a logger that prints errors to stderr and drops everything else. A log file would be useless, because it
+ * would be deleted with the temporary folder.
+ */
 function errorsTo(output: Output): Log {
   const log: Log = {
     ...silentLog,
