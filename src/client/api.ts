@@ -1,4 +1,4 @@
-/** Typed calls to the HTTP API, by OpenAPI operation ID. */
+/** Makes typed calls to Kobe's HTTP API. A call names its endpoint by the OpenAPI operation ID. */
 import { isRecord } from '../base/is-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
@@ -21,9 +21,9 @@ export type LeaseDetail = Answer<'getLease'>
 export type PoolView = Answer<'getPool'>
 
 export interface CallOptions extends RetryOptions {
-  /** Inactivity timeout of each attempt; default 90 s. */
+  /** How long an attempt may go without receiving data. Default 90 s. */
   readonly timeoutMs?: number | undefined
-  /** What is left of the caller's own timeout. It shortens `timeoutMs`, but not below 5 s. */
+  /** The time that remains of the caller's overall timeout. It shortens `timeoutMs`, but not below 5 s. */
   readonly leftMs?: number | undefined
   /** How long a request in flight may still take after `signal` aborts. Default 0. */
   readonly graceMs?: number | undefined
@@ -32,7 +32,7 @@ export interface CallOptions extends RetryOptions {
 }
 
 export interface EventOptions extends CallOptions {
-  /** ID of the last event received. The server resumes after it if it can. */
+  /** The ID of the last event received. The server resumes the stream after that event if it can. */
   readonly lastEventId?: string | undefined
   /** Called when the first data arrives. From then on a failure is not retried. */
   readonly onOpen?: (() => void) | undefined
@@ -40,7 +40,7 @@ export interface EventOptions extends CallOptions {
 }
 
 export interface ApiOptions extends Pick<RetryOptions, 'patienceMs' | 'onRetry'> {
-  /** Called when a call that `onRetry` was told about has succeeded or failed. */
+  /** Called when a call that had to be retried has finally succeeded or failed. */
   readonly onRetriesOver?: (() => void) | undefined
   readonly clock?: Clock | undefined
 }
@@ -48,16 +48,22 @@ export interface ApiOptions extends Pick<RetryOptions, 'patienceMs' | 'onRetry'>
 export interface KobeApi {
   readonly target: ApiTarget
   readonly clock?: Clock
-  /** Retries transient failures. Throws `KobeError`: `refused` for status 400 and above, `unreachable` without a response. */
+  /**
+   * Sends a request and returns the body of the response. Transient failures are retried if that is safe.
+   * @throws KobeError with the code `refused` if the status is 400 or above, or `unreachable` if there is no response.
+   */
   call<Id extends OperationId>(id: Id, input: Input<Id>, options?: CallOptions): Promise<Answer<Id>>
-  /** Server-sent events, one after the other, until the server ends the stream. Throws as `call` does. */
+  /** Passes each server-sent event to `onEvent` until the server ends the stream. Throws the same errors as `call`. */
   events<Id extends OperationId>(id: Id, input: Input<Id>, options: EventOptions): Promise<void>
 }
 
-/** For a request that creates something under an idempotency key. Only its response has the ID, so an abort waits for it. */
+/**
+ * The options for a request that creates an object under an idempotency key. After an abort, the request gets a few
+ * seconds to finish, because only its response tells the caller the ID of the new object.
+ */
 export const CREATE_OPTIONS: CallOptions = { patienceMs: 120_000, graceMs: 3_000 }
 
-/** `defaults` apply to every call that has no such option of its own. */
+/** Creates a client for the server at `target`. A call's own options take precedence over `defaults`. */
 export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi {
   const { clock = systemClock } = defaults
   const send = async (options: CallOptions, mayRepeat: (error: KobeError) => boolean, transfer: Transfer) => {
@@ -109,10 +115,13 @@ export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi
   }
 }
 
-/** Even a timeout of 0 gets one answer from a slow server. */
+/** The shortest timeout of an attempt, so that a slow server can answer once even if the caller's timeout is 0. */
 const MIN_ATTEMPT_MS = 5_000
 
-/** Ends just after the deadline, so that no further attempt fits in before it. */
+/**
+ * Returns the timeout of one attempt. If the caller's deadline comes first, the attempt times out just after that
+ * deadline, so that no time is left for another attempt.
+ */
 function attemptTimeoutMs(leftMs: number, timeoutMs = ANSWER_TIMEOUT_MS): number {
   return Math.min(timeoutMs, Math.max(MIN_ATTEMPT_MS, Math.ceil(leftMs / 1000 + 0.1) * 1000))
 }
@@ -135,7 +144,7 @@ function createStream({ onEvent, onOpen }: EventOptions) {
         throw error
       }
     },
-    /** An error thrown by the listener must not be reported as a connection error. */
+    /** Throws the listener's own error if the listener failed, so that it is not reported as a connection error. */
     rethrow(error: unknown): never {
       throw failure === undefined ? error : failure.error
     },
@@ -174,7 +183,7 @@ function withUnknownOutcome(error: KobeError): KobeError {
   return new KobeError(error.code, error.message, { ...error, fix, cause: error.cause })
 }
 
-/** The API's error body; see docs/reference/errors.md. */
+/** The body of an error response from Kobe; see docs/reference/errors.md. */
 interface ErrorBody {
   readonly error?: string
   readonly detail?: string
@@ -185,7 +194,7 @@ function errorOfResponse(response: ApiResponse, target: ApiTarget): KobeError {
   const { status, headers } = response
   const body: ErrorBody = typeof response.body === 'object' && response.body !== null ? response.body : {}
   const advised = String(headers['retry-after'])
-  // A proxy may send a date instead of seconds.
+  // A proxy may put a date in Retry-After instead of a number of seconds.
   const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1000
   const fromGateway = body.error === undefined && [502, 503, 504].includes(status)
   return new KobeError('refused', body.error ?? `the server returned ${status}`, {
@@ -217,7 +226,7 @@ function tokenFix({ token, credentials, source }: ApiTarget): string {
     return `no token is configured for this endpoint (from ${source}); run \`kobe login\`, or set KOBE_TOKEN or --token-file`
   if (!token.startsWith('eyJ'))
     return 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
-  // The server does not tell a stranger what its policies expect, but the caller may see what the token claims.
+  // The server does not tell an unauthenticated caller what its AccessPolicies expect, so the advice shows the token's own claims instead.
   const { sub = null, aud = null } = claimsOf(token)
   const claims = `the token has the subject ${JSON.stringify(sub)} and the audience ${JSON.stringify(aud)}`
   if (String(sub).startsWith('system:serviceaccount:') && ![aud].flat().includes('kobe'))

@@ -1,4 +1,4 @@
-/** Finds the image names in a tar archive while it streams by, and completes short ones. */
+/** Finds the image names in a tar archive while it is being streamed. */
 
 const BLOCK = 512
 const INDEX_FILES = new Set(['manifest.json', 'index.json'])
@@ -9,7 +9,7 @@ interface Descriptor {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-/** A header, or the content of a file with its padding. */
+/** One section of a tar archive: a header, or the content of a file with its padding. */
 interface Part {
   readonly kind: 'header' | 'index' | 'other'
   readonly size: number
@@ -24,7 +24,7 @@ const partOf = (kind: Part['kind'], size: number): Part => ({
   left: Math.ceil(size / BLOCK) * BLOCK,
 })
 
-/** Passes the archive on unchanged, and adds the names that its index files give to `names`. */
+/** Passes the archive on unchanged, and adds the image names in its manifest.json and index.json to `names`. */
 export async function* collectNames(archive: AsyncIterable<Uint8Array>, names: Set<string>): AsyncIterable<Uint8Array> {
   let part = partOf('header', BLOCK)
   for await (const chunk of archive) {
@@ -42,7 +42,7 @@ function take(part: Part, piece: Uint8Array): number {
   return piece.length
 }
 
-/** Returns the part that follows. */
+/** Handles a part that has been read completely, and returns the next part of the archive. */
 function finish({ kind, size, pieces }: Part, names: Set<string>): Part {
   if (kind === 'index') for (const name of namesIn(Buffer.concat(pieces, size))) names.add(name)
   return kind === 'header' ? partAfter(Buffer.concat(pieces)) : partOf('header', BLOCK)
@@ -50,7 +50,7 @@ function finish({ kind, size, pieces }: Part, names: Set<string>): Part {
 
 function partAfter(header: Buffer): Part {
   const text = (from: number, to: number): string => header.toString('latin1', from, to).replace(/\0.*/s, '')
-  // Sizes from 8 GiB on are binary.
+  // A tar header stores a size of 8 GiB or more in binary, with the top bit set, and a smaller size in octal.
   const size = header.readUInt8(124) & 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(text(124, 136), 8)
   if (!(size > 0)) return partOf('header', BLOCK)
   const isIndex = INDEX_FILES.has(text(0, 100).replace(/^\.\//, '')) && size <= MAX_INDEX_BYTES
@@ -63,11 +63,11 @@ function namesIn(index: Buffer): string[] {
     const descriptors: Descriptor[] = Array.isArray(content) ? content : content.manifests
     return descriptors.flatMap(({ RepoTags, annotations = {} }) => {
       const name = annotations['io.containerd.image.name'] ?? annotations['org.opencontainers.image.ref.name']
-      // A reference without these characters is only a tag.
+      // A reference without `/`, `:` or `@` is only a tag, such as `latest`, and not an image name.
       return RepoTags ?? (name !== undefined && /[/:@]/.test(name) ? [name] : [])
     })
   } catch {
-    // The nodes read the same file, and their error says what is wrong with it.
+    // An invalid index is not reported here. The nodes read the same file, and their error says what is wrong with it.
     return []
   }
 }

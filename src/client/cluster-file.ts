@@ -1,6 +1,7 @@
 /**
- * An embedded cluster as a file. The first line has the format's version, and the length and SHA-256 of the rest, so that a bad file is
- * refused before it uses up a cluster. The rest is the cluster's own copy of its objects.
+ * Saves an embedded cluster to a file, and loads such a file into a leased cluster.
+ * The first line of the file has the format's version, and the length and SHA-256 of the rest, so that a damaged file
+ * is refused before a cluster is leased for it. The rest is the cluster's own export of its objects.
  */
 import { hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -22,7 +23,7 @@ const SAVE_AGAIN = 'make a new one with `kobe save`'
 export interface ClusterFile {
   readonly path: string
   readonly content: Buffer
-  /** Of the template that the saved cluster was built from. Files of earlier releases have none. */
+  /** The hash of the pool template that the saved cluster was built from. Files saved by earlier releases lack it. */
   readonly specHash: string | undefined
 }
 
@@ -31,7 +32,10 @@ interface Lease {
   readonly kubeconfig: string
 }
 
-/** Throws `KobeError` `config`, which never quotes the content. */
+/**
+ * Reads a file written by `kobe save` and verifies its checksum.
+ * @throws KobeError with the code `config` if the file is unreadable or invalid. The error never quotes the content.
+ */
 export async function readClusterFile(path: string): Promise<ClusterFile> {
   const refusal = (why: string, fix = SAVE_AGAIN) => new KobeError('config', `${path} cannot be opened`, { why, fix })
   const bytes = await buffer(
@@ -53,7 +57,10 @@ export async function readClusterFile(path: string): Promise<ClusterFile> {
   return { path, content, specHash: typeof specHash === 'string' ? specHash : undefined }
 }
 
-/** The last line of a copy is a JSON object. A cluster ignores the fields in it that it does not know. */
+/**
+ * Splits a cluster's export into its rows and its last line, the trailer, which is a JSON object. A cluster that loads
+ * the export ignores unknown fields in the trailer.
+ */
 function splitTrailer(content: Buffer) {
   const rows = content.subarray(0, content.lastIndexOf('\n') + 1)
   const trailer = parseJson(content.toString('utf8', rows.length))
@@ -62,7 +69,10 @@ function splitTrailer(content: Buffer) {
 
 const headOf = (content: Buffer): string => `${MAGIC} ${VERSION} ${content.length} ${hash('sha256', content)}`
 
-/** Returns the bytes of the file. Throws `KobeError`. */
+/**
+ * Downloads all objects of the lease's cluster, and returns the bytes to write to a file.
+ * @throws KobeError if the cluster is unreachable or cannot be saved.
+ */
 export async function saveCluster(
   lease: Lease & Partial<Pick<ClusterFile, 'specHash'>>,
   signal: AbortSignal,
@@ -76,7 +86,10 @@ export async function saveCluster(
   return Buffer.concat([Buffer.from(`${headOf(content)}\n`), content])
 }
 
-/** Replaces all objects of the lease's cluster. Throws `KobeError`. */
+/**
+ * Replaces all objects of the lease's cluster with those in the file.
+ * @throws KobeError if the cluster is unreachable or refuses the file.
+ */
 export async function openClusterFile(
   { path, content }: ClusterFile,
   lease: Lease,
@@ -84,7 +97,7 @@ export async function openClusterFile(
 ): Promise<void> {
   const cluster = targetOf(accessOf(lease))
   const common = { path: CONTENT_PATH, headers: { 'content-type': 'text/plain' }, signal }
-  // A cluster that cannot take the file is not sent its Secrets.
+  // HEAD comes first, so that the Secrets in the file are never sent to a cluster that cannot load it.
   for (const request of [{ method: 'HEAD' }, { method: 'PUT', body: content }])
     requireSuccess(
       await exchange(cluster, { ...common, ...request }),

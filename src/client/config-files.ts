@@ -1,6 +1,7 @@
 /**
- * Named targets: the user's in `<config>/kobe/config.json`, a project's in `.kobe.toml`. A project target replaces the
- * user's entirely instead of merging, so that a checked-out file cannot redirect the user's token.
+ * Reads the named targets (Kobe endpoints) from the user's `<config>/kobe/config.json` and a project's `.kobe.toml`. A
+ * project's target replaces the user's target of the same name instead of being merged with it, so that a file in a
+ * repository cannot send the user's token to another server.
  */
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -9,24 +10,24 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { type FieldPath, type ParsedFile, parseJson, parseToml, readUserFile } from './user-file.ts'
 
 export const LOCAL_CONFIG = '.kobe.toml'
-/** In the state directory, while `kobe up` starts or runs. */
+/** The file that exists in the state directory while `kobe up` is starting or running. */
 export const LOCK_FILE = 'up.json'
 
 export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
 const TARGET_FIELDS = ['endpoint', 'auth', 'token', 'ca', 'ca_data', 'ssh_fingerprint']
-/** The published CLI shares these files and writes these fields. */
+/** The fields that another Kobe CLI writes to the same config files. They cause no warning about unknown fields. */
 const OTHER_CLIENTS_FIELDS = ['override_current_target']
 
 export interface TargetConfig {
   readonly endpoint: string
-  /** `none`, `token`, `oidc` or `ssh`. Default: `token` if one is set. */
+  /** The login method: `none`, `token`, `oidc` or `ssh`. Defaults to `token` if a token is set. */
   readonly auth?: string
   readonly token?: string
-  /** File with the CA of an https endpoint, PEM. */
+  /** The path of a PEM file with the CA certificate of an https endpoint. */
   readonly ca?: string
-  /** The PEM itself, instead of `ca`. */
+  /** The CA certificate as PEM text, as an alternative to `ca`. */
   readonly ca_data?: string
-  /** With `auth: ssh`, the key to sign with. */
+  /** The fingerprint of the SSH key that signs requests if `auth` is `ssh`. */
   readonly ssh_fingerprint?: string
   readonly [other: string]: unknown
 }
@@ -45,13 +46,13 @@ export function globalConfigPath(configHome: string): string {
   return join(configHome, 'kobe', 'config.json')
 }
 
-/** Undefined when there is no such file. */
+/** Reads the user's config file. Returns undefined if the file does not exist. */
 export function readGlobalConfig(configHome: string): ConfigFile | undefined {
   const path = globalConfigPath(configHome)
   return existsSync(path) ? parseConfig(path, parseJson(readUserFile(path))) : undefined
 }
 
-/** Searches the directory and its parents, as git does. */
+/** Reads the nearest `.kobe.toml` in `cwd` or one of its parents. Returns undefined if there is none. */
 export async function readLocalConfig(cwd: string): Promise<ConfigFile | undefined> {
   const path = findUpwards(cwd, LOCAL_CONFIG)
   return path === undefined ? undefined : parseConfig(path, await parseToml(readUserFile(path)))
@@ -63,7 +64,7 @@ export function parseConfig(path: string, file: ParsedFile): ConfigFile {
   const targets = raw[key] ?? {}
   if (!isRecord(targets)) throw file.mistake([key], 'must map names to targets')
   checkStrings(file, [], raw, ['current_target', 'current_context'])
-  // Legacy format: a single unnamed endpoint.
+  // The legacy format has one unnamed endpoint at the top level, which becomes the target `default`.
   const flat = raw['endpoint'] == null ? {} : { default: checkedTarget(file, [], raw) }
   const current = raw['current_target'] ?? raw['current_context'] ?? ('default' in flat ? 'default' : undefined)
   const named = Object.entries(targets).map(

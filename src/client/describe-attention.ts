@@ -1,4 +1,4 @@
-/** What the CLI and the web page share to show what needs a person. */
+/** Sorts and describes the problems that need a person's attention, for both the CLI and the web page. */
 import type { Answer } from './operations.ts'
 
 export type Attention = NonNullable<Answer<'getStatus'>['attention']>[number]

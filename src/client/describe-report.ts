@@ -1,4 +1,4 @@
-/** What the Markdown report and the web page share to show an operation's timeline. */
+/** Describes the timeline of a node operation, for both the Markdown report and the web page. */
 import { elapsed } from '../base/short-duration.ts'
 import type { Answer } from './operations.ts'
 
@@ -15,14 +15,20 @@ export const spanLength = ({ durationMs }: Pick<Span, 'durationMs'>): string =>
 export const requesterOf = ({ operation }: OperationReport): string =>
   operation.requestedBy ?? 'a client of the Kubernetes API'
 
-/** Says what the success of an operation rests on. It returns undefined for an operation that did not succeed, or took no node down. */
+/**
+ * Returns a sentence that names the checks by which the operation was judged a success. Returns undefined if the
+ * operation did not succeed or took no node down.
+ */
 export function describeBasis({ result }: Pick<OperationReport['operation'], 'result'>): string | undefined {
   const checks = result?.judgedBy
   if (checks === undefined) return undefined
   return `Judged by readiness ${checks.length === 0 ? 'alone' : `and ${checks.join(', ')}`}`
 }
 
-/** The holds of the operation, and the steps that waited for a second or failed, by their start. */
+/**
+ * Returns the times at which the whole operation or one node's step was delayed, in order of their start. Delays under
+ * a second are left out, unless they are failures, skips or freezes.
+ */
 export function waitsOf({ holds, nodes }: OperationReport): (Span & { node?: string; what: string; reason: string })[] {
   const steps = nodes.flatMap(({ name, steps: own }) =>
     own.flatMap(({ step, reason, ...span }) =>

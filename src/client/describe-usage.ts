@@ -1,4 +1,4 @@
-/** The usage of a pool in words, for the CLI and the web page. */
+/** Describes the usage of a pool in words, for both the CLI and the web page. */
 import { plural } from '../base/plural.ts'
 import { elapsed } from '../base/short-duration.ts'
 import type { Answer } from './operations.ts'

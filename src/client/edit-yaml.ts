@@ -12,7 +12,7 @@ interface Splice {
   readonly text: string
 }
 
-/** kubectl reads YAML 1.1, in which a plain `no` is a boolean. */
+/** Serializes a value so that it is also valid YAML 1.1, which kubectl reads. In that version an unquoted `no` is a boolean. */
 const yamlOf = (value: unknown): string =>
   stringify(value, { lineWidth: 0, compat: 'yaml-1.1', indentSeq: false, aliasDuplicateObjects: false })
 
@@ -21,8 +21,9 @@ export const commentsIn = (text: string): string[] => [...new Lexer().lex(text)]
 const linesOf = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('')
 
 /**
- * Returns the text with the fields of `after`, which has every field that the file has. A list may lose items and gain
- * items at its end. Throws `KobeError` `file` if the result would not read back as `after`.
+ * Returns the file's text, edited so that it parses as `after`. `after` must have every top-level field of the file. A
+ * list may lose items, and gain items at its end.
+ * @throws KobeError with the code `file` if the edited text would not parse as `after`.
  */
 export async function editYaml(file: UserFile, after: Fields): Promise<string> {
   const text = commentsOnly(file.text) ? `${ended(file.text)}${yamlOf(after)}` : await spliced(file, after)
@@ -59,7 +60,7 @@ async function spliced(file: UserFile, after: Fields): Promise<string> {
       : [put(text, pair, field)]
   })
   const eol = text.includes('\r\n') ? '\r\n' : '\n'
-  // New fields go after the new items of a list that ends the file.
+  // If the file ends with a list, new items and new fields are inserted at the same offset. The items must come first.
   const isField = (splice: Splice) => Number(!/^\s*- /.test(splice.text))
   return splices
     .toSorted((one, other) => one.from - other.from || one.to - other.to || isField(one) - isField(other))
@@ -69,7 +70,7 @@ async function spliced(file: UserFile, after: Fields): Promise<string> {
     )
 }
 
-/** Replaces the lines of a field, and keeps the comments that were in them. */
+/** Returns the splice that replaces the lines of a field but keeps the comments in them. */
 function put(text: string, { key, value }: Pair, field: string): Splice {
   const from = lineStart(text, rangeOf(key)[0])
   const to = lineEnd(text, Math.max(rangeOf(key)[1], rangeOf(value)[1]))
@@ -99,5 +100,5 @@ function changeList(text: string, list: YAMLSeq, before: readonly unknown[], aft
 const rangeOf = (node: unknown): readonly [number, number, number] => (isNode(node) && node.range) || [0, 0, 0]
 const indented = (text: string, indent: string): string => text.replace(/^(?=.)/gm, indent)
 const lineStart = (text: string, offset: number): number => text.slice(0, offset).lastIndexOf('\n') + 1
-/** The offset after the line in which the text before `offset` ends. */
+/** Returns the offset just past the line that has the last non-blank character before `offset`. */
 const lineEnd = (text: string, offset: number): number => text.indexOf('\n', text.slice(0, offset).trimEnd().length) + 1

@@ -3,11 +3,11 @@ import type { KobeApi } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
 
-/** A job should not wait long for its release: the idle timeout ends the lease anyway. */
+/** The retry limits for a release. They are tight, because the idle timeout ends the lease even if the release fails. */
 export const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
 
 export interface JobReport {
-  /** The result of the work that the cluster was leased for. The pool's history counts it for the cluster's revision. */
+  /** The result of the work that the cluster was leased for. The pool's history counts the results for each revision. */
   readonly job?: 'passed' | 'failed' | undefined
 }
 
@@ -17,7 +17,11 @@ export const keepLease = async (api: KobeApi, id: string, ttl: string, { job }: 
 
 const FORK_PATIENCE_MS = 30_000
 
-/** For a holder that ends unattended. The wait is limited, because a queued fork may need the room of this very lease. */
+/**
+ * Releases a lease, and retries for up to 30 s while a fork (a lease that copies this cluster) is still pending. It is
+ * meant for holders that end unattended. The wait is limited, because a queued fork may need the capacity that this
+ * lease occupies.
+ */
 export async function releaseAfterForks(api: KobeApi, id: string, report?: JobReport): Promise<boolean> {
   const { clock = systemClock } = api
   const leftMs = countDown(FORK_PATIENCE_MS, clock)
@@ -31,7 +35,10 @@ export async function releaseAfterForks(api: KobeApi, id: string, report?: JobRe
   }
 }
 
-/** Returns whether the lease existed. The holder of someone else's lease gets to read `reason`. Throws `KobeError`. */
+/**
+ * Releases a lease and returns whether it existed. If the lease belongs to someone else, its holder is shown `reason`.
+ * @throws KobeError if the server is unreachable or refuses the release.
+ */
 export async function releaseLease(
   api: KobeApi,
   id: string,

@@ -1,12 +1,12 @@
-/** The client's error type: message, cause, suggested fix, and a code to branch on. */
+/** Defines the client's error type, which has a message, a cause, a suggested fix, and a code to branch on. */
 
-/** Error categories. If the server responded, `reason` has the exact API code. */
+/** The categories of client errors. If the server responded, the error's `reason` has the API's more exact code. */
 export const CLIENT_ERROR_CODES = [
   /** The endpoint, token or config file is missing or invalid. */
   'config',
   /** A file cannot be written. */
   'file',
-  /** No response: connection refused or broken, untrusted certificate, or timeout. */
+  /** The server did not respond: the connection was refused or broken, its certificate is untrusted, or it timed out. */
   'unreachable',
   /** The server rejected the request; see `status` and `reason`. */
   'refused',
@@ -34,15 +34,15 @@ export class KobeError extends Error {
   readonly code: ClientErrorCode
   /** The cause, if the message does not make it obvious. */
   readonly why: string | undefined
-  /** What to do about it. */
+  /** What the user can do about the error. */
   readonly fix: string | undefined
-  /** HTTP status; absent if there was no response. */
+  /** The HTTP status, or undefined if there was no response. */
   readonly status: number | undefined
-  /** Stable code of the API, see docs/reference/errors.md. */
+  /** The API's stable error code; see docs/reference/errors.md. */
   readonly reason: string | undefined
   /** The server's Retry-After value. */
   readonly retryAfterSeconds: number | undefined
-  /** An ingress or load balancer answered 502, 503 or 504 in Kobe's place. */
+  /** Whether an ingress or load balancer answered 502, 503 or 504 in Kobe's place. */
   readonly fromGateway: boolean
 
   constructor(code: ClientErrorCode, message: string, details: ClientErrorDetails = {}) {
@@ -57,7 +57,10 @@ export class KobeError extends Error {
   }
 }
 
-/** For `catch`: turns the `KobeError`s that match, by default all, into undefined, and throws any other error. */
+/**
+ * Returns a `catch` handler that turns a matching `KobeError` into undefined and rethrows any other error. By default,
+ * every `KobeError` matches.
+ */
 export const ignoreError =
   (matches: (error: KobeError) => boolean = () => true) =>
   (error: unknown): undefined => {

@@ -1,20 +1,23 @@
-/** Incremental parser for server-sent events (WHATWG HTML, section 9.2.6). */
+/** Parses a stream of server-sent events chunk by chunk (WHATWG HTML, section 9.2.6). */
 import { createParser } from 'eventsource-parser'
 
 export interface ServerEvent {
-  /** `message` when the server gives it no name. */
+  /** The name of the event, or `message` if the server gave it none. */
   readonly event: string
   readonly data: string
-  /** The id of this event, or of the last one before it that had one. */
+  /** The ID of this event, or else the last ID that the server sent. */
   readonly id: string | undefined
 }
 
 export interface EventParser {
-  /** Feeds a chunk and returns the events it completes. @throws Error if an event is too large */
+  /**
+   * Parses the next chunk and returns the events that it completes.
+   * @throws Error if an event is too large.
+   */
   push(text: string): readonly ServerEvent[]
 }
 
-/** Far larger than any event Kobe sends. */
+/** The size limit of an event. It is far larger than any event that Kobe sends. */
 const MAX_EVENT_CHARS = 16 * 1024 * 1024
 
 export function createEventParser(): EventParser {

@@ -1,6 +1,6 @@
 /**
- * Follows a node operation until it ends. The stream breaks when the operator restarts, for example when its own node is
- * rolled, so it reconnects and resumes from the last event.
+ * Follows a node operation until it ends. The event stream breaks when the operator restarts, for example because its
+ * own node is being rolled. The client then reconnects and resumes from the last event.
  */
 
 import type { Answer, KobeApi } from './api.ts'
@@ -13,9 +13,9 @@ export type OperationNote = Answer<'planRollout'>['notes'][number]
 
 export interface FollowOptions {
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds to follow it; absent: until it ends. */
+  /** How long to follow the operation, in milliseconds. By default, it is followed until it ends. */
   readonly timeoutMs?: number | undefined
-  /** How long to retry an unreachable server. Default 10 minutes, because its own node may be restarting. */
+  /** How long to retry an unreachable server. Default 10 minutes, because the operator's own node may be restarting. */
   readonly patienceMs?: number | undefined
   /** Called with the current state, then after each change. */
   readonly onOperation?: ((operation: OperationView) => void) | undefined
@@ -25,10 +25,13 @@ export interface FollowOptions {
 }
 
 const DEFAULT_PATIENCE_MS = 10 * 60_000
-/** The server sends a keep-alive every 15 s. */
+/** The silence after which the stream counts as broken. The server sends a keep-alive every 15 s. */
 const SILENCE_MS = 45_000
 
-/** Returns the final state. Throws `KobeError`: `timeout`, `refused` (404: no such operation) or `unreachable`. */
+/**
+ * Follows a node operation until it ends, and returns its final state.
+ * @throws KobeError with the code `timeout`, `unreachable` or `refused` (status 404 if the operation does not exist).
+ */
 export async function followOperation(api: KobeApi, name: string, options: FollowOptions = {}): Promise<OperationView> {
   const { signal, timeoutMs } = options
   const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
@@ -54,7 +57,7 @@ async function follow(
   const { clock = systemClock } = api
   const onRetry = (error: KobeError) => onTrouble?.(error)
   const stream = { signal, patienceMs, expectServer: true, timeoutMs: SILENCE_MS, onRetry, onEvent }
-  // Counts the connections since the last one that delivered anything.
+  // The number of connection attempts since the last one that delivered data.
   let silent = 0
   const onOpen = () => {
     silent = 0
@@ -64,7 +67,7 @@ async function follow(
     const trouble = await api
       .events('watchOperation', { params: { name } }, { ...stream, onOpen, lastEventId: lastEventId() })
       .catch((error: unknown) => {
-        // A stream that never opened has been retried already.
+        // Only a stream that broke after it opened is reconnected. `api.events` has already retried one that never opened.
         if (silent > 0 || !isTransient(error)) throw error
         return error
       })
@@ -79,7 +82,7 @@ interface OperationListener {
   onEvent(event: ServerEvent): void
   lastEventId(): string | undefined
   last(): OperationView | undefined
-  /** The final state, once the server has sent `end`. */
+  /** Returns the operation's final state once the server has sent the `end` event, and undefined until then. */
   ended(): OperationView | undefined
 }
 

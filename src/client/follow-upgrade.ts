@@ -5,24 +5,30 @@ import { poll } from './poll.ts'
 export type PoolUpgrade = Answer<'getPoolStatus'>
 
 export interface UpgradeResult {
-  /** Only `Complete` and `Untried` are successes. */
+  /** How the upgrade ended. Only `Complete` and `Untried` are successes. */
   readonly result: 'Complete' | 'Untried' | 'Failed' | 'Stalled' | 'Undone' | 'Superseded'
-  /** The revision that was followed; undefined if the template could not be read, or was undone before the call. */
+  /** The revision that was followed. It is undefined if the template could not be read, or was undone before the call. */
   readonly revision: number | undefined
   readonly status: PoolUpgrade
 }
 
 export interface FollowUpgradeOptions {
-  /** Default: no limit. */
+  /** How long to follow the upgrade, in milliseconds. By default there is no limit. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** Follows the return to a pinned revision. By default, a pin means that the applied template was undone. */
+  /**
+   * Whether to follow the pool's return to the earlier revision that `kobe pool undo` has pinned. By default, a pinned
+   * revision gives the result `Undone`.
+   */
   readonly acceptPin?: boolean
-  /** Called after each read that shows no result yet. */
+  /** Called after each poll that finds the upgrade unfinished. */
   readonly onProgress?: (status: PoolUpgrade) => void
 }
 
-/** Resolves with the result for the template that was applied before the call. Throws `KobeError`: `timeout`, or an API error. */
+/**
+ * Waits until the pool's upgrade to the template that was applied before the call has ended, and returns the result.
+ * @throws KobeError with the code `timeout` if `timeoutMs` passes first, or the error of a failed request.
+ */
 export async function followUpgrade(
   api: KobeApi,
   name: string,
@@ -41,7 +47,7 @@ export async function followUpgrade(
     read: (retries) => api.call('getPoolStatus', { params }, retries),
     isDone(latest) {
       if (isReplaced(latest)) return true
-      // A restart or a new Kobe continues the same template under a new number.
+      // A restart of the pool or an upgrade of Kobe gives the same template a new revision number, so the latest is kept.
       if (latest.template !== undefined) followed = latest
       if (resultOf(latest) !== undefined) return true
       onProgress?.(latest)
@@ -60,7 +66,7 @@ export async function followUpgrade(
   const result = isReplaced(status) ? undefined : resultOf(status)
   if (result !== undefined) return { result, revision, status }
   if (status.pinned !== undefined) return { result: 'Undone', revision, status }
-  // The upgrade may have ended between the last read and the next edit.
+  // The template was edited again. The followed upgrade may have completed between two polls, which only the history shows.
   const history = await api.call('getPoolHistory', { params }, { signal })
   const isComplete = history.some(
     (one) =>

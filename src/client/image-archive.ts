@@ -7,14 +7,17 @@ import { errorMessage } from '../base/error-message.ts'
 import { KobeError } from './errors.ts'
 
 export interface ImageArchive extends AsyncIterable<Uint8Array> {
-  /** Lets the process end although the input has not. */
+  /** Closes the input, so that the process can exit even if the archive has not been read to its end. */
   close(): void
 }
 
 const TAR_HEADER_BYTES = 512
 const FIX = 'pass an archive from `docker save`, plain or compressed with gzip, or name an image with --image'
 
-/** Reads the first bytes, so that a wrong file is refused before anything is created. The result is never compressed. */
+/**
+ * Opens an archive, or standard input if `path` is `-`, and decompresses it if it is gzipped. The first bytes are
+ * checked at once, so that a wrong file is refused before anything is created.
+ */
 export async function openImageArchive(path: string, cwd: string, signal: AbortSignal): Promise<ImageArchive> {
   const name = path === '-' ? 'stdin' : path
   const source = addAbortSignal<Readable>(signal, path === '-' ? process.stdin : createReadStream(resolve(cwd, path)))
@@ -24,7 +27,7 @@ export async function openImageArchive(path: string, cwd: string, signal: AbortS
   try {
     const raw = await peek(source)
     const isGzip = raw.head[0] === 0x1f && raw.head[1] === 0x8b
-    // The stream that is read passes on the errors of the pipeline.
+    // The pipeline's callback can ignore errors, because they are also thrown to the reader of the gunzip stream.
     const { head, all } = isGzip ? await peek(pipeline(raw.all, createGunzip(), () => undefined)) : raw
     if (head.toString('latin1', 257, 262) !== 'ustar')
       throw new Error(head.length === 0 ? 'it is empty' : 'it is not a tar archive')

@@ -1,6 +1,7 @@
 /**
- * Holds a lease on one timer. It sends several heartbeats per idle timeout, so that two can be lost, and extends the lease
- * before it expires. Heartbeats may be minutes apart, so in between it reads the lease to notice an end or an outage.
+ * Keeps a lease alive with a single timer. It sends four heartbeats per idle timeout, so that two can be lost, and
+ * extends the lease before it expires. Heartbeats may be minutes apart, so it also reads the lease every few seconds to
+ * notice if the lease has ended or its cluster is down.
  */
 import { parseDuration } from '../api/duration.ts'
 import type { KobeApi, LeaseDetail } from './api.ts'
@@ -12,10 +13,13 @@ import { ENDED_PHASES, type UsableLease } from './wait-for-lease.ts'
 export interface KeepAliveOptions {
   /** Milliseconds without use or heartbeat after which the server ends the lease. */
   readonly idleTimeoutMs: number
-  /** Extends the lease by its granted TTL before it expires. Default true. */
+  /** Whether to extend the lease by its granted TTL before it expires. Default true. */
   readonly extend?: boolean | undefined
   readonly onEnded?: ((error: KobeError) => void) | undefined
-  /** A request failed and will be retried, an extension was rejected, the cluster is not ready, or a session was cut. */
+  /**
+   * Called when a request failed and will be retried, an extension was rejected, the cluster is not ready, or a
+   * streaming session such as `kubectl exec` was cut off.
+   */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   readonly onExtended?: ((expiresAt: string) => void) | undefined
 }
@@ -25,14 +29,17 @@ export const DEFAULT_IDLE_TIMEOUT = '2m'
 const BEATS_PER_TIMEOUT = 4
 const MIN_PAUSE_MS = 500
 const RETRY_MS = 1_000
-/** Leaves time to retry an extension. */
+/** A lease is extended at least this long before it expires, which leaves time to retry the extension. */
 const MIN_MARGIN_MS = 5_000
 /** API reasons that mean the lease has ended. */
 const ENDED_REASONS: ReadonlySet<unknown> = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
 const READ_INTERVAL_MS = 5_000
-/** The operator does not probe leased clusters, so only their holder finds one that hangs. Each probe is an audit line. */
+/**
+ * The cluster is probed on every sixth read of the lease. The operator does not probe leased clusters, so only the
+ * holder can find one that hangs. Probes are not more frequent, because each adds a line to the audit log.
+ */
 const READS_PER_PROBE = 6
-/** How long a cluster that does not respond gets to come back, and the operator to find out why it does not. */
+/** How long `check` waits for an unresponsive cluster to come back, or for the operator to report why it is down. */
 const VERDICT_TIMEOUT_MS = 15_000
 const SILENT = 'its API server does not respond'
 
@@ -49,7 +56,7 @@ export function keepAlive(api: KobeApi, lease: UsableLease, options: KeepAliveOp
 }
 
 class LeaseKeeper {
-  /** Last known expiry (RFC 3339). */
+  /** The lease's last known expiry time (RFC 3339). */
   expiresAt: string | undefined
   readonly #api: KobeApi
   readonly #clock: Clock
@@ -60,7 +67,7 @@ class LeaseKeeper {
   #extendBy: string | undefined
   #isFailing = false
   #isDown = false
-  /** The last cut that is known. One from before this holder's time is not reported. */
+  /** The lease's last known `SessionCut` condition. A cut that happened before this keeper started is not reported. */
   #cut: Cut
   #lostResult: KobeError | undefined
 
@@ -74,7 +81,7 @@ class LeaseKeeper {
     this.#extendBy = options.extend === false ? undefined : lease.ttl
   }
 
-  /** Aborts with a `KobeError` `ended` that has the cause. */
+  /** Aborts when the lease ends. Its reason is a `KobeError` with the code `ended` that says why. */
   get signal(): AbortSignal {
     return this.#ended.signal
   }
@@ -88,8 +95,10 @@ class LeaseKeeper {
   }
 
   /**
-   * Throws `KobeError` `ended` if the lease has ended, its cluster stays down, or a command's result was lost. The operator
-   * learns of a loss seconds after it happens, so this asks the cluster itself too.
+   * Checks that the lease is still usable. It also probes the cluster, because the operator takes seconds to notice
+   * that a cluster is lost.
+   * @throws KobeError with the code `ended` if the lease has ended, its cluster stays down, or the exit code of a
+   * command in the cluster was lost.
    */
   async check(): Promise<void> {
     const deadline = this.#clock.now() + VERDICT_TIMEOUT_MS
@@ -111,7 +120,7 @@ class LeaseKeeper {
     let reads = 0
     for (;;) {
       const dueAt = Math.min(readAt, renewAt)
-      // The timer does not keep the process alive; once that exits, the idle timeout ends the lease.
+      // The timer does not keep the process alive. If the process exits, the idle timeout ends the lease.
       await clock.pause(Math.max(0, dueAt - clock.now()), { signal: this.#stopped.signal, ref: false })
       if (dueAt === readAt) {
         readAt = clock.now() + READ_INTERVAL_MS
@@ -140,7 +149,11 @@ class LeaseKeeper {
     return Date.parse(this.expiresAt) - marginMs - Date.now()
   }
 
-  /** IMPORTANT: the heartbeat comes first. Its expiry shows whether an extension whose response was lost has been made. */
+  /**
+   * Sends a heartbeat, and extends the lease if it is about to expire.
+   * IMPORTANT: the heartbeat must come first. It returns the current expiry, so an extension whose response was lost is
+   * not made twice.
+   */
   async #renew(): Promise<void> {
     const params = { id: this.#lease.id }
     const timeoutMs = Math.min(this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT + 5_000, ATTEMPT_TIMEOUT_MS)
@@ -157,7 +170,8 @@ class LeaseKeeper {
       this.expiresAt = (await this.#api.call('extendLease', input, limits)).expires_at
       this.#options.onExtended?.(this.expiresAt)
     } catch (error) {
-      // The policy allows no more extensions, so retrying is pointless. The lease runs until it expires.
+      // Status 400 means that the policy allows no more extensions, so the keeper stops trying and the lease runs until
+      // it expires. Any other error is rethrown.
       if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error
       this.#extendBy = undefined
       this.#options.onTrouble?.(error)
@@ -194,7 +208,11 @@ class LeaseKeeper {
     return outage
   }
 
-  /** Notices an end too. An outage of Kobe says nothing about the cluster, and the heartbeats report it. */
+  /**
+   * Reads the lease, probes the cluster if asked to, and returns why the cluster is down, if it is. It also stops the
+   * keeper if the lease has ended. An unreachable Kobe does not count as an outage of the cluster; the heartbeats
+   * report that.
+   */
   async #findOutage(withProbe: boolean): Promise<Outage> {
     const probe = () => probeCluster(accessOf(this.#lease))
     const limits = { signal: this.#stopped.signal, timeoutMs: PROBE_TIMEOUT_MS, maxRetries: 0 }
@@ -226,21 +244,28 @@ class LeaseKeeper {
     this.#options.onTrouble?.(new KobeError('unreachable', error.message, { ...error }))
   }
 
-  /** The caller's token may expire or be revoked while the lease, which has a token of its own, goes on. */
+  /**
+   * Judges the cluster by the probe alone, for when the caller may not read the lease. The caller's token can expire or
+   * be revoked while the lease, which has a token of its own, still works.
+   */
   #byProbeAlone({ state, message }: Probe): Outage {
     if (state === 'ended') this.#end({ why: message })
     return state === 'down' ? { why: message ?? SILENT, reason: undefined } : undefined
   }
 }
 
-/** A cluster that answers is up, whatever the lease still says. */
+/**
+ * Returns why the cluster is down, or undefined if it is not. A probe's result takes precedence over the lease's
+ * `ready` field, which can lag behind.
+ */
 function outageOf({ ready, message, reason }: LeaseDetail, probed: Probe | undefined): Outage {
   const isDown = probed === undefined ? ready === false : probed.state === 'down' || probed.state === 'ended'
   return isDown ? { why: ready === false ? message : (probed?.message ?? SILENT), reason } : undefined
 }
 
 export function accessOf({ kubeconfig }: Pick<UsableLease, 'kubeconfig'>): ClusterAccess {
-  // The operator writes one field on a line, and the YAML parser takes longer to load than the probe takes.
+  // A regular expression is enough, because the operator writes one field per line. Loading the YAML parser would take
+  // longer than probing the cluster.
   const field = (name: string) => new RegExp(` ${name}: "?([^"\\s]+)`).exec(kubeconfig)?.[1]
   return { server: field('server') ?? '', caData: field('certificate-authority-data'), token: field('token') ?? '' }
 }

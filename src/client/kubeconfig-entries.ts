@@ -1,15 +1,15 @@
 /**
- * Adds a lease to a parsed kubeconfig and takes it back. Entries are recognized by their content, since the user may
- * rename them or reuse their names. What a later release must know is kept in an extension of the lease's cluster entry,
- * which kubectl preserves.
+ * Adds a lease's entries to a parsed kubeconfig and removes them again. Entries are recognized by their content, since
+ * the user may rename them or reuse their names. What the removal needs to know, such as the previous context, is
+ * stored in an extension of the lease's cluster entry, which kubectl preserves.
  */
 import { hash } from 'node:crypto'
 import { omitUndefined } from '../base/omit-undefined.ts'
 
 interface Memo {
-  /** The current context before this lease. */
+  /** The context that was current before this lease was added. */
   readonly 'previous-context'?: string
-  /** Kobe did not create the file. */
+  /** Whether the file must be kept when the lease is removed, because Kobe did not create it. */
   readonly 'keep-file'?: boolean
 }
 
@@ -33,7 +33,10 @@ export type Kubeconfig = { readonly [List in (typeof LISTS)[number]]?: readonly 
 
 export interface LeaseMark {
   readonly id: string
-  /** From `tokenHashOf`. Without it, the user entry is the one that is named like the lease's cluster. */
+  /**
+   * The hash of the lease's token, from `tokenHashOf`, which identifies the user entry. Without it, the user entry is
+   * the one with the same name as the lease's cluster entry.
+   */
   readonly tokenHash?: string | undefined
 }
 
@@ -80,7 +83,10 @@ function withMemo(entry: Entry, memo: Memo): Entry {
   return { ...entry, cluster: all.length === 0 ? cluster : { ...cluster, extensions: all } }
 }
 
-/** Kobe created the file if a lease in it does not say otherwise. Earlier releases replaced the file and said nothing. */
+/**
+ * Reports whether Kobe created the file, which is so if it has a lease's cluster entry without `keep-file`. That
+ * includes the files of earlier Kobe releases, which overwrote the whole file and wrote no extension.
+ */
 export const isMadeByKobe = ({ clusters }: Kubeconfig): boolean =>
   (clusters ?? []).some(
     (entry) =>
@@ -108,16 +114,21 @@ export function withLease(config: Kubeconfig, lease: Kubeconfig, stem: string, k
   }
 }
 
-/** Returns `config` itself if nothing of the lease is in it. */
+/**
+ * Returns `config` without the lease's entries, and with the previous context restored if the lease's was current.
+ * Returns the same object if it has no entry of the lease.
+ */
 export function withoutLease(config: Kubeconfig, mark: LeaseMark): Kubeconfig {
   const { cluster, user, context } = entriesOf(config, mark)
   if ((cluster ?? user ?? context) === undefined) return config
   const previous = memoOf(cluster)['previous-context']
-  // `kubectl config delete-context` leaves the name behind in current-context.
+  // `gone` is the name of the lease's context. If the user has already run `kubectl config delete-context`,
+  // current-context still has that name, so it is taken from the cluster entry.
   const gone =
     context?.name ?? (config.contexts?.some(({ name }) => name === cluster?.name) ? undefined : cluster?.name)
   const isGone = (name: unknown) => gone !== undefined && name === gone
-  // A lease that was added on top of this one inherits its way back.
+  // A lease that was added later may have saved this lease's context as its previous context. It inherits this lease's
+  // previous context instead.
   const heirs = (config.clusters ?? []).filter(
     (entry) => entry !== cluster && isGone(memoOf(entry)['previous-context']),
   )
@@ -134,6 +145,6 @@ export function withoutLease(config: Kubeconfig, mark: LeaseMark): Kubeconfig {
   })
 }
 
-/** Whether nothing is left but the empty fields that Kobe and kubectl write. */
+/** Reports whether the kubeconfig has nothing but the empty fields that Kobe and kubectl write. */
 export const isEmpty = ({ apiVersion: _, kind: __, ...fields }: Kubeconfig): boolean =>
   Object.values(fields).every((value) => ['null', '""', '[]', '{}'].includes(JSON.stringify(value)))

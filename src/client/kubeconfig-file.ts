@@ -1,6 +1,6 @@
 /**
- * The writer of kubeconfig files. It merges a lease into whatever the file holds and later takes back only that. Every
- * function throws `KobeError` and leaves the file as it was if it cannot be parsed or written.
+ * Merges a lease's entries into a kubeconfig file, and later removes only those entries. If the file cannot be parsed
+ * or written, the functions throw `KobeError` and leave it unchanged.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs'
 import { parse, stringify } from 'yaml'
@@ -56,12 +56,12 @@ async function configOf(file: UserFile): Promise<Kubeconfig> {
   return value
 }
 
-/** Throws what `addLease` would throw for the file's content, so that no cluster is leased in vain. */
+/** Throws if `addLease` would reject the file's content, so that no cluster is leased in vain. */
 export async function checkKubeconfig(path: string): Promise<void> {
   await configOf(read(path))
 }
 
-/** Names the lease's entries `stem`, with a number if the user has entries of that name. */
+/** Merges the lease's entries into the file under the name `stem`, with a number appended if that name is taken. */
 export async function addLease(path: string, lease: LeaseKubeconfig, stem: string): Promise<void> {
   const merge = async () => {
     const file = read(path)
@@ -75,10 +75,13 @@ export async function addLease(path: string, lease: LeaseKubeconfig, stem: strin
   await (isSpecial ? merge() : withLock(target, merge))
 }
 
-/** A damaged file is only a problem if the lease is in it. */
+/**
+ * Reports whether the file's text contains the lease's ID. Callers check this before parsing, so that a damaged file
+ * causes no error unless the lease is in it.
+ */
 const mentions = ({ text }: UserFile, { id }: LeaseMark): boolean => text.includes(shortId(id))
 
-/** Returns how the file reaches the lease's cluster, if it still does. */
+/** Returns the server, token and CA that the file has for the lease, or undefined if the entries are missing. */
 export async function accessIn(path: string, mark: LeaseMark): Promise<ClusterAccess | undefined> {
   const file = read(path)
   if (!mentions(file, mark)) return undefined
@@ -90,7 +93,10 @@ export async function accessIn(path: string, mark: LeaseMark): Promise<ClusterAc
 
 export type Removal = 'file' | 'entries' | 'nothing'
 
-/** Deletes the file only if Kobe created it and it holds nothing else, not even a comment. */
+/**
+ * Removes the lease's entries from the file, and returns what was removed. The file itself is deleted only if Kobe
+ * created it and nothing else is in it, not even a comment.
+ */
 export async function removeLease(path: string, mark: LeaseMark): Promise<Removal> {
   if (!mentions(read(path), mark)) return 'nothing'
   const target = linkTarget(path)
@@ -99,7 +105,7 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
     const config = await configOf(file)
     const rest = withoutLease(config, mark)
     if (rest === config) return 'nothing'
-    // Deleting one name of a hard-linked file would leave the token under the others.
+    // A hard-linked file is edited instead of deleted, because its other links would still contain the token.
     if (isMadeByKobe(config) && isEmpty(rest) && commentsIn(file.text).length === 0 && statSync(target).nlink === 1) {
       writing(path, () => rmSync(target))
       return 'file'
@@ -109,7 +115,7 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
   })
 }
 
-/** For the temporary file of one lease, which has a single context. */
+/** Renames the only context in a lease's temporary kubeconfig file. */
 export function renameContext(path: string, name: string): void {
   const config: Kubeconfig = parse(readFileSync(path, 'utf8'))
   saveFile(

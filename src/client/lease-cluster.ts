@@ -1,4 +1,4 @@
-/** A scoped lease: request, wait, keep alive, release. */
+/** Requests a lease and waits for its cluster, for callers that keep the lease alive until they release it. */
 
 import { randomUUID } from 'node:crypto'
 import { parseDuration } from '../api/duration.ts'
@@ -16,45 +16,54 @@ import { warnOfUnknownOptions } from './unknown-options.ts'
 import { adviceAfterTimeout, type UsableLease, waitForLease } from './wait-for-lease.ts'
 
 export interface LeaseClusterOptions {
-  /** Pool to lease from. Required, unless `from` is given. */
+  /** The pool to lease from. Required unless `from` is given. */
   readonly pool?: string | undefined
-  /** Id of a bound lease of yours. The new cluster starts as a copy of its cluster. Backend `embedded` only. */
+  /**
+   * The ID of one of your bound leases. The new cluster starts as a copy of that lease's cluster. Only the backend
+   * `embedded` supports this.
+   */
   readonly from?: string | undefined
-  /** Lease duration once bound, such as `30m`. Default: the pool's TTL. Capped by your policy's `maxTtl`. */
+  /** How long the lease lasts once it is bound, such as `30m`. Defaults to the pool's TTL, and is capped by your policy's `maxTtl`. */
   readonly ttl?: string | undefined
-  /** An alias (a DNS label), unique among your active leases. */
+  /** An alias for the lease. It must be a DNS label, and unique among your active leases. */
   readonly name?: string | undefined
-  /** Arbitrary data to attach, such as repository, commit and job. */
+  /** Arbitrary data to attach to the lease, such as repository, commit and job. */
   readonly metadata?: Readonly<Record<string, unknown>> | undefined
   /** Accept only clusters built from the pool's current template. Default false. */
   readonly fresh?: boolean | undefined
   /** Require proof that the cluster is destroyed afterwards. Default false. */
   readonly verified?: boolean | undefined
-  /** Capture events, resources and logs when the lease ends. Default: the pool's setting. */
+  /** Capture the cluster's events, resources and logs when the lease ends. Defaults to the pool's setting. */
   readonly diagnostics?: boolean | undefined
   /** The server ends the lease after this long without heartbeats or use. Default `2m`. */
   readonly idleTimeout?: string | undefined
   /** Extend the lease before it expires, as far as your policy allows. Default true. */
   readonly extend?: boolean | undefined
-  /** Cancels the request after waiting this long. Default: the pool's queue timeout. */
+  /** How long to wait for a cluster before the request is cancelled. Defaults to the pool's queue timeout. */
   readonly waitTimeoutMs?: number | undefined
-  /** At your policy's limit of leases, wait for one to end, within `waitTimeoutMs`. Default false: the request is refused. */
+  /**
+   * If you already have as many leases as your policy allows, wait up to `waitTimeoutMs` for one of them to end. By
+   * default, the request is refused.
+   */
   readonly waitForQuota?: boolean | undefined
-  /** Cancels the request. Has no effect once the cluster is bound. */
+  /** Cancels the request when it aborts. It has no effect once the cluster is bound. */
   readonly signal?: AbortSignal | undefined
-  /** Base URL. Default: resolved the same way as by the `kobe` command. */
+  /** The base URL of the Kobe server. By default, it is found in the same way as by the `kobe` command. */
   readonly endpoint?: string | undefined
-  /** Bearer token. Default: that of the endpoint, or `KOBE_TOKEN`. */
+  /** The bearer token. Defaults to `KOBE_TOKEN`, or else the login or token that is saved for the endpoint. */
   readonly token?: string | undefined
-  /** PEM of the CA behind an https endpoint. Default: the system's. */
+  /** The CA certificate of an https endpoint, as PEM text. By default, the endpoint's saved CA, `KOBE_CA` or the system's CAs are used. */
   readonly ca?: string | undefined
-  /** The request for the lease failed, and is repeated after `pauseMs`. */
+  /** Called when the request for the lease has failed and will be repeated after `pauseMs`. */
   readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
-  /** Called on each poll while waiting, with queue position, reason and estimate. */
+  /** Called on each poll while the lease waits for a cluster. The lease has its queue position, the reason and an estimate. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
-  /** A heartbeat failed and will be retried, an extension was rejected, the cluster is not ready, or an abort may have left a lease. */
+  /**
+   * Called when a heartbeat failed and will be retried, an extension was rejected, the cluster is not ready, or an
+   * aborted request may have left a lease behind.
+   */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
-  /** The lease ended before `release`, so the cluster is gone. The error's `why` has the cause. */
+  /** Called if the lease ends before `release`, which means that the cluster is gone. The error's `why` has the cause. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 
@@ -82,8 +91,9 @@ const OPTION_NAMES = Object.keys({
 } satisfies Record<keyof LeaseClusterOptions, true>)
 
 /**
- * Resolves once the cluster is usable. Throws `KobeError`. A failure never leaks a lease: it is released, or ends at its
+ * Leases a cluster and resolves once it is usable. A failure never leaks a lease: the lease is released, or ends at its
  * idle timeout.
+ * @throws KobeError if no cluster could be leased.
  */
 export async function leaseCluster(options: LeaseClusterOptions): Promise<LeasedCluster> {
   warnOfUnknownOptions(options, OPTION_NAMES)
@@ -96,7 +106,7 @@ async function apiOf({ endpoint, token, ca }: LeaseClusterOptions, env: Environm
   return createApi({ ...target, ...(token === undefined ? {} : { token }), ...(ca === undefined ? {} : { ca }) })
 }
 
-/** Like `leaseCluster`, with an existing client. */
+/** Does the same as `leaseCluster`, with an existing API client. */
 export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Promise<LeasedCluster> {
   const idleTimeout = options.idleTimeout ?? DEFAULT_IDLE_TIMEOUT
   const idleTimeoutMs = parseDuration(idleTimeout)
@@ -117,14 +127,17 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
 export async function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
   const lease = await createWithinQuota(api, options)
   if (options.from === undefined || lease.from !== undefined) return lease
-  // An older server ignores the field, and would hand out an empty cluster.
+  // An older server ignores the `from` field, and would hand out an empty cluster instead of a copy.
   await releaseQuietly(api, lease.id)
   throw new KobeError('config', 'this server cannot fork a lease', { fix: 'upgrade the server' })
 }
 
 const QUOTA_POLL_MS = 2_000
 
-/** The server queues no request above the quota, so that one caller cannot fill the queue. */
+/**
+ * Creates the lease, and with `waitForQuota` retries while the caller is at its quota. The client has to poll, because
+ * the server refuses such a request instead of queueing it, so that one caller cannot fill the queue.
+ */
 async function createWithinQuota(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
   const { clock = systemClock } = api
   const leftMs = countDown(options.waitTimeoutMs, clock)
@@ -141,7 +154,7 @@ async function createWithinQuota(api: KobeApi, options: LeaseClusterOptions): Pr
   }
 }
 
-/** The idempotency key keeps a retry from creating a second lease. */
+/** Sends the request for a lease with an idempotency key, which keeps a retry from creating a second lease. */
 async function createLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
   const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options
   const body = omitUndefined<Input<'createLease'>['body']>({
@@ -176,7 +189,10 @@ async function createLease(api: KobeApi, options: LeaseClusterOptions): Promise<
   }
 }
 
-/** Only a response has the ID. A lease with the same pool or alias may be another job's, so none is released on a guess. */
+/**
+ * Returns advice for a request that may have created a lease whose ID never arrived. The client does not search for
+ * that lease and release it, because one with the same pool or alias may belong to another job.
+ */
 function adviceOnUnknownLease({ name, idleTimeout }: LeaseClusterOptions): string {
   const lease = name === undefined ? 'a lease' : `a lease named ${name}`
   const end = idleTimeout === undefined ? '' : ` (otherwise it ends after ${idleTimeout} without use)`
@@ -194,7 +210,7 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
       await releaseQuietly(api, id)
       throw error
     }
-    // The caller's time is up, so the release gets only a moment.
+    // The caller's timeout has already passed, so the release is retried for only 3 s.
     const limits = { ...RELEASE_OPTIONS, patienceMs: 3_000, leftMs: 0 }
     const fix = await api.call('releaseLease', { params: { id } }, limits).then(
       () => `the request was cancelled; ${adviceAfterTimeout(error)}`,
@@ -204,7 +220,7 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
   }
 }
 
-/** Ignores failure so as not to mask the original error; the idle timeout ends the lease anyway. */
+/** Releases a lease and ignores a failure, which would mask the caller's original error. The idle timeout ends the lease anyway. */
 async function releaseQuietly(api: KobeApi, id: string): Promise<void> {
   await releaseLease(api, id).catch(() => undefined)
 }

@@ -1,4 +1,4 @@
-/** A leased cluster as its holder sees it: kept alive until it is released. */
+/** Implements the object that `leaseCluster` returns, which keeps its lease alive until it is released. */
 import type { KobeApi } from './api.ts'
 import type { JobReport } from './end-lease.ts'
 import { keepLease, releaseAfterForks } from './end-lease.ts'
@@ -8,36 +8,48 @@ import { writeTemporary } from './temporary-kubeconfig.ts'
 import type { UsableLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
-/** `await using` calls `check` and then `release`, so a scope whose cluster was lost rejects. */
+/**
+ * A leased cluster. At the end of its scope, `await using` calls `check` and then `release`, so the scope rejects if
+ * the cluster was lost.
+ */
 export interface LeasedCluster extends AsyncDisposable {
-  /** Id of the lease. */
+  /** The ID of the lease. */
   readonly id: string
   readonly pool: string
-  /** Name of the cluster. */
+  /** The name of the leased cluster. */
   readonly clusterName: string
-  /** Where the cluster's Ingresses are served, if its pool gives it a name. */
+  /** The URL at which the cluster's Ingresses are served, if its pool gives it a host name. */
   readonly url: string | undefined
-  /** Why the cluster was not known to be of the pool's current template when it was leased; otherwise undefined. */
+  /** Set if the cluster was not known to be built from the pool's current template when it was leased. The text says why. */
   readonly outdated: string | undefined
-  /** Names an addon that had not started in the cluster, during a held or failed upgrade; otherwise undefined. */
+  /** A warning that names an addon which had not started in the cluster. It is set only while the pool's upgrade is held or has failed. */
   readonly warning: string | undefined
-  /** The kubeconfig itself. It is a credential. */
+  /** The content of the kubeconfig. Treat it as a credential. */
   readonly kubeconfig: string
-  /** Path of the kubeconfig file (mode 0600); removed by `release`. */
+  /** The path of a temporary kubeconfig file with mode 0600. `release` removes the file. */
   readonly kubeconfigPath: string
   /** When the lease ends unless it is extended (RFC 3339). */
   readonly expiresAt: string | undefined
-  /** Aborts when the lease ends before `release`. Its reason is a `KobeError` `ended`, whose `why` has the cause. */
+  /** Aborts if the lease ends before `release`. Its reason is a `KobeError` with the code `ended`, whose `why` has the cause. */
   readonly signal: AbortSignal
-  /** Rejects with `KobeError` `ended` if the lease has ended, or the cluster is down and stays so for 15 seconds. */
+  /** Rejects with a `KobeError` of code `ended` if the lease has ended, or the cluster is down and stays down for 15 seconds. */
   check(): Promise<void>
-  /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
+  /** Releases the cluster. It is safe to call this twice, or after the lease has ended. */
   release(): Promise<void>
-  /** Before `release` or `keep`: says whether the work has passed. The pool's history counts that for the cluster's revision. */
+  /**
+   * Records whether your work on the cluster has passed. Call it before `release` or `keep`. The pool's history counts
+   * the results for each revision.
+   */
   reportJob(result: 'passed' | 'failed'): void
-  /** In place of `release`: leaves the cluster for inspection, for `ttl` or as long as the policy allows. Returns its expiry. */
+  /**
+   * Keeps the cluster for inspection instead of releasing it, for `ttl` or as long as your policy allows. Returns the
+   * time at which the lease expires.
+   */
   keep(ttl: string): Promise<string>
-  /** With `verified`, after `release`: waits for the teardown receipt. Only `state: 'verified'` is proof. */
+  /**
+   * Waits for the teardown receipt of a `verified` lease. Call it after `release`. Only `state: 'verified'` proves that
+   * the cluster was destroyed.
+   */
   receipt(options?: ReceiptOptions): Promise<CleanupResult>
   /** Lets the server delete the lease and its final receipt. */
   acknowledgeReceipt(): Promise<void>
@@ -52,7 +64,7 @@ export function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions
       if (!(error instanceof KobeError)) throw error
       options.onTrouble?.(error)
     })
-  // A lease that has ended needs no release, so a refusal must not hide why it ended.
+  // A failed release is ignored if the lease has already ended, because that error would hide why it ended.
   const ignoreIfEnded = (error: unknown) => {
     if (!alive.signal.aborted) throw error
   }

@@ -1,6 +1,7 @@
 /**
- * Imports an image archive on every node of a leased member. It needs only the lease's own token. A short-lived pod on each k3s
- * node runs the node's `ctr`, and Kobe's own nodes offer it through `NODE_API`. The archive is streamed to all nodes at once.
+ * Imports an image archive on every node of a leased cluster, with no credential but the lease's own token. On a k3s
+ * node, a short-lived pod runs the node's `ctr`. The nodes of an embedded cluster offer the same commands through
+ * `NODE_API`. The archive is streamed to all nodes at once.
  */
 
 import { IMAGE_PORT } from '../api/exec-protocol.ts'
@@ -37,16 +38,16 @@ export interface Load {
   readonly cluster: ApiTarget
   readonly member: string
   readonly nodes: readonly GuestNode[]
-  /** With `image`, it is not sent if every node has that ID under that name. */
+  /** The tar archive. If `image` is set and every node already has that image ID under that name, the archive is not sent. */
   readonly archive: AsyncIterable<Uint8Array> & { readonly image?: Record<'name' | 'id', string> }
   readonly signal: AbortSignal
 }
 
-/** Pod Security does not restrict this namespace in k3s. */
+/** The loader pods run in kube-system, because Pod Security does not restrict that namespace in k3s. */
 const PODS = '/api/v1/namespaces/kube-system/pods'
 const DEFAULT_SANDBOX_IMAGE = 'rancher/mirrored-pause:3.6'
 const START_TIMEOUT_MS = 300_000
-/** A pod that a killed CLI leaves behind ends after this time. */
+/** How long a loader pod sleeps. If the CLI is killed before it can delete the pod, the pod ends after this time. */
 const POD_SECONDS = 6 * 3600
 const IMAGES = [
   '/node/bin/chroot',
@@ -64,7 +65,11 @@ async function ask<T>(cluster: ApiTarget, request: ApiRequest): Promise<T> {
   throw new KobeError('refused', `the cluster refused ${request.method} ${request.path}`, { why, status })
 }
 
-/** The nodes of a k3s member are named after its pods, and Kobe's control node after its member. Its workers have a label. */
+/**
+ * Returns the nodes that images can be loaded on. These are the nodes of a k3s member (`<member>-server-N` and
+ * `<member>-agent-N`), and an embedded cluster's control node (named like the member) and workers (which have
+ * `MACHINE_LABEL`).
+ */
 export async function loadableNodesOf(cluster: ApiTarget, member: string, signal: AbortSignal): Promise<GuestNode[]> {
   const { items } = await ask<{ items: GuestNode[] }>(cluster, { method: 'GET', path: '/api/v1/nodes', signal })
   return items.filter(
@@ -72,7 +77,7 @@ export async function loadableNodesOf(cluster: ApiTarget, member: string, signal
   )
 }
 
-/** Returns the names of the images that are new or changed on any node. */
+/** Imports the archive on every node, and returns the names of the images that are new or changed on any of them. */
 export async function loadImages(load: Load): Promise<string[]> {
   const { cluster, nodes } = load
   const failed = new AbortController()
@@ -85,7 +90,7 @@ export async function loadImages(load: Load): Promise<string[]> {
         pods.set(node.metadata.name, own)
         continue
       }
-      // Without the signal, so that a pod which was created is also known.
+      // This request is not abortable, because the pod's generated name is needed to delete the pod afterwards.
       const pod = await ask<LoaderPod>(cluster, { method: 'POST', path: PODS, body: loaderOn(node) })
       pods.set(node.metadata.name, `${PODS}/${pod.metadata.name}`)
     }
@@ -98,7 +103,7 @@ export async function loadImages(load: Load): Promise<string[]> {
     return [...new Set(names.map(fullName))].filter(isChanged).sort()
   } finally {
     failed.abort()
-    // The outcome of the import matters more, and a pod that stays ends by itself.
+    // A failed deletion is ignored, so that it does not mask the result of the import. A pod that is left ends by itself.
     const remove = (path: string) => ask(cluster, { method: 'DELETE', path, timeoutMs: 10_000 }).catch(ignoreError())
     await Promise.all([...pods.values()].filter(isPod).map(remove))
   }
@@ -109,7 +114,11 @@ function pathOfOwnNode({ metadata: { name, labels } }: GuestNode, member: string
   return name === member ? `/api/v1/nodes/${member}:${IMAGE_PORT}/proxy` : undefined
 }
 
-/** containerd also lists an image under the digest of its configuration. An engine's ID is that digest, or that of the manifest. */
+/**
+ * Reports whether a node's `images` already have the archive's image under its name. The ID from the user's container
+ * engine is the digest of either the image's manifest or its configuration. containerd also lists an image under the
+ * latter, so the ID is first looked up as a name.
+ */
 function hasImage(images: ReadonlyMap<string, string>, { image }: Load['archive']): boolean {
   return image !== undefined && images.get(fullName(image.name)) === (images.get(image.id) ?? image.id)
 }
@@ -119,7 +128,10 @@ const isPod = (path: string): boolean => path.startsWith(PODS)
 const startCtr = ({ cluster, signal }: Load, path: string, args: readonly string[]): Promise<PodCommand> =>
   execInPod(cluster, path, isPod(path) ? [...IMAGES, ...args] : args, signal)
 
-/** All programs come from the node, so any image will do. The sandbox image is the one that a node cannot be without. */
+/**
+ * Returns the pod that runs `ctr` on a node. Its programs come from the node's own file system, so any image will do.
+ * It uses the sandbox (pause) image, which every node has.
+ */
 function loaderOn({ metadata, status }: GuestNode): object {
   const names = status?.images?.flatMap(({ names = [] }) => names) ?? []
   const container = {
@@ -143,7 +155,7 @@ function loaderOn({ metadata, status }: GuestNode): object {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'kobe-load-' }, spec }
 }
 
-/** Adds the node's name to an error. */
+/** Runs `work` for all nodes in parallel, and adds the node's name to a `KobeError` that it throws. */
 function onEach<T, R>(
   byNode: ReadonlyMap<string, T>,
   work: (value: T, node: string) => Promise<R>,
@@ -177,7 +189,10 @@ async function untilRunning({ api, cluster, signal }: Load, path: string): Promi
   if (pod.status?.phase !== 'Running') throw new KobeError('refused', message, trouble(pod))
 }
 
-/** Returns digests by name. What `ctr` prints while it imports differs between its versions; this table does not. */
+/**
+ * Returns the digest of each image on a node, by image name. It parses `ctr images list`, because the output of `ctr
+ * images import` differs between versions of `ctr`.
+ */
 async function imagesIn(load: Load, pod: string): Promise<Map<string, string>> {
   const rows = [...(await ctrImages(load, pod, 'list')).matchAll(/^(\S+) +\S+ +(sha256:\w+)/gm)]
   return new Map(rows.map(([, name = '', digest = '']) => [name, digest]))
@@ -189,7 +204,10 @@ async function ctrImages(load: Load, pod: string, ...args: string[]): Promise<st
   return await command.done
 }
 
-/** containerd keeps a short name from an OCI index as it is, and no pod finds the image under it. Returns the node's images. */
+/**
+ * Gives each imported image its fully qualified name, and returns the node's images. containerd keeps a short name from
+ * an OCI index unchanged, and pods cannot find an image under such a name.
+ */
 async function completeNames(load: Load, pod: string, names: readonly string[]): Promise<Map<string, string>> {
   const images = await imagesIn(load, pod)
   for (const name of names) {
@@ -197,12 +215,12 @@ async function completeNames(load: Load, pod: string, names: readonly string[]):
     const digest = images.get(name)
     if (digest !== undefined && full !== name) {
       await ctrImages(load, pod, 'tag', '--force', '--', name, full)
-      // Otherwise it would replace a later image that arrives under the full name.
+      // The short name is removed. Otherwise a later load would tag it again, over a newer image that has the full name.
       await ctrImages(load, pod, 'remove', '--', name)
       images.set(full, digest)
     }
     if (!images.has(full)) throw new KobeError('refused', `${full} was not imported`)
-    // Podman stores a build of app:dev as localhost/app:dev, and manifests say app:dev.
+    // Podman stores a build of app:dev as localhost/app:dev, but manifests say app:dev, so the image gets both names.
     if (!isPod(pod) && full.startsWith('localhost/'))
       await ctrImages(load, pod, 'tag', '--force', '--', full, fullName(full.slice('localhost/'.length)))
   }
@@ -219,12 +237,16 @@ function remedyFor([node]: readonly GuestNode[]): string {
   return `check that the archive is complete and has images for ${platform}, then run the command again`
 }
 
-/** Returns the names in the archive. The slowest node sets the pace, so only one chunk is held at a time. */
+/**
+ * Streams the archive to `ctr import` on every node, and returns the image names in it. Each chunk is written to all
+ * nodes before the next is read, so only one chunk is in memory.
+ */
 async function importArchive(load: Load, pods: ReadonlyMap<string, string>): Promise<string[]> {
   const { nodes, archive, signal } = load
   const names = new Set<string>()
   const imports = await onEach(pods, (pod, name) => {
-    // The index of a pulled image lists platforms that the archive lacks. By default, ctr also looks for 386 on amd64, and arm on arm64.
+    // Only the node's own platform is imported, because the index of a pulled image also lists platforms that the
+    // archive lacks. By default, ctr would also look for 386 on amd64, and for arm on arm64.
     const platform = platformOf(nodes.find(({ metadata }) => metadata.name === name))
     return startCtr(load, pod, ['import', ...(platform ? [`--platform=${platform}`] : []), '-'])
   })

@@ -5,8 +5,8 @@ import { dirname, resolve } from 'node:path'
 import { codeOf } from '../base/error-code.ts'
 
 /**
- * Like `mkdir -p` with mode 0700. Creates one level at a time, because Node's recursive `mkdir` loops forever on file
- * systems such as `/proc`. Throws the system error.
+ * Creates a directory and its parents with mode 0700, like `mkdir -p`. It creates one level at a time, because Node's
+ * recursive `mkdir` loops forever on file systems such as `/proc`. System errors are thrown unchanged.
  */
 export function makeFolder(path: string): void {
   const missing: string[] = []
@@ -14,7 +14,7 @@ export function makeFolder(path: string): void {
   for (const folder of missing) makeOne(folder)
 }
 
-/** If a parent is a file or is inaccessible, `mkdir` reports it. */
+/** Reports whether the path is a directory. A path that cannot be inspected counts as missing, so that `mkdir` reports the error. */
 const isFolder = (path: string): boolean => path === dirname(path) || statOf(path)?.isDirectory() === true
 
 const INACCESSIBLE = new Set(['EACCES', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'])
@@ -32,7 +32,7 @@ function makeOne(folder: string): void {
   try {
     mkdirSync(folder, { mode: 0o700 })
   } catch (error) {
-    // Created concurrently.
+    // It is not an error if another process has created the directory in the meantime.
     if (codeOf(error) !== 'EEXIST' || statOf(folder)?.isDirectory() !== true) throw error
   }
 }

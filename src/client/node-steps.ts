@@ -1,4 +1,4 @@
-/** The steps of a node in plain words, for the CLI, the page and the report. */
+/** Describes the steps of a node operation in plain words, for the CLI, the web page and the report. */
 
 import { isRoutine } from '../api/causes.ts'
 import { elapsed } from '../base/short-duration.ts'
@@ -14,7 +14,7 @@ export const STAGES: Readonly<Record<string, readonly Node['step'][]>> = {
   Verify: ['Verifying', 'Uncordoning'],
 }
 
-/** Steps that differ only inside Kobe have the same words. */
+/** The words that users see for each step. Steps that differ only inside Kobe have the same words. */
 export const ACTIVITIES: Readonly<Record<Node['step'], string>> = {
   Claimed: 'preparing',
   Marking: 'preparing',
@@ -40,7 +40,7 @@ export interface TimedStep {
   readonly durationMs: number
 }
 
-/** Returns text such as `drain 11s, command 24s`, with those of the stages that the node has reached. */
+/** Returns the time spent in each stage that the node has reached, such as `drain 11s, command 24s`. */
 export function describeStages(steps: readonly TimedStep[], titles: Readonly<Record<string, string>>): string {
   return Object.entries(titles)
     .flatMap(([stage, title]) => {
@@ -50,12 +50,18 @@ export function describeStages(steps: readonly TimedStep[], titles: Readonly<Rec
     .join(', ')
 }
 
-/** What a node waits for, unless its drain is only taking its course. An older server's text is shown as it comes. */
+/**
+ * Returns what a node is waiting for, or undefined if its drain is proceeding normally. An older server sends no
+ * `cause`, so its `waitingFor` text is returned instead.
+ */
 export function obstacleOf({ cause, waitingFor }: Node): string | undefined {
   return cause && isRoutine(cause) ? undefined : (cause?.message ?? (waitingFor || undefined))
 }
 
-/** Nobody knows how long a blocked operation will take. */
+/**
+ * Reports whether the operation is frozen, on hold, or waiting for a node whose drain is obstructed. The remaining time
+ * of such an operation cannot be estimated.
+ */
 export const isBlocked = ({
   phase,
   hold,

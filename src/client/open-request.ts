@@ -8,7 +8,10 @@ import { hostOf, openTunnel, proxyFor, proxyHeaders } from '../net/proxy.ts'
 
 export type OpenOptions = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders }
 
-/** Parsing the system's CAs takes tens of milliseconds. The agent keeps their connections apart from the process's others. */
+/**
+ * Returns the TLS options that trust the system's CAs. They are built once, because parsing the CAs takes tens of
+ * milliseconds. A separate agent keeps these connections apart from the other connections of the process.
+ */
 const systemTrust = once(async () => {
   const { systemCertificates } = await import('../net/system-ca.ts')
   const secureContext = (await import('node:tls')).createSecureContext({ ca: systemCertificates() })
@@ -21,10 +24,10 @@ export async function openRequest(url: URL, options: OpenOptions, ca: string | u
   return request(url, { ...options, ...(await tlsOptions(url, ca, options.signal)) })
 }
 
-/** The options with which `https.request` reaches the URL. */
+/** Returns the options with which `https.request` reaches the URL: the trusted CAs, and a tunnel if there is a proxy. */
 export async function tlsOptions(url: URL, ca: string | undefined, signal: AbortSignal | undefined): Promise<object> {
   const proxy = proxyFor(url, processEnv())
-  // As for kubectl, an intermediate CA is enough. OpenSSL would otherwise insist on a self-signed root.
+  // As in kubectl, `ca` may be an intermediate CA. Without `allowPartialTrustChain`, OpenSSL insists on a self-signed root.
   const trust = ca === undefined ? await systemTrust() : { ca, allowPartialTrustChain: true }
   if (proxy === undefined) return trust
   const { connect } = await import('node:tls')

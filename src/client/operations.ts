@@ -1,4 +1,4 @@
-/** The operations of the HTTP API and the requests that they make. The web page uses this too, so it needs nothing of Node.js. */
+/** Types the operations of the HTTP API and builds their requests. The web page imports this file too, so it must not use Node.js. */
 import type { Operations } from './generated/api.ts'
 import { ROUTES } from './generated/routes.ts'
 

@@ -10,7 +10,7 @@ import { KobeError } from './errors.ts'
 import { tlsOptions } from './open-request.ts'
 import { ANSWER_TIMEOUT_MS, type ApiTarget } from './transport.ts'
 
-/** What we use of `ws`, which has no types of its own. */
+/** The part of a `ws` WebSocket that this file uses. The package has no types of its own. */
 interface Socket extends EventEmitter {
   send(data: Buffer, done: () => void): void
   ping(): void
@@ -20,7 +20,7 @@ interface Library {
   readonly WebSocket: new (url: URL, protocol: string, options: object) => Socket
 }
 
-/** A command may be silent for longer than an ingress keeps an idle connection. */
+/** How often the socket is pinged. Without pings, an ingress would close the connection of a command that stays silent. */
 const PING_INTERVAL_MS = 15_000
 
 export interface PodCommand {
@@ -31,7 +31,7 @@ export interface PodCommand {
   readonly done: Promise<string>
 }
 
-/** `pod` is the pod's API path. Aborting the signal cuts the connection. */
+/** Starts a command in the pod whose API path is `pod`. Aborting `signal` closes the connection. */
 export async function execInPod(
   cluster: ApiTarget,
   pod: string,
@@ -51,7 +51,7 @@ export async function execInPod(
   await Promise.race([done, new Promise((opened) => socket.once('open', opened))])
   const pings = setInterval(() => socket.ping(), PING_INTERVAL_MS)
   socket.once('close', () => clearInterval(pings))
-  // A send fails only on a closed connection, which `done` reports.
+  // Errors of a send are ignored here. A send fails only on a closed connection, which `done` reports.
   const send = (...parts: Uint8Array[]) => new Promise<void>((sent) => socket.send(Buffer.concat(parts), () => sent()))
   return {
     write: (chunk) => send(Uint8Array.of(CHANNEL.stdin), chunk),

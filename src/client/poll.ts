@@ -1,28 +1,31 @@
-/** Reads something again and again until it is as wanted. An outage of the server does not end the wait. */
+/** Polls the API until a value meets a condition. A short outage of the server does not end the wait. */
 import type { CallOptions, KobeApi } from './api.ts'
 import { type ClientErrorDetails, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, isTransient, OUTAGE_PATIENCE_MS, systemClock } from './retry.ts'
 import { wasSent } from './transport.ts'
 
 export interface Poll<T> {
-  /** Shortest time from one read to the next. */
+  /** The shortest time from the start of one read to the start of the next. */
   readonly intervalMs: number
-  /** Default: no limit. */
+  /** How long to poll, in milliseconds. By default there is no limit. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** Waits for a server that refuses even the first connection. */
+  /** Whether to keep retrying if the server refuses even the first connection. */
   readonly expectServer?: boolean
-  /** Each read covers the time until the next, so none is made at the deadline. */
+  /** Whether `read` is a long poll, which waits on the server for a change. If so, no last read is made at the deadline. */
   readonly isLongPoll?: boolean
-  /** Passes `options` to its request. */
+  /** Reads the current value. It must pass `options` on to its API call. */
   read(options: CallOptions, leftMs: number): Promise<T>
-  /** May throw to end the wait. */
+  /** Reports whether the value is the awaited one. It may throw to end the wait. */
   isDone(value: T, leftMs: number): boolean | Promise<boolean>
-  /** Describes the timeout. `last` is undefined if no read succeeded. */
+  /** Returns the message and details of the timeout error. `last` is undefined if no read succeeded. */
   timedOut(last: T | undefined): ClientErrorDetails & { readonly message: string }
 }
 
-/** Returns the value that is done. Throws `KobeError`: `timeout`, or the error of a read. */
+/**
+ * Polls until `isDone` accepts a value, and returns that value.
+ * @throws KobeError with the code `timeout` if the time runs out, or the error of a failed read.
+ */
 export async function poll<T>({ clock = systemClock }: KobeApi, wait: Poll<T>): Promise<T> {
   const { signal, timeoutMs = Number.POSITIVE_INFINITY } = wait
   const deadline = clock.now() + timeoutMs

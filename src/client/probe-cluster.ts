@@ -3,10 +3,10 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
 import { type ApiResponse, type ApiTarget, exchange } from './transport.ts'
 
-/** From a lease's kubeconfig. */
+/** The address and credentials of a leased cluster, from the lease's kubeconfig. */
 export interface ClusterAccess {
   readonly server: string
-  /** PEM in base64. Absent: the system's CAs. */
+  /** The CA certificate as base64-encoded PEM. If it is undefined, the system's CAs are used. */
   readonly caData: string | undefined
   readonly token: string
 }
@@ -14,13 +14,13 @@ export interface ClusterAccess {
 export const PROBE_TIMEOUT_MS = 5_000
 
 export interface Probe {
-  /** `unknown`: Kobe cannot be reached, which says nothing about the cluster. */
+  /** The state of the cluster. `unknown` means that Kobe's proxy could not be reached, so the cluster may be up or down. */
   readonly state: 'up' | 'down' | 'ended' | 'unknown'
-  /** What kubectl would be told. */
+  /** The message in the error response, which kubectl would show. */
   readonly message?: string | undefined
 }
 
-/** Unauthorized, Conflict and Gone: what Kobe answers to the kubeconfig of a lease that has ended. */
+/** The statuses with which Kobe answers the kubeconfig of a lease that has ended: Unauthorized, Conflict and Gone. */
 const ENDED_STATUSES = [401, 409, 410]
 const DOWN_STATUSES = [502, 503, 504]
 
@@ -40,7 +40,7 @@ export async function probeCluster(access: ClusterAccess): Promise<Probe> {
     return probeOf(await exchange(targetOf(access), request))
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    // Kobe accepted the request and stayed silent, so it waits for the cluster.
+    // If Kobe accepted the connection but did not answer, it was waiting for the cluster, so the cluster counts as down.
     return { state: isRecord(error.cause) && error.cause['connected'] === true ? 'down' : 'unknown' }
   }
 }

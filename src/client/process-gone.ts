@@ -1,6 +1,6 @@
 import { codeOf } from '../base/error-code.ts'
 
-/** A process of another user cannot be signalled, but is not gone. */
+/** Reports whether no process has this PID. Only ESRCH shows that: signalling another user's process also fails, with EPERM. */
 export function isProcessGone(pid: number): boolean {
   try {
     return !process.kill(pid, 0)

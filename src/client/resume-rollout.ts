@@ -6,17 +6,20 @@ import type { Answer, Input } from './operations.ts'
 type Operation = Omit<Answer<'getOperation'>, 'etaMs'>
 type RolloutRequest = Omit<Input<'planRolloutOfSettings'>['body'], 'type'>
 
-/** Returns undefined if the operation, which has ended, can be resumed. */
+/** Returns why an ended operation cannot be resumed, or undefined if it can. */
 export function whyNotResumable({ type, strategy, phase, progress }: Operation): 'OtherKind' | 'Done' | undefined {
   if (type !== 'Rollout' || strategy === 'Replace') return 'OtherKind'
   return phase === 'Succeeded' && !progress?.skipped ? 'Done' : undefined
 }
 
-/** Returns the request that covers the nodes which the rollout has not finished. Overrides are for one operation, so they are not repeated. */
+/**
+ * Returns a request for the nodes that the rollout has not finished. Overrides of safety checks are not copied, because
+ * they apply to a single operation.
+ */
 export function restOfRollout(operation: Operation): RolloutRequest {
   const { uid, restart, selector, groups, maxUnavailable, allowLastWorker } = operation
   return omitUndefined({
-    // A node that was restarted under this ID is skipped.
+    // The restart keeps the original ID, so that the nodes which were already restarted under that ID are skipped.
     restart: restart && { ...restart, id: restart.id ?? uid },
     selector,
     groups,

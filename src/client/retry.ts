@@ -1,8 +1,8 @@
 /**
- * The client's one retry rule.
- * - A failure that is known to pass is retried until the caller's patience runs out: a busy server, an ingress that
- *   answers in its place, or a lost replica, which gets requests until Kubernetes has noticed.
- * - A failure that may be a wrong port or a bug is retried briefly, which outlasts a killed replica.
+ * Decides for all of the client's requests whether and when a failure is retried.
+ * - A failure that is known to be temporary is retried for the whole of `patienceMs`. Examples are a busy server, an
+ *   ingress that answers in its place, and a lost replica, which receives requests until Kubernetes notices the loss.
+ * - A failure that may be a wrong port or a bug is retried only briefly, which is enough to get past a killed replica.
  * - A request that is not idempotent is repeated only if the server has certainly not acted on it.
  */
 
@@ -13,9 +13,9 @@ import { KobeError } from './errors.ts'
 import { isMisconfigured, wasSent } from './transport.ts'
 
 export interface Clock {
-  /** Monotonic milliseconds. */
+  /** Returns a monotonic time in milliseconds. */
   now(): number
-  /** Rejects on abort. With `ref: false` it does not keep the process alive. */
+  /** Waits for `ms`, and rejects if `signal` aborts. With `ref: false`, the timer does not keep the process alive. */
   pause(ms: number, options: { readonly signal?: AbortSignal | undefined; readonly ref?: boolean }): Promise<void>
 }
 
@@ -26,27 +26,33 @@ export const systemClock: Clock = {
 
 export interface RetryOptions {
   readonly signal?: AbortSignal | undefined
-  /** No retry starts later than this after the first attempt. Default 30 s; 0 turns retries off. */
+  /** How long after the first attempt a retry may still start. Default 30 s; 0 turns retries off. */
   readonly patienceMs?: number | undefined
-  /** Default: as many as `patienceMs` allows. */
+  /** The maximum number of retries. By default, only `patienceMs` limits them. */
   readonly maxRetries?: number | undefined
-  /** The server is known to exist, so a refused connection or a 500 is an outage and gets the full patience. */
+  /**
+   * Whether the server is known to exist. If so, a refused connection or a 500 counts as an outage and is retried for
+   * the whole of `patienceMs`.
+   */
   readonly expectServer?: boolean | undefined
-  /** Called before each pause. `isBrief`: the retries of this error end within three seconds. */
+  /** Called before the pause that precedes each retry. `isBrief` is true if the retries will end within three seconds. */
   readonly onRetry?: ((error: KobeError, pauseMs: number, isBrief: boolean) => void) | undefined
 }
 
 const DEFAULT_PATIENCE_MS = 30_000
-/** Long enough for a server restart, or for Kubernetes to notice a lost node. */
+/** How long to retry during an outage. It is enough for a server to restart, or for Kubernetes to notice a lost node. */
 export const OUTAGE_PATIENCE_MS = 75_000
-/** For a request that is repeated if it fails, on top of its long poll. */
+/** The timeout of one attempt of a request that is retried if it fails. A long poll adds its waiting time to this. */
 export const ATTEMPT_TIMEOUT_MS = 15_000
 const BRIEF_RETRIES = 4
 const BACKOFF = { baseMs: 125, maxMs: 2_000 }
 
-/** Kobe gives these reasons before it has changed anything. */
+/** The API's reasons for a server that is busy. The server has not acted on such a request, so it is safe to repeat. */
 const BUSY_REASONS = ['admission_busy', 'conflict_retryable', 'rate_limited', 'server_busy', 'starting']
-/** These come with 429 or 503, but describe a quota, a pool or a cluster and not the server. The caller must hear of them. */
+/**
+ * The API's reasons that are reported to the caller at once. They come with status 429 or 503, but describe a quota, a
+ * pool or a cluster instead of an overloaded server.
+ */
 const FINAL_REASONS = [
   'capacity_blocked',
   'cluster_unreachable',
@@ -60,7 +66,7 @@ const FINAL_REASONS = [
 
 const isBusy = ({ reason = '' }: KobeError): boolean => BUSY_REASONS.includes(reason)
 
-/** Whether the same request may succeed later. */
+/** Reports whether the same request may succeed later. */
 export function isTransient(error: unknown): error is KobeError {
   if (!(error instanceof KobeError)) return false
   const { code, status = 0, reason = '' } = error
@@ -74,14 +80,17 @@ function isKnownToPass(error: KobeError): boolean {
   return isReplicaLost || error.fromGateway || isBusy(error) || error.retryAfterSeconds !== undefined
 }
 
-/** Adds jitter, because many clients lose their server at once. */
+/** Returns the pause before the next retry: exponential backoff with jitter, because many clients lose their server at once. */
 export const retryPauseMs = (failures: number, shortestMs = 0): number =>
   Math.max(backoffMs(failures, BACKOFF), shortestMs) * (1 + Math.random() / 2)
 
-/** Whether a write that failed this way is certain to have had no effect. */
+/** Reports whether a write that failed with this error is certain to have had no effect. */
 export const hadNoEffect = (error: KobeError): boolean => isBusy(error) || !wasSent(error)
 
-/** Throws the last error if it is not transient, if `mayRepeat` forbids a retry, or when the patience runs out. */
+/**
+ * Calls `send` until it succeeds. Throws the last error if it is not transient, if `mayRepeat` forbids a retry, or if
+ * the retries are used up.
+ */
 export async function withRetry<T>(
   send: () => Promise<T>,
   options: RetryOptions & { readonly clock: Clock; mayRepeat(error: KobeError): boolean },
@@ -98,7 +107,10 @@ export async function withRetry<T>(
   }
 }
 
-/** The returned function counts a failure, and reports and returns the pause before the next attempt, if there is one. */
+/**
+ * Returns a function to call after each failure. That function calls `onRetry` and returns the pause before the next
+ * attempt, or returns undefined if there should be no further attempt.
+ */
 function createSchedule(clock: Clock, options: RetryOptions): (error: KobeError) => number | undefined {
   const { patienceMs = DEFAULT_PATIENCE_MS, maxRetries = Number.POSITIVE_INFINITY } = options
   const deadline = clock.now() + patienceMs
@@ -106,7 +118,8 @@ function createSchedule(clock: Clock, options: RetryOptions): (error: KobeError)
   let isPatient = options.expectServer === true
   return (error) => {
     failures += 1
-    // A server that was busy may refuse connections next, while it restarts.
+    // After one failure that is known to be temporary, all later ones get the full retry time. A server that was busy
+    // may refuse connections next, while it restarts.
     isPatient ||= isKnownToPass(error)
     const leftMs = deadline - clock.now()
     const advisedMs = (error.retryAfterSeconds ?? 0) * 1000
@@ -118,7 +131,7 @@ function createSchedule(clock: Clock, options: RetryOptions): (error: KobeError)
   }
 }
 
-/** Returns a function that tells what is left of a timeout that several steps share. No timeout stays undefined. */
+/** Returns a function that gives the remaining time of a timeout that several steps share, or undefined if there is no timeout. */
 export function countDown(timeoutMs: number | undefined, clock = systemClock): () => number | undefined {
   const startedAt = clock.now()
   return () => (timeoutMs === undefined ? undefined : Math.max(0, startedAt + timeoutMs - clock.now()))

@@ -1,4 +1,4 @@
-/** Changes files that belong to the user. Links, owner and mode stay, and a failed write leaves the old content. */
+/** Writes files that belong to the user. It preserves their links, owner and mode, and a failed write leaves the old content. */
 
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -11,7 +11,7 @@ import { makeFolder } from './make-folder.ts'
 const WRITE_FIX =
   'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'
 
-/** Turns the system errors of `action` into `KobeError` `file`. */
+/** Runs `action`, and turns its system errors into a `KobeError` with the code `file`. */
 export function writing<T>(what: string, action: () => T): T {
   try {
     return action()
@@ -22,7 +22,7 @@ export function writing<T>(what: string, action: () => T): T {
   }
 }
 
-/** Follows symbolic links, also one whose target does not exist yet. */
+/** Returns the path that a write to `path` would reach. It follows symbolic links, even if their target does not exist yet. */
 export function linkTarget(path: string): string {
   const stats = fs.statSync(path, { throwIfNoEntry: false })
   if (stats !== undefined) return stats.isFile() ? fs.realpathSync(path) : path
@@ -30,7 +30,7 @@ export function linkTarget(path: string): string {
   return linkTarget(resolve(fs.realpathSync(dirname(path)), fs.readlinkSync(path)))
 }
 
-/** Returns undefined unless the path is a regular file: reading a pipe or a terminal would block. */
+/** Returns the content of a regular file, or undefined for any other path, because reading a pipe or a terminal would block. */
 export function contentOf(path: string): Buffer | undefined {
   try {
     return fs.statSync(path).isFile() ? fs.readFileSync(path) : undefined
@@ -40,7 +40,10 @@ export function contentOf(path: string): Buffer | undefined {
   }
 }
 
-/** A new file gets mode 0600 and its directories 0700. Throws `KobeError` `file`. */
+/**
+ * Writes a user's file, following symbolic links. A new file gets mode 0600, and new directories 0700.
+ * @throws KobeError with the code `file` if the write fails.
+ */
 export function saveFile(path: string, content: Buffer | string): void {
   writing(path, () => {
     const target = linkTarget(path)
@@ -52,7 +55,11 @@ export function saveFile(path: string, content: Buffer | string): void {
   })
 }
 
-/** Writes atomically and ignores what is at the path, so it is for Kobe's own files. Throws `KobeError` `file`. */
+/**
+ * Atomically replaces whatever is at `path` with a file of mode 0600. It preserves no links or owner, so use it only
+ * for Kobe's own files.
+ * @throws KobeError with the code `file` if the write fails.
+ */
 export function writePrivate(path: string, content: Buffer | string): void {
   writing(path, () => replaceFile(path, Buffer.from(content)))
 }
@@ -75,22 +82,26 @@ function replaceFile(path: string, content: Buffer, like?: fs.Stats): void {
   }
 }
 
-/** A rename is safe against crashes and concurrent readers, but would drop hard links and access control lists. */
+/**
+ * Changes an existing file. Renaming a new file over it is safe against crashes and concurrent readers, but drops hard
+ * links and access control lists. A file that may have either, or that only grows, is therefore written in place.
+ */
 function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
   fs.accessSync(path, fs.constants.W_OK)
   const before = fs.readFileSync(path)
   const appends = after.subarray(0, before.length).equals(before)
-  // An access control list that grants anything shows in the group's bits.
+  // If an access control list grants anything, the group bits of the mode are not zero.
   if (!appends && stats.nlink === 1 && (stats.mode & 0o070) === 0) {
     try {
       replaceFile(path, after, stats)
       return
     } catch {
-      // The directory is read-only, the disk is full, or the file is a mount point or someone else's.
+      // Fall back to writing in place. The replacement fails if the directory is read-only, the disk is full, or the
+      // file is a mount point or belongs to someone else.
     }
   }
   try {
-    // Grow first, so that a full disk is noticed before any byte is overwritten.
+    // Grow the file first, so that a full disk is noticed before any byte is overwritten.
     fs.appendFileSync(path, after.subarray(before.length))
   } catch (error) {
     fs.truncateSync(path, before.length)
@@ -101,14 +112,14 @@ function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
   fs.truncateSync(path, after.length)
 }
 
-/** Returns a warning for a file with a token in it, if its mode lets others read it. */
+/** Returns a warning if other users can read the file, which is expected to contain a token. */
 export function exposureOf(path: string): string | undefined {
   const stats = fs.statSync(path)
   if (process.platform === 'win32' || !stats.isFile() || (stats.mode & 0o044) === 0) return undefined
   return `${path} holds a token, and other users can read it; \`chmod 600\` makes it private`
 }
 
-/** A lock is held for milliseconds, so one this old belongs to a dead process. */
+/** The age at which a lock file counts as left by a dead process. A live one holds it for milliseconds, or keeps touching it. */
 const STALE_LOCK_MS = 5_000
 const LOCK_RETRY_MS = 10
 
@@ -129,7 +140,8 @@ function tryLock(path: string, lock: string): boolean {
     fs.closeSync(fs.openSync(lock, 'wx', 0o600))
     return true
   } catch (error) {
-    // Nobody can lock a file in a read-only or full directory, but the file itself may still be writable.
+    // No lock file can be created in a read-only or full directory. The file itself may still be writable, so the
+    // caller proceeds without a lock.
     if (codeOf(error) !== 'EEXIST' && fs.existsSync(path)) return true
     if (codeOf(error) !== 'EEXIST') throw error
   }

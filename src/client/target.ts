@@ -1,9 +1,10 @@
 /**
- * Which endpoint to talk to, and with which token or login. The first of these that is there:
- * 1. `--endpoint`, `--target`
- * 2. `KOBE_ENDPOINT`, `KOBE_TARGET`
- * 3. the nearest of this folder and those above it: `current_target` of a `.kobe.toml`, `.kobe/client.json` of a `kobe up`
- * 4. `current_target` of the user's `config.json`
+ * Decides which endpoint the client talks to, and with which token or login. The first of these that exists is used:
+ * 1. `--endpoint` or `--target`
+ * 2. `KOBE_ENDPOINT` or `KOBE_TARGET`
+ * 3. the `current_target` of a `.kobe.toml`, or the `.kobe/client.json` of a `kobe up`, whichever is nearer in the
+ *    working directory and its parents
+ * 4. the `current_target` of the user's `config.json`
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -27,20 +28,20 @@ import { parseCertificates, parseToken, readUserFile, type UserFile } from './us
 
 export interface TargetFlags {
   readonly endpoint?: string
-  /** Name of a configured target. */
+  /** The name of a target in a config file. */
   readonly target?: string
   readonly tokenFile?: string
-  /** Path of a PEM file. */
+  /** The path of a PEM file with the endpoint's CA certificate. */
   readonly ca?: string
 }
 
-/** Written by `kobe up` for local clients, with mode 0600. */
+/** The content of `client.json`, which `kobe up` writes with mode 0600 so that local clients can find the server. */
 export interface ClientFile {
   readonly endpoint: string
   readonly token: string
-  /** The same server's HTTPS listener, or its public URL. */
+  /** The URL of the same server's HTTPS listener, or its public URL. */
   readonly httpsEndpoint?: string
-  /** PEM of the CA behind an https endpoint. */
+  /** The CA certificate of the https endpoint, as PEM text. */
   readonly ca?: string
 }
 
@@ -50,18 +51,21 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
   readonly endpoint: string
   readonly source: string
   readonly name?: string
-  /** Belongs to this endpoint and is sent nowhere else. */
+  /** The token that is saved for this endpoint. It is never sent to another endpoint. */
   readonly token?: string
   readonly ca?: UserFile
-  /** Selected by a flag, so its login or token takes precedence over KOBE_TOKEN. */
+  /** Whether `--target` selected this target. If so, its login or token takes precedence over KOBE_TOKEN. */
   readonly explicit?: boolean
-  /** Applies if `kobe login` has stored nothing. */
+  /** The SSH login from the config file. It is used only if `kobe login` has stored no login for the endpoint. */
   readonly ssh?: SshLogin
 }
 
 type Warn = (message: string) => void
 
-/** Throws `KobeError` `config`. `warn` is told about unknown fields in the config files that are read. */
+/**
+ * Returns the endpoint to use, with its CA and credentials. `warn` is called for each unknown field in a config file.
+ * @throws KobeError with the code `config` if no endpoint is known, or a setting is invalid.
+ */
 export async function resolveTarget(
   flags: TargetFlags,
   env: Environment,
@@ -97,7 +101,7 @@ const inline = (name: string, text: string | undefined): UserFile | undefined =>
 
 type Search = ReturnType<typeof createSearch>
 
-/** Reads each config file at most once, and only if it is needed. */
+/** Returns readers for the project's and the user's config file. Each file is read at most once, and only if it is needed. */
 function createSearch(env: Environment, cwd: string, warn?: Warn) {
   const reported = (file: ConfigFile | undefined) => {
     for (const message of file?.warnings ?? []) warn?.(message)
@@ -109,7 +113,7 @@ function createSearch(env: Environment, cwd: string, warn?: Warn) {
   return { env, cwd, project, user, files }
 }
 
-/** The project's file comes first, because it takes precedence. */
+/** Returns the config files that exist. The project's file comes first, because it takes precedence. */
 export const configFiles = (env: Environment, cwd: string): Promise<readonly ConfigFile[]> =>
   createSearch(env, cwd).files()
 
@@ -129,10 +133,13 @@ async function find(flags: TargetFlags, search: Search): Promise<TargetCandidate
   })
 }
 
-/** The token of a local file belongs to the local endpoint: it is never sent elsewhere. */
+/**
+ * Returns the target for an explicit URL. The token and CA of the local `kobe up` are used only if the URL is that
+ * server's, so that the token is never sent elsewhere.
+ */
 function ofUrl(endpoint: string, source: string, local: TargetCandidate | undefined): TargetCandidate {
   const own = [local?.endpoint, local?.httpsEndpoint].find((url) => url && normalUrl(url) === normalUrl(endpoint))
-  // The file's spelling is used, because `localhost` may resolve to ::1, where another program could listen.
+  // The URL is used as client.json spells it, because `localhost` may resolve to ::1, where another program could listen.
   return own === undefined ? { endpoint, source } : { ...local, endpoint: own, source }
 }
 
@@ -155,7 +162,8 @@ const depth = (path: string): number => dirname(resolve(path)).length
 
 async function namedTarget(name: string, search: Search, chosenBy: string): Promise<TargetCandidate> {
   const { target, path } = findTarget(await search.files(), name, `selected by ${chosenBy}; `)
-  // A checked-out file must not get requests signed for its own server, which could pass them on to the user's.
+  // Only the user's own config file can turn on SSH signing. A `.kobe.toml` in a repository could otherwise have
+  // requests signed for its own server, which could replay them to the user's server.
   const signs = target.auth === 'ssh' && path === globalConfigPath(search.env.configHome)
   return {
     ...ofTarget(name, target, path),
@@ -163,7 +171,10 @@ async function namedTarget(name: string, search: Search, chosenBy: string): Prom
   }
 }
 
-/** Throws `KobeError` `config`, whose `why` begins with `origin`. */
+/**
+ * Returns the named target from the first file that has it.
+ * @throws KobeError with the code `config` if no file has it. The error's `why` begins with `origin`.
+ */
 export function findTarget(files: readonly ConfigFile[], name: string, origin = '') {
   const file = files.find(({ targets }) => Object.hasOwn(targets, name))
   const target = file?.targets[name]

@@ -1,4 +1,4 @@
-/** The kubeconfig of a scoped lease, in a private temporary directory. */
+/** Writes a lease's kubeconfig to a private temporary directory, and removes it when the lease is released. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,10 @@ import { contentOf, saveFile } from './save-file.ts'
 
 export interface TemporaryKubeconfig {
   readonly path: string
-  /** Throws `KobeError` if the file has to stay, because the job added something of its own to it. */
+  /**
+   * Deletes the file and its directory.
+   * @throws KobeError if the file is kept, because the job has added entries of its own to it.
+   */
   remove(): Promise<void>
 }
 
@@ -21,7 +24,7 @@ export function writeTemporary(lease: LeaseKubeconfig): TemporaryKubeconfig {
   return {
     path,
     async remove() {
-      // Loading the YAML parser would make a short job noticeably slower.
+      // The file is parsed only if it was changed, because loading the YAML parser would make a short job noticeably slower.
       if ((contentOf(path)?.toString() ?? lease.kubeconfig) !== lease.kubeconfig) {
         const { markOf, removeLease } = await import('./kubeconfig-file.ts')
         if ((await removeLease(path, markOf(lease))) !== 'file')

@@ -1,4 +1,7 @@
-/** One HTTP request over `node:http(s)`. Loading `fetch` would make each command a third slower, and it takes no custom CA. */
+/**
+ * Sends a single HTTP request with `node:http` or `node:https`. `fetch` is not used, because loading it would make each
+ * command a third slower, and it accepts no custom CA.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import { codeOf } from '../base/error-code.ts'
@@ -8,17 +11,20 @@ import { isLoopback, ProxyError } from '../net/proxy.ts'
 import { KobeError } from './errors.ts'
 import { openRequest } from './open-request.ts'
 
-/** A credential that changes from request to request. */
+/** A credential that can change from request to request, such as an SSH signature or an OIDC token that is renewed. */
 export interface Credentials {
-  /** Returns the `Authorization` header. Throws `KobeError`. */
+  /**
+   * Returns the `Authorization` header for a request.
+   * @throws KobeError if the user is not logged in, or the login cannot be used.
+   */
   authorize(request: {
     readonly method: string
     readonly path: string
     readonly body: Buffer | undefined
   }): Promise<string>
-  /** Called with a header that got a 401. If it resolves true, the request is sent once more. */
+  /** Called with the `Authorization` header that got a 401. If it resolves to true, the request is sent once more. */
   renew?(refused: string): Promise<boolean>
-  /** What to do about a 401. */
+  /** The advice that the user gets after a 401. */
   readonly fix: string
 }
 
@@ -26,13 +32,13 @@ export interface ApiTarget {
   /** Base URL, such as `http://127.0.0.1:7080`. */
   readonly endpoint: string
   readonly token?: string
-  /** Used if there is no `token`. */
+  /** The login that authorizes requests if there is no `token`. */
   readonly credentials?: Credentials
-  /** PEM of the CA that signed an https endpoint; absent: the system's. */
+  /** The CA certificate of an https endpoint, as PEM text. By default, the system's CAs are used. */
   readonly ca?: string
   /** Where the endpoint came from, for error messages. */
   readonly source: string
-  /** Name of the configured target, if it is one. */
+  /** The target's name in a config file, if it comes from one. */
   readonly name?: string
 }
 
@@ -40,38 +46,44 @@ export interface ApiRequest {
   readonly method: string
   /** Path and query, beginning with `/`. */
   readonly path: string
-  /** Sent as JSON, unless it is a Buffer. */
+  /** The request body. A Buffer is sent unchanged, and anything else as JSON. */
   readonly body?: unknown
-  /** Added to the default headers, overriding them. */
+  /** Headers that are added to the default headers, and override those of the same name. */
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal | undefined
-  /** Inactivity timeout; default 90 s. */
+  /** How long the connection may be inactive before the request fails. Default 90 s. */
   readonly timeoutMs?: number | undefined
-  /** A larger response fails, with a cause whose code is `EMSGSIZE`. Default 64 MiB. */
+  /** The size limit of the response; default 64 MiB. A larger response fails with an error whose cause has the code `EMSGSIZE`. */
   readonly maxResponseBytes?: number
 }
 
 export interface ApiResponse {
   readonly status: number
-  /** Parsed JSON, the text of anything else, undefined when empty. */
+  /** The parsed body if it is JSON, its text if it is not, or undefined if it is empty. */
   readonly body: unknown
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
 }
 
-/** Longer than the longest long poll (60 s). */
+/** The default inactivity timeout of a request. It exceeds the server's longest long poll, which is 60 s. */
 export const ANSWER_TIMEOUT_MS = 90_000
-/** A Service keeps a connection on the pod it picked, even a lost one. Only a new connection can reach another. */
+/**
+ * The timeout for connecting. It is short, because a Kubernetes Service keeps sending a connection's packets to the pod
+ * it first picked, even if that pod is lost. Only a new connection can reach another pod.
+ */
 const CONNECT_TIMEOUT_MS = 10_000
-/** Far larger than any response Kobe sends. */
+/** The default size limit of a response. It is far larger than any response that Kobe sends. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
-/** Resolves for any status. Throws `KobeError` `unreachable` if there is no response, or the signal's reason on abort. */
+/**
+ * Sends one request and returns the response, whatever its status. An abort throws the signal's reason.
+ * @throws KobeError with the code `unreachable` if there is no response.
+ */
 export const exchange = (target: ApiTarget, request: ApiRequest): Promise<ApiResponse> =>
   transfer(target, request, (incoming) => readAnswer(incoming, request.maxResponseBytes))
 
 /**
- * Like `exchange`, but streams a successful body to `onText`. Resolves when the server ends the response; a broken
- * connection is `unreachable`.
+ * Works like `exchange`, but streams the body of a successful response to `onText`. It resolves when the server ends
+ * the response, and throws a `KobeError` with the code `unreachable` if the connection breaks.
  */
 export const exchangeStream = (
   target: ApiTarget,
@@ -114,7 +126,7 @@ async function send(
       outgoing.on('response', (incoming) => {
         read(incoming).then(resolve, reject)
       })
-      // Replaces the first timeout once the socket is connected.
+      // This timeout replaces the connect timeout once the socket is connected. The callback handles both.
       outgoing.setTimeout(timeoutMs, () => {
         const connected = outgoing.socket?.connecting !== true
         const ms = connected ? timeoutMs : connectMs
@@ -183,7 +195,7 @@ const PASS_THE_CA =
 const CHECK_SCHEME = 'wrong protocol for this port: check http:// or https:// in the endpoint'
 const RENEW = 'renew the certificate of the server, or of the CA given with --ca'
 const CHECK_NETWORK = 'check the network path to the endpoint, and that the operator runs'
-/** The errors that somebody has to fix. Each happens before the server has read a request. */
+/** The advice for each connection error that a retry cannot fix. These errors happen before the server has read the request. */
 const FIX_BY_CODE: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: PASS_THE_CA,
   SELF_SIGNED_CERT_IN_CHAIN: PASS_THE_CA,
@@ -202,7 +214,7 @@ const FIX_BY_CODE: Readonly<Record<string, string>> = {
 
 export const isMisconfigured = ({ cause }: KobeError): boolean => codeOf(cause) in FIX_BY_CODE
 
-/** False if the request has certainly not reached the server. */
+/** Reports whether the failed request may have reached the server. False means that it certainly did not. */
 export function wasSent(error: KobeError): boolean {
   const { cause } = error
   const neverConnected = cause instanceof ProxyError || (isRecord(cause) && cause['connected'] === false)

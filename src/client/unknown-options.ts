@@ -1,7 +1,7 @@
-/** JavaScript callers have no type check, so a misspelt option such as `tll` would be dropped without a word. */
+/** Detects misspelt options of `leaseCluster`, such as `tll`. JavaScript callers have no type check that would catch them. */
 import { closest } from '../base/closest.ts'
 
-/** Only warns, because programs may pass a larger configuration object. */
+/** Emits a process warning for each unknown option. It does not throw, because a program may pass a larger configuration object. */
 export function warnOfUnknownOptions(options: object, known: readonly string[]): void {
   for (const name of Object.keys(options).filter((key) => !known.includes(key))) {
     const meant = closest(name, known)

@@ -1,6 +1,6 @@
 /**
- * The reader of every file that users bring. Each function throws `KobeError` `config`, which names the file and the line
- * and never quotes the content, because that may be a credential.
+ * Reads and parses the files that users supply. On invalid input, the functions throw a `KobeError` with the code
+ * `config`. The error names the file and the line, but never quotes the content, which may be a credential.
  */
 import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { decodeText } from '../base/text-encoding.ts'
 import { KobeError } from './errors.ts'
 
 export interface UserFile {
-  /** What errors call it, such as `--ca ./ca.pem`. */
+  /** The name of the file in error messages, such as `--ca ./ca.pem`. */
   readonly name: string
   readonly text: string
   /** If `text` is only a part of the file, the number of lines before it. */
@@ -31,7 +31,7 @@ interface ReadOptions {
   /** The option or variable that names the file. */
   readonly flag?: string
   readonly cwd?: string
-  /** Default: `MAX_FILE_BYTES`. */
+  /** The size limit of the file. Defaults to `MAX_FILE_BYTES`. */
   readonly maxBytes?: number
 }
 
@@ -41,7 +41,10 @@ export function tooLarge(what: string, maxBytes: number, fix = 'check that it is
 
 const CHUNK_BYTES = 64 * 1024
 
-/** Returns undefined as soon as there is more than `maxBytes`. A pipe has no size to ask for, and may never end. */
+/**
+ * Reads a file, or stdin if `path` is undefined, and returns undefined as soon as it exceeds `maxBytes`. The size
+ * cannot be checked beforehand, because a pipe has none and may never end.
+ */
 function readAtMost(path: string | undefined, maxBytes: number): Buffer | undefined {
   const descriptor = path === undefined ? 0 : openSync(path, 'r')
   try {
@@ -108,7 +111,10 @@ export function mappingAt(file: ParsedFile, path: FieldPath): ParsedFile['value'
   return value
 }
 
-/** The JSON and TOML parsers keep no positions, so this looks for each key after the one before it. */
+/**
+ * Returns the approximate offset of a field in the text. The JSON and TOML parsers keep no positions, so this searches
+ * for each key of the path after the previous one.
+ */
 function searchKeys(text: string, path: FieldPath): number {
   return path.reduce<number>((from, key) => {
     const literal = String(key).replace(/\W/g, '\\$&')
@@ -127,7 +133,10 @@ export function parseJson(file: UserFile): ParsedFile {
   return parsedFile(file, value, (path) => searchKeys(text, path))
 }
 
-/** V8 gives no position for an unexpected token, so this bisects for the longest start that only ends too early. */
+/**
+ * Returns the offset of the syntax error in invalid JSON. V8 gives no position for an unexpected token, so this bisects
+ * for the longest prefix that could still be continued as valid JSON.
+ */
 function jsonErrorOffset(text: string): number {
   let valid = 0
   let invalid = text.trimEnd().length
@@ -179,9 +188,9 @@ export async function parseAllYaml(file: UserFile): Promise<ParsedYaml[]> {
   return await Promise.all([first, ...others].map((document) => parsedYaml(file, document)))
 }
 
-/** Leaves out empty documents, as `helm template` writes them. */
+/** Parses the file's YAML documents and leaves out the empty ones, which `helm template` often writes. */
 async function yamlDocuments(file: UserFile): Promise<Document.Parsed[]> {
-  // A kubeconfig that Kobe edits does not come through `readUserFile`.
+  // The size is checked here too, because a kubeconfig that Kobe edits is not read with `readUserFile`.
   if (file.text.length > MAX_FILE_BYTES) throw tooLarge(file.name, MAX_FILE_BYTES)
   const { isScalar, parseAllDocuments } = await import('yaml')
   const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
@@ -204,9 +213,12 @@ async function parsedYaml(file: UserFile, parsed: Document.Parsed | undefined): 
   return { ...parsedFile(file, resolveAliases(file, document), offsetOf), document }
 }
 
-/** Some of the parser's messages end with a colon and the offending text. */
+/**
+ * Turns an error of the YAML parser into a `KobeError`. The message is cut at its first colon, because the parser may
+ * quote the file's content after it.
+ */
 function yamlError(file: UserFile, { pos, message }: YAMLError): KobeError {
-  // Text that was copied from a web page often has one, and it looks like any other space.
+  // YAML copied from a web page often has a no-break space. The error names it, because it looks like a normal space.
   const invisible = file.text.search(/(?<=^ *|[:-])\u00a0/m)
   if (invisible >= 0)
     return syntaxError(file, lineAt(file, invisible), 'a no-break space stands where YAML needs a space')
@@ -222,7 +234,7 @@ function resolveAliases(file: UserFile, document: Document): unknown {
   }
 }
 
-/** Returns only the certificates, because a combined PEM file also holds the key. */
+/** Validates the certificates in a PEM file and returns only those, because a combined file also contains the private key. */
 export function parseCertificates(file: UserFile): string {
   const blocks = [
     ...file.text.matchAll(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(?:-----END [\w ]+-----)?/g),
@@ -233,7 +245,7 @@ export function parseCertificates(file: UserFile): string {
     })
   }
   const pems = blocks.map(({ 0: block, index }) => {
-    // A certificate that was copied out of a manifest is indented.
+    // The indentation is removed, because a certificate that was copied out of a manifest is indented.
     const pem = `${block.replace(/\s*\n\s*/g, '\n')}\n`
     try {
       new X509Certificate(pem)
@@ -245,7 +257,10 @@ export function parseCertificates(file: UserFile): string {
   return pems.join('')
 }
 
-/** An invalid header value would fail later, with the token in the error message. */
+/**
+ * Returns the trimmed token, and rejects one that is not a valid header value. The request would otherwise fail later,
+ * with the token in the error message.
+ */
 export function parseToken({ name, text }: UserFile): string {
   const token = text.trim()
   if (/^[\x21-\x7e]+$/.test(token)) return token

@@ -10,17 +10,21 @@ import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
 export type UsableLease = LeaseDetail & { readonly kubeconfig: string }
 
 export interface WaitOptions {
-  /** Milliseconds; absent: as long as the server keeps the lease. */
+  /** How long to wait, in milliseconds. By default, the wait lasts as long as the server keeps the lease queued. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** Called on each poll while waiting. May throw to end the wait. */
+  /** Called on each poll that finds the lease still waiting. It may throw to end the wait. */
   readonly onWaiting?: ((lease: LeaseDetail) => void | Promise<void>) | undefined
 }
 
 export const ENDED_PHASES: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
 const STALL_CHECK_INTERVAL_MS = 10_000
 
-/** Throws `KobeError`: `timeout`, `ended`, `stalled`, `refused` (404: no such lease), or the error of a long outage. */
+/**
+ * Waits until the lease is bound, and returns it with its kubeconfig.
+ * @throws KobeError with the code `timeout`, `ended`, `stalled` or `refused` (status 404 if the lease does not exist),
+ * or the last error of a long outage.
+ */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const { signal, timeoutMs, onWaiting } = options
   const failIfStalled = createStallCheck(api, signal)
@@ -48,7 +52,8 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
     timedOut: (last) => ({
       message: `${id} was not ready in time`,
       why: last && describeWait(last),
-      // The pool's next attempt makes the lease look as if it only had to wait.
+      // While a failing pool tries another member, the lease's reason is `Warming`. `Backoff` is reported instead, so
+      // that the user is not advised to wait longer.
       reason: hasSeenFailure && last?.reason === 'Warming' ? 'Backoff' : last?.reason,
       fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`,
     }),
@@ -67,7 +72,7 @@ const ADVICE_BY_REASON: Readonly<Record<string, string>> = {
   NotAllowed: 'ask an administrator to check your AccessPolicy',
 }
 
-/** What to do about a `timeout` of `waitForLease`, for a caller that cancels the request. */
+/** Returns the advice after `waitForLease` has timed out, for a caller that then cancels the lease. */
 export const adviceAfterTimeout = ({ reason = '' }: KobeError): string =>
   ADVICE_BY_REASON[reason] ?? 'allow a longer wait, or enlarge the pool'
 
@@ -77,11 +82,14 @@ export interface TemplateState {
   readonly warning?: string | undefined
 }
 
-/** The warning for a job's log; undefined if the cluster is of the pool's current template, and nothing is known against that. */
+/** Returns a warning for the job's log if the cluster's template is outdated or has a known problem, and otherwise undefined. */
 export const templateWarning = ({ id, outdated, warning }: TemplateState): string | undefined =>
   warning ?? (outdated && `the cluster of ${id} is outdated: ${outdated}`)
 
-/** Reads the pool when the wait reason changes, and otherwise rarely, so that a long queue does not double the request rate. */
+/**
+ * Returns a function that throws if the lease's pool is stalled or failing and so cannot serve the lease. It reads the
+ * pool only when the lease's reason changes or every 10 s, so that a long queue does not double the request rate.
+ */
 function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
   let lastReason: string | undefined
   let dueAt = 0
@@ -90,7 +98,7 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
     lastReason = lease.reason
     dueAt = performance.now() + STALL_CHECK_INTERVAL_MS
     const limits = { signal, leftMs, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
-    // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
+    // Errors are ignored, because the next poll of the lease reports a missing pool, revoked access or an unreachable server.
     const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch(ignoreError())
     if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool, pool.stalled)
     if (pool?.failing !== undefined && lease.reason === 'Backoff')
@@ -115,14 +123,17 @@ export function adviceForStall({ name, undoTo, pinned }: Pick<PoolView, 'name' |
     : `run \`kobe pool undo ${name}${pinned ? ` --to ${undoTo}` : ''}\` to return to revision ${undoTo}, or correct the template`
 }
 
-/** A stalled pool still hands out the members it has, and one whose upgrade is stalled also replaces them. */
+/**
+ * Reports whether the pool's stall keeps this lease from being bound. A stalled pool still hands out the Ready members
+ * it has, and a pool in which only the upgrade is stalled also replaces them.
+ */
 function stallBlocksLease({ stalled, ready }: PoolView, { reason }: LeaseDetail): boolean {
   if (stalled === undefined) return false
   const rejectsFreeMembers = reason === 'UpgradeFloor' || reason === 'Paused' || reason === stalled.reason
   return rejectsFreeMembers || (ready === 0 && stalled.reason !== 'FloorNeverSatisfied')
 }
 
-/** One line: queue position, reason, estimate and deadline. */
+/** Describes a waiting lease in one line: its queue position, the reason, the estimated wait and the queue's deadline. */
 export function describeWait(lease: LeaseDetail): string {
   const place = lease.queue_position ? `place ${lease.queue_position} in the queue` : 'waiting'
   const because = [lease.reason, lease.message].filter(Boolean).join(': ')

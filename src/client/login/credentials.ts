@@ -1,10 +1,13 @@
-/** Turns a login into the credential of each request. What signs or renews is loaded only when it is needed. */
+/** Turns a stored login into the Authorization header of each request. The OIDC and SSH code is loaded only when it is needed. */
 import { once } from '../../base/once.ts'
 import type { Environment } from '../../config.ts'
 import type { ApiTarget, Credentials } from '../transport.ts'
 import { notLoggedIn, type OidcLogin, readLogin, type SshLogin } from './logins.ts'
 
-/** The file is read on first use, so that `kobe login` and `kobe logout` can replace a damaged one. */
+/**
+ * Returns credentials for the login stored at `path`. The file is read only on first use, so that `kobe login` and
+ * `kobe logout` still work if it is damaged.
+ */
 export function storedCredentials(path: string, target: ApiTarget, env: Environment): Credentials {
   const stored = once(() => {
     const login = readLogin(path)

@@ -1,4 +1,4 @@
-/** What `kobe login` stores: one private file for each endpoint, so that a login is never used for another one. */
+/** Reads the logins that `kobe login` stores. Each endpoint has its own private file, so that a login is never sent to another endpoint. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { KobeError } from '../errors.ts'
@@ -10,17 +10,17 @@ export interface OidcLogin {
   readonly clientId: string
   readonly idToken: string
   readonly refreshToken?: string | undefined
-  /** Epoch milliseconds on this machine's clock, shortly before the ID token expires. */
+  /** When to renew the ID token, shortly before it expires, in epoch milliseconds on this machine's clock. */
   readonly renewAt: number
 }
 
 export interface SshLogin {
   readonly method: 'ssh'
-  /** Default: the first Ed25519 key. */
+  /** The fingerprint of the key to sign with. By default, the first Ed25519 key is used. */
   readonly fingerprint?: string | undefined
-  /** Default: the agent's keys and `~/.ssh/id_ed25519`. */
+  /** The path of the key to sign with. By default, the SSH agent's keys and `~/.ssh/id_ed25519` are considered. */
   readonly keyFile?: string | undefined
-  /** Default: what the server says. */
+  /** The audience that signatures are made for. By default, the client asks the server for it. */
   readonly audience?: string | undefined
 }
 
@@ -29,7 +29,10 @@ export type Login = OidcLogin | SshLogin
 export const loginPath = (configHome: string, endpoint: string): string =>
   join(configHome, 'kobe', 'logins', `${encodeURIComponent(new URL(endpoint).href.replace(/\/+$/, ''))}.json`)
 
-/** Throws `KobeError` `config` if the file is damaged. */
+/**
+ * Returns the login stored at `path`, or undefined if there is none.
+ * @throws KobeError with the code `config` if the file is damaged.
+ */
 export function readLogin(path: string): Login | undefined {
   if (!existsSync(path)) return undefined
   const login: Partial<Login> = parseJson(readUserFile(path)).value

@@ -1,4 +1,4 @@
-/** The client's requests to an OIDC issuer. Kobe's bearer token is the ID token. */
+/** Makes the client's requests to an OIDC issuer. The issuer's ID token serves as the bearer token for Kobe. */
 import { once } from 'node:events'
 import { utimes } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
@@ -19,14 +19,17 @@ const RENEW_EARLY_MS = 30_000
 const PUBLIC_CLIENT =
   'ask for a `clientId` that needs no secret; Google has none, and needs a broker such as Dex (see docs/reference/access.md)'
 
-/** Discovers the issuer and runs `action`. Throws `KobeError`: `refused` if the issuer says no, otherwise `unreachable`. */
+/**
+ * Fetches the issuer's discovery document and runs `action` with the resulting configuration.
+ * @throws KobeError with the code `refused` if the issuer rejects the login, or `unreachable` if a request fails.
+ */
 export async function withIssuer<T>(
   { issuer, clientId }: Issuer,
   action: (config: oidc.Configuration) => Promise<T>,
   signal?: AbortSignal,
 ): Promise<T> {
   try {
-    // `send` allows plain http on loopback only.
+    // The library's https check is turned off, because `send` has its own, which allows plain http only on loopback.
     const options = { [oidc.customFetch]: send, execute: [oidc.allowInsecureRequests], timeout: TIMEOUT_SECONDS }
     return await action(await oidc.discovery(new URL(issuer), clientId, undefined, oidc.None(), options))
   } catch (error) {
@@ -53,12 +56,12 @@ function failureOf(issuer: string, error: unknown): KobeError {
   return new KobeError('unreachable', `cannot log in at ${issuer}`, {
     why,
     fix,
-    // Kobe itself has received nothing, so every request may be repeated.
+    // The request to Kobe has not been sent yet, so `connected: false` tells the retry logic that it is safe to repeat.
     cause: { connected: false },
   })
 }
 
-/** `fetch` would ignore the proxy variables and the system's CAs. */
+/** Sends the OIDC library's requests. It replaces `fetch`, which would ignore the proxy variables and the system's CAs. */
 const send: oidc.CustomFetch = async (url, { method, headers, body, signal }) => {
   if (!isPrivateChannel(url)) throw new KobeError('config', `the issuer's address ${url} is not an https URL`)
   const request = await openRequest(new URL(url), { method, headers, signal }, undefined)
@@ -68,7 +71,10 @@ const send: oidc.CustomFetch = async (url, { method, headers, body, signal }) =>
   return new Response(content || null, { status, headers: { 'content-type': received['content-type'] ?? '' } })
 }
 
-/** The token's lifetime is used instead of its expiry, because this machine's clock may be wrong. */
+/**
+ * Builds the login to store from the issuer's tokens. The renewal time is computed from the token's lifetime instead of
+ * its expiry, because this machine's clock may be wrong.
+ */
 export function loginOf({ issuer, clientId }: Issuer, tokens: Tokens, refreshToken?: string): OidcLogin {
   const idToken = tokens.id_token
   const claims = tokens.claims()
@@ -78,7 +84,10 @@ export function loginOf({ issuer, clientId }: Issuer, tokens: Tokens, refreshTok
   return { method: 'oidc', issuer, clientId, idToken, refreshToken: tokens.refresh_token ?? refreshToken, renewAt }
 }
 
-/** Many issuers end a session whose refresh token is used twice, so one process renews while the others wait for its result. */
+/**
+ * Renews the stored login with its refresh token. Many issuers end a session whose refresh token is used twice, so one
+ * process renews under a file lock while the others wait and use its result.
+ */
 export function renewLogin(path: string, used: OidcLogin): Promise<OidcLogin> {
   return withLock(path, async () => {
     const stored = readLogin(path)
@@ -86,7 +95,7 @@ export function renewLogin(path: string, used: OidcLogin): Promise<OidcLogin> {
     if (stored.renewAt !== used.renewAt && Date.now() < stored.renewAt) return stored
     const { refreshToken } = stored
     if (refreshToken === undefined) throw notLoggedIn('your login has expired', 'the issuer gave no refresh token')
-    // A lock that is not touched is taken for that of a dead process.
+    // The lock file is touched every second, because other processes remove an old lock as that of a dead process.
     const holding = setInterval(() => utimes(`${path}.lock`, new Date(), new Date(), () => undefined), 1_000)
     const refreshing = withIssuer(stored, (config) => oidc.refreshTokenGrant(config, refreshToken))
     const login = loginOf(stored, await refreshing.finally(() => clearInterval(holding)), refreshToken)
@@ -95,7 +104,7 @@ export function renewLogin(path: string, used: OidcLogin): Promise<OidcLogin> {
   })
 }
 
-/** Resolves false if there is nothing that the issuer could revoke. */
+/** Revokes the login's refresh token. Returns false if there is no such token, or the issuer does not support revocation. */
 export async function revokeLogin({ refreshToken, ...issuer }: OidcLogin): Promise<boolean> {
   if (refreshToken === undefined) return false
   return await withIssuer(issuer, async (config) => {

@@ -11,7 +11,7 @@ import { contentOf } from '../save-file.ts'
 import type { ApiTarget, Credentials } from '../transport.ts'
 import { notLoggedIn, type SshLogin } from './logins.ts'
 
-/** An agent may ask its user to confirm. */
+/** The timeout is long, because an SSH agent may ask its user to confirm each signature. */
 const AGENT_TIMEOUT_MS = 60_000
 const ADD_A_KEY = 'add an Ed25519 key to your agent with `ssh-add`, or create one with `ssh-keygen -t ed25519`'
 
@@ -38,7 +38,10 @@ export async function createSigner(
   }
 }
 
-/** `target` must have no credentials. */
+/**
+ * Asks the server which audience SSH signatures must name. `target` must have no credentials, because signing this
+ * request would itself need the audience.
+ */
 export async function audienceOf(target: ApiTarget): Promise<string> {
   const { auth } = await createApi(target).call('getStatus', {})
   const audience = auth.methods.find(({ type }) => type === 'ssh')?.audience
@@ -46,7 +49,10 @@ export async function audienceOf(target: ApiTarget): Promise<string> {
   throw notLoggedIn(`${target.endpoint} accepts no SSH keys`, undefined, 'ask for an AccessPolicy with `auth.ssh`')
 }
 
-/** The keys that fit the login, those of the agent first. Throws `KobeError` with every reason if there is none. */
+/**
+ * Returns the SSH keys that match the login, with the agent's keys first.
+ * @throws KobeError if no key matches. The error lists why the file and the agent could not be used.
+ */
 export async function findKeys({ fingerprint, keyFile }: SshLogin, env: Environment): Promise<[SshKey, ...SshKey[]]> {
   const problems: string[] = []
   const noting = (error: unknown): never[] => {
@@ -55,7 +61,7 @@ export async function findKeys({ fingerprint, keyFile }: SshLogin, env: Environm
   }
   const path = keyFile ?? join(env.home, '.ssh', 'id_ed25519')
   const inFile = await keyOfFile(path).then((key) => [key], noting)
-  // A key with a passphrase is used through the agent, where its public half finds it.
+  // A key file with a passphrase cannot be read, so the key is looked up in the agent by the fingerprint of its .pub file.
   const wanted = fingerprint ?? (keyFile && (inFile[0]?.fingerprint ?? (await publicHalfOf(keyFile))))
   const inAgent = await keysOfAgent(env.sshAgent).catch(noting)
   const [first, ...others] = [...inAgent, ...inFile].filter((key) => wanted === undefined || key.fingerprint === wanted)
@@ -79,7 +85,7 @@ async function keyOfFile(path: string): Promise<SshKey> {
   return keyOf(parsed, async (data) => parsed.sign(data))
 }
 
-/** Empty if there is none, which no key matches. */
+/** Returns the fingerprint in a key's .pub file. If that file is missing or invalid, returns '', which matches no key. */
 async function publicHalfOf(path: string): Promise<string> {
   const parsed = (await ssh2()).utils.parseKey(contentOf(path.replace(/(\.pub)?$/, '.pub')) ?? '')
   if (!(parsed instanceof Error) && parsed.type !== ED25519)
