@@ -1,4 +1,4 @@
-/** The conditions of an object whose reconciling is paused because a CRD is outdated. */
+/** Sets the conditions of an object that is not being reconciled because a CRD is outdated. */
 import type { KubeObject } from '../api/resource.ts'
 import { type Condition, ConditionType } from '../api/v1alpha1/conditions.ts'
 import { Reason } from '../api/v1alpha1/reasons.ts'

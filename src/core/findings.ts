@@ -8,17 +8,20 @@ export interface Finding {
   readonly message: string
 }
 
-/** Findings by condition type, in status order. A type without a finding is removed, which suits conditions that exist only while true. */
+/**
+ * The findings by condition type, in the order of `status.conditions`. If a type's finding is undefined, its condition
+ * is removed, which suits conditions that exist only while they are true.
+ */
 export type Findings = readonly (readonly [type: string, finding: Finding | undefined])[]
 
 interface FindingContext {
   /** The `metadata.generation` of the object that the findings describe. */
   readonly generation: number | undefined
-  /** Epoch milliseconds. */
+  /** The current time in epoch milliseconds. */
   readonly now: number
 }
 
-/** Sets or removes these conditions, and leaves all others unchanged and in place. */
+/** Returns the conditions with each finding set or removed. All other conditions keep their content and position. */
 export function withFindings(
   before: readonly Condition[] | undefined,
   findings: Findings,

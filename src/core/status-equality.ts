@@ -1,6 +1,7 @@
 /**
- * Whether two statuses are equal, so that nothing has to be written. Key order and undefined fields are ignored. It runs in every pass over
- * every object, so it allocates nothing and does not descend into identical objects.
+ * Reports whether two statuses are equal, in which case nothing has to be written. Key order and undefined fields are
+ * ignored. It runs in every reconcile of every object, so it allocates nothing and does not descend into identical
+ * objects.
  */
 export function sameStatus(left: unknown, right: unknown): boolean {
   if (left === right) return true

@@ -1,4 +1,4 @@
-/** IP addresses as they are written in DNS names. */
+/** Converts between IP addresses and the forms that they take in DNS names. */
 
 const GROUPS = 8
 
@@ -9,7 +9,7 @@ export function reverseName(address: string): string | undefined {
   return digits && `${digits.reverse().join('.')}.ip6.arpa`
 }
 
-/** Reads a label such as `10-1-2-3` or `fd00--1`. */
+/** Returns the IP address that a DNS label such as `10-1-2-3` or `fd00--1` spells, or undefined if it spells none. */
 export function undashed(label: string): string | undefined {
   return ['.', ':'].map((mark) => label.replaceAll('-', mark)).find((address) => reverseName(address) !== undefined)
 }

@@ -1,4 +1,4 @@
-/** Answers a question from the guest's zone, and says what is left for the host's resolver. */
+/** Answers a DNS question from the guest cluster's zone, or says which name must be forwarded to the host's resolver. */
 import { type DnsRecord, isWithin, recordsOf, soaOf, type Zone } from './records.ts'
 
 export interface Answer {
@@ -6,15 +6,18 @@ export interface Answer {
   readonly answers: readonly DnsRecord[]
   readonly authorities?: readonly DnsRecord[]
   readonly additionals?: readonly DnsRecord[]
-  /** The name to ask the host's resolver for. Its records follow `answers`, and its code replaces `code`. */
+  /** The name to ask the host's resolver for. The resolver's records are appended to `answers`, and its code replaces `code`. */
   readonly forward?: string
 }
 
-/** ExternalName Services can name each other in a circle. */
+/** The maximum number of CNAMEs to follow, because ExternalName Services can refer to each other in a loop. */
 const MAX_ALIASES = 8
 const MAX_GLUED_TARGETS = 16
 
-/** @param hostDomain the host's cluster domain, whose names no guest may resolve */
+/**
+ * Answers a question from the zone, following CNAMEs. A name outside the zone is returned as `forward`.
+ * @param hostDomain the host's cluster domain. Its names get NXDOMAIN, because a guest must not resolve them.
+ */
 export function answerQuestion(
   question: { readonly name: string; readonly type: string },
   zone: Zone,
@@ -24,7 +27,7 @@ export function answerQuestion(
   let { name } = question
   while (aliases.length <= MAX_ALIASES) {
     const lower = name.toLowerCase()
-    // Some resolvers compare the case of the name in the answer with what they sent.
+    // The records repeat the name in the case in which it was asked, because some resolvers check that.
     const records = recordsOf(lower, zone)?.map((record) => ({ ...record, name }))
     if (records === undefined) {
       return isWithin(lower, zone.domain) || isWithin(lower, hostDomain)
@@ -43,7 +46,8 @@ function found(aliases: readonly DnsRecord[], records: readonly DnsRecord[], typ
   const asked = records.filter((record) => record.type === type || type === 'ANY')
   if (asked.length === 0) return { code: 'NOERROR', answers: aliases, authorities: [soaOf(zone)] }
   const targets = new Set(asked.flatMap((record) => (record.type === 'SRV' ? [record.data.target] : [])))
-  // Each target costs a pass over the endpoints, and a client asks for what is missing.
+  // Addresses are added for only the first SRV targets, because each costs a pass over the endpoints. A client asks
+  // separately for the others.
   const additionals = [...targets]
     .slice(0, MAX_GLUED_TARGETS)
     .flatMap((target) => recordsOf(target, zone) ?? [])

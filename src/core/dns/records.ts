@@ -1,11 +1,11 @@
 /**
- * The records of a guest's cluster domain, after the Kubernetes DNS specification 1.1.0:
- *
- *   SERVICE.NAMESPACE.svc               A, AAAA, SRV: the cluster IP, or the ready endpoints if headless; CNAME if ExternalName
- *   HOSTNAME.SERVICE.NAMESPACE.svc      A, AAAA: one endpoint
- *   _PORT._PROTOCOL.SERVICE.NAMESPACE.svc   SRV
- *   1-2-3-4.NAMESPACE.pod               A, AAAA: the address in the name
- *   the reverse name of an address      PTR
+ * Builds the DNS records of a guest's cluster domain, following the Kubernetes DNS specification 1.1.0:
+ * - `SERVICE.NAMESPACE.svc` has A, AAAA and SRV records for the cluster IP, or for the ready endpoints of a headless
+ *   Service. An ExternalName Service has a CNAME.
+ * - `HOSTNAME.SERVICE.NAMESPACE.svc` has the A or AAAA record of one endpoint.
+ * - `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc` has SRV records.
+ * - `1-2-3-4.NAMESPACE.pod` has an A or AAAA record for the address in the name.
+ * - The reverse name of an address has PTR records.
  */
 
 import type { Service } from '../../api/builtin/core.ts'
@@ -31,12 +31,12 @@ interface Soa {
 
 /** The guest's Services and EndpointSlices, as the caches hold them. */
 export interface Zone {
-  /** Such as `cluster.local`. */
+  /** The cluster domain, such as `cluster.local`. */
   readonly domain: string
   service(namespace: string, name: string): Service | undefined
   hasServices(namespace: string): boolean
   slicesOf(namespace: string, service: string): readonly EndpointSlice[]
-  /** The Services whose cluster IP or endpoints have this reverse name. */
+  /** Returns the Services whose cluster IP or endpoints have this reverse name, such as `3.2.1.10.in-addr.arpa`. */
   servicesAt(reverse: string): readonly Service[]
 }
 
@@ -46,8 +46,8 @@ const SPECIFICATION = '1.1.0'
 export const isWithin = (name: string, domain: string): boolean => name === domain || name.endsWith(`.${domain}`)
 
 /**
- * Returns all records of a lower-case name, or undefined if the name does not exist. A name can exist without records: musl
- * takes NXDOMAIN for one address family as the answer for both.
+ * Returns all records of a lower-case name, or undefined if the name does not exist. A name that exists must not get
+ * NXDOMAIN just because it lacks records, since musl takes NXDOMAIN for one address family as the answer for both.
  */
 export function recordsOf(name: string, zone: Zone): readonly DnsRecord[] | undefined {
   if (!isWithin(name, zone.domain)) return reverseRecords(name, zone)
@@ -64,7 +64,7 @@ export function recordsOf(name: string, zone: Zone): readonly DnsRecord[] | unde
 const reverseRecords = (name: string, zone: Zone): readonly DnsRecord[] | undefined =>
   name.endsWith('.arpa') ? some(zone.servicesAt(name).flatMap((one) => pointers(name, one, zone))) : undefined
 
-/** Tells resolvers how long they may remember that a name or a type is absent. */
+/** Returns the zone's SOA record, which tells resolvers how long they may cache that a name or a type does not exist. */
 export function soaOf({ domain }: Zone): DnsRecord {
   const timers = { serial: 1, refresh: 7200, retry: 1800, expire: 86_400, minimum: TTL_SECONDS }
   const data = { mname: `ns.dns.${domain}`, rname: `hostmaster.${domain}`, ...timers }
@@ -127,7 +127,7 @@ interface Port {
   readonly port?: number
 }
 
-/** A name with one of its addresses. */
+/** One address of a Service or endpoint, with its DNS name and ports. */
 interface Target {
   readonly name: string
   readonly address: string
@@ -166,7 +166,7 @@ const addressRecord = (name: string, data: string): DnsRecord => ({
   data,
 })
 
-/** An endpoint is in two slices while it moves from one to the other. */
+/** Returns one record for each distinct address. An endpoint appears twice while it moves from one EndpointSlice to another. */
 const addressRecords = (name: string, targets: readonly Target[]): DnsRecord[] =>
   [...new Set(targets.map(({ address }) => address))].map((address) => addressRecord(name, address))
 

@@ -1,18 +1,27 @@
-/** Copies the fields that a list names, so that a field that Kubernetes adds later is missing on the host and not a hole. */
+/**
+ * Filters a guest's object through an allow-list before it is copied to the host cluster. A field that a later
+ * Kubernetes version adds is thus left out, instead of becoming a security hole.
+ */
 import { isRecord } from '../../base/is-record.ts'
 
-/** Returns `keep`, `drop` (which is reported), `skip` (which is not), or why the whole object is refused. */
+/**
+ * Decides what happens to a field's value: `keep` copies it, `drop` omits it with a warning, `skip` omits it silently,
+ * and `refused` rejects the whole object for the given reason.
+ */
 export type Judge = (value: unknown) => 'keep' | 'drop' | 'skip' | { readonly refused: string }
 
-/** Applies to an object, or to each object of a list. `*` judges the fields that are not named; by default they are dropped. */
+/**
+ * The rules for the fields of an object, or of each object in a list. The rule `*` applies to all fields that are not
+ * named. Without it, such fields are dropped.
+ */
 export interface AllowList {
   readonly [field: string]: AllowList | Judge
 }
 
 export interface Findings {
-  /** Paths of the fields that were left out. */
+  /** The paths of the fields that were left out. */
   readonly dropped: string[]
-  /** Each is a path and the reason. */
+  /** The fields for which the object is refused, each as `path (reason)`. */
   readonly refused: string[]
 }
 
@@ -22,9 +31,9 @@ const DROP: Judge = () => 'drop'
 const each = (names: string, judge: Judge): AllowList =>
   Object.fromEntries(names.split(' ').map((name) => [name, judge]))
 
-/** For fields without structure: plain values, and lists and maps of them. */
+/** Returns rules that copy the space-separated fields unchecked. Use it only for plain values, and lists and maps of them. */
 export const keep = (names: string): AllowList => each(names, KEEP)
-/** For fields that take effect in another way. */
+/** Returns rules that silently omit the space-separated fields. Use it for fields that take effect in another way. */
 export const skip = (names: string): AllowList => each(names, () => 'skip')
 
 export const keepIf =

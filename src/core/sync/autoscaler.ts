@@ -1,15 +1,15 @@
 /**
- * Makes the host's cluster autoscaler treat a host pod as it would treat the guest's pod. It sees only a ConfigMap as the
- * controller, and by default never removes the node of such a pod.
+ * Annotates a host pod so that the host's cluster autoscaler treats it as it would treat the guest's pod. The
+ * autoscaler sees only a ConfigMap as the host pod's controller, and by default never removes the node of such a pod.
  */
 import type { Pod } from '../../api/builtin/pod.ts'
 
 const PREFIX = 'cluster-autoscaler.kubernetes.io'
 const SAFE_TO_EVICT = `${PREFIX}/safe-to-evict`
-/** Such a pod needs no place on another node, which a pod that is bound to its node would never find. */
+/** Tells the autoscaler that the pod need not fit on another node. A DaemonSet's pod is tied to its node, so it never would. */
 const DAEMON_SET_POD = `${PREFIX}/daemonset-pod`
 
-/** The patch that removes them. */
+/** The annotation patch that removes both autoscaler annotations from a pod. */
 export const NO_AUTOSCALER_ANNOTATIONS = { [SAFE_TO_EVICT]: null, [DAEMON_SET_POD]: null }
 
 export function autoscalerAnnotations(guest: Pod): Record<string, string> {
@@ -23,7 +23,10 @@ export function autoscalerAnnotations(guest: Pod): Record<string, string> {
   }
 }
 
-/** The autoscaler spares such a pod, unless it is marked as safe. */
+/**
+ * Reports whether the pod has an emptyDir on disk that is not declared dispensable. The autoscaler does not evict such
+ * a pod, unless it is annotated as safe to evict.
+ */
 function hasLocalData({ metadata, spec: { volumes = [] } }: Pod): boolean {
   const dispensable = metadata.annotations?.[`${SAFE_TO_EVICT}-local-volumes`]?.split(',') ?? []
   return volumes.some(({ name, emptyDir }) => emptyDir && emptyDir.medium !== 'Memory' && !dispensable.includes(name))

@@ -1,11 +1,17 @@
-/** The host's kubelet would report the name, namespace and labels of the host pod, so the guest's values take their place. */
+/**
+ * Makes the Downward API report the guest pod's name, namespace, labels and annotations. The host's kubelet would
+ * otherwise report those of the host pod.
+ */
 import type { Pod } from '../../api/builtin/pod.ts'
 import { hashedName, syncerKey } from './names.ts'
 import { fileSourcesOf } from './pod-model.ts'
 
 const SUBSCRIPT = /^metadata\.(labels|annotations)\['(.*)'\]$/
 
-/** Undefined for the fields that are the same on the host: the node and the addresses. */
+/**
+ * Returns the guest's value for a Downward API field path. Returns undefined for the fields that are the same on the
+ * host, such as the node name and the IP addresses.
+ */
 export function guestField(pod: Pod, path: string): string | undefined {
   const { name, namespace = '', uid, labels = {}, annotations = {} } = pod.metadata
   const [, map, key = ''] = SUBSCRIPT.exec(path) ?? []
@@ -31,7 +37,10 @@ export const fieldAnnotation = (path: string): string => syncerKey(hashedName('f
 
 export const hostFieldRef = (path: string) => ({ fieldPath: `metadata.annotations['${fieldAnnotation(path)}']` })
 
-/** The labels and annotations in variables. A container reads them anew each time that it starts. */
+/**
+ * Returns the paths of the labels and annotations that the pod's environment variables refer to. Their values can
+ * change, and a container reads them again each time it starts.
+ */
 export function changingVariables({ spec: { containers, initContainers = [] } }: Pod): string[] {
   const variables = [...containers, ...initContainers].flatMap(({ env = [] }) => env)
   return variables
@@ -39,7 +48,10 @@ export function changingVariables({ spec: { containers, initContainers = [] } }:
     .filter((path) => SUBSCRIPT.test(path))
 }
 
-/** Downward API volumes and variables read these annotations of the host pod, and so follow changes of the guest's pod. */
+/**
+ * Returns the annotations that carry the guest's Downward API values on the host pod. Volumes and variables read these
+ * annotations, and so follow changes of the guest's pod.
+ */
 export function fieldAnnotations(pod: Pod): Record<string, string> {
   const items = fileSourcesOf(pod.spec).flatMap(({ downwardAPI }) => downwardAPI?.items ?? [])
   const paths = [...items.flatMap(({ fieldRef }) => fieldRef?.fieldPath ?? []), ...changingVariables(pod)]

@@ -1,4 +1,7 @@
-/** The host's Events about a host copy are shown for the guest's object, so that `kubectl describe` explains a Pending pod. */
+/**
+ * Translates the host cluster's Events about a synced object into Events about the guest's object, so that `kubectl
+ * describe` in the guest explains a Pending pod.
+ */
 import type { KubeEvent } from '../../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -7,7 +10,10 @@ import { type HostPlace, hashedName } from './names.ts'
 
 const inSeconds = (time: string | null | undefined): string | undefined => time?.replace(/\.\d+/, '')
 
-/** The name depends only on the host's Event, so a restart repeats none. */
+/**
+ * Returns the guest's copy of a host Event. Its name is derived from the host Event's UID, so a restart of the syncer
+ * creates no duplicates.
+ */
 export function guestEvent(event: KubeEvent, about: KubeObject, place: HostPlace): Draft<KubeEvent> {
   const { namespace = '', name, uid } = about.metadata
   const { apiVersion, kind, fieldPath } = event.involvedObject

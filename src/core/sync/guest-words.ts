@@ -1,4 +1,4 @@
-/** Messages of the host name its own objects. A guest's user knows them by other names. */
+/** Rewrites the host cluster's messages so that they use the names by which the guest's user knows the objects. */
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { type HostPlace, hostName } from './names.ts'
@@ -6,7 +6,7 @@ import { referencesOf } from './pod-model.ts'
 
 const isPod = (object: KubeObject): object is Pod => Array.isArray((object as Partial<Pod>).spec?.containers)
 
-/** Replaces the host's names of the object, of its namespace, and of what it refers to. */
+/** Returns the message with the guest's names in place of the host's for the object, its namespace, and what a pod refers to. */
 export function inGuestWords(message: string, about: KubeObject, place: HostPlace): string {
   const { namespace = '', name } = about.metadata
   const names = [name, ...(isPod(about) ? Object.values(referencesOf(about)).flat() : [])]

@@ -1,4 +1,7 @@
-/** Translates the environment of a container: what the guest's kubelet would add, and the names that it refers to. */
+/**
+ * Translates a container's environment for the host pod. It adds the variables that the guest's kubelet would add, and
+ * renames the ConfigMaps and Secrets that the container refers to.
+ */
 import type { ConfigMap, Secret, Service } from '../../api/builtin/core.ts'
 import type { EnvVar } from '../../api/builtin/generated/types.ts'
 import type { Container, Pod } from '../../api/builtin/pod.ts'
@@ -10,12 +13,12 @@ export interface ContainerInput extends Surroundings {
   readonly guest: Pod
   /** The Services of the pod's namespace. */
   readonly services: readonly Service[]
-  /** What the pod refers to, by name. */
+  /** The ConfigMaps and Secrets that the pod refers to, by their names in the guest. */
   readonly configMaps: ReadonlyMap<string, Pair<ConfigMap>>
   readonly secrets: ReadonlyMap<string, Pair<Secret>>
 }
 
-/** Returns `holder` with the host's name in each of these fields that it has. */
+/** Returns a copy of `holder` in which the ConfigMap or Secret reference in each of `fields` names the object's host copy. */
 export function withHostNames<T extends object>(pod: Pod, holder: T, fields: readonly (keyof T)[]): T {
   const renamed = fields.flatMap((field) => {
     const reference = holder[field] as Record<string, string> | undefined
@@ -26,11 +29,12 @@ export function withHostNames<T extends object>(pod: Pod, holder: T, fields: rea
   return { ...holder, ...Object.fromEntries(renamed) }
 }
 
-/** `container` has passed the allow-list. */
+/** Returns the host's version of a guest container. `container` must already have been filtered by the allow-list. */
 export function hostContainer(container: Container, input: ContainerInput): Container {
   const { guest, settings } = input
   const { env = [], envFrom } = container
-  // `env` overrides `envFrom`, so a Service named redis would otherwise replace the REDIS_PORT of a ConfigMap.
+  // Service variables are added only under names that the container does not set. `env` overrides `envFrom`, so a
+  // Service named redis would otherwise replace the REDIS_PORT from a ConfigMap.
   const taken = new Set([...env.map(({ name }) => name), ...namesFrom(container, input)])
   return {
     ...container,
@@ -52,12 +56,15 @@ function variable(pod: Pod, { valueFrom, ...plain }: EnvVar): EnvVar {
   const path = valueFrom.fieldRef?.fieldPath
   if (path && changingVariables(pod).includes(path)) return { ...plain, valueFrom: { fieldRef: hostFieldRef(path) } }
   const value = path && guestField(pod, path)
-  // The kubelet expands $(NAME) in a value, but not in a field.
+  // Each `$` is escaped, because the kubelet expands $(NAME) in a literal value, which it would not have done in the field.
   if (value !== undefined) return { name: plain.name, value: value.replaceAll('$', () => '$$') }
   return { ...plain, valueFrom: withHostNames(pod, valueFrom, ['configMapKeyRef', 'secretKeyRef']) }
 }
 
-/** The host's kubelet adds the variables of the host's API to every container, so those of the guest's API must override them. */
+/**
+ * Returns the variables that a kubelet sets for Services, such as REDIS_SERVICE_HOST. Those of the guest's API server
+ * are always included, because they must override the ones that the host's kubelet adds for the host's API server.
+ */
 function serviceVariables({ guest, services, settings }: ContainerInput): EnvVar[] {
   const linked = guest.spec.enableServiceLinks === false ? [] : services
   const variables = new Map([

@@ -1,4 +1,7 @@
-/** Translates where a pod may run. The pool has the last word, and terms about pods select only this guest's. */
+/**
+ * Translates a guest pod's scheduling constraints for the host. The pool's policy overrides the pod's own settings, and
+ * pod affinity and spread constraints are rewritten to select only this guest's pods.
+ */
 import type { Namespace } from '../../api/builtin/core.ts'
 import type { PodAffinity } from '../../api/builtin/generated/types.ts'
 import type { Affinity, Pod, PodAffinityTerm, PodSpec, SpreadConstraint, Toleration } from '../../api/builtin/pod.ts'
@@ -13,11 +16,11 @@ import type { Surroundings } from './plan.ts'
 
 export interface PlacementInput extends Surroundings {
   readonly guest: Pod
-  /** All namespaces of the guest. Called only for a `namespaceSelector`. */
+  /** Returns all namespaces of the guest. It is called only for a `namespaceSelector`. */
   readonly namespaces: () => readonly Namespace[]
 }
 
-/** Reports what the pool's policy overrides. */
+/** Adds to the findings each scheduling field of the pod that the pool's policy overrides or forbids. */
 export function judgePlacement({ guest, settings: { policy } }: PlacementInput, { dropped, refused }: Findings): void {
   const { nodeSelector, tolerations = [], priorityClassName, runtimeClassName } = guest.spec
   const differs = (own: string | undefined, pools: string | undefined): boolean => Boolean(own) && own !== pools
@@ -25,17 +28,18 @@ export function judgePlacement({ guest, settings: { policy } }: PlacementInput, 
     if (differs(nodeSelector?.[key], value)) dropped.push(`spec.nodeSelector.${key}`)
   }
   const pools = new Set(policy.tolerations?.map(canonicalJson))
-  // The controller adds these to every pod of a DaemonSet, so a warning would name nothing that its user wrote.
+  // The DaemonSet controller adds these tolerations to all of its pods. They are dropped without a warning, because the
+  // user did not write them.
   const isAdded = ({ key }: Toleration): boolean =>
     controllerOf(guest)?.kind === 'DaemonSet' && DAEMON_TOLERATIONS.some((one) => one.key === key)
   const isSilent = (one: Toleration): boolean => isAboutOutage(one) || isAdded(one) || pools.has(canonicalJson(one))
   dropped.push(...tolerations.flatMap((one, index) => (isSilent(one) ? [] : [`spec.tolerations[${index}]`])))
   if (differs(priorityClassName, policy.priorityClassName)) dropped.push('spec.priorityClassName')
-  // A pod that asks for a sandbox must not run without it.
+  // A different runtime class is refused instead of dropped, because a pod that asks for a sandbox must not run without it.
   if (differs(runtimeClassName, policy.runtimeClassName)) refused.push('spec.runtimeClassName (the pool sets it)')
 }
 
-/** `spec` has passed the allow-list. */
+/** Returns the scheduling fields of the host pod. `spec` must already have been filtered by the allow-list. */
 export function hostPlacement(spec: PodSpec, input: PlacementInput): Partial<PodSpec> {
   const { guest, settings } = input
   const { nodeSelector, tolerations = [], priorityClassName, runtimeClassName } = settings.policy
@@ -53,8 +57,9 @@ const isAboutOutage = ({ key, effect }: Toleration): boolean =>
   (key === NOT_READY_TAINT || key === UNREACHABLE_TAINT) && (effect || NO_EXECUTE) === NO_EXECUTE
 
 /**
- * A guest may choose how long its pods stay on a node that is down. It may not tolerate a cordon, as its DaemonSets do: the host
- * drains those pods like any other, and they would come straight back.
+ * Returns the only tolerations of a guest pod that are copied to the host: those that set how long it stays on a node
+ * that is down. A cordon must not be tolerated, although DaemonSet pods do so, because the host drains these pods like
+ * any other and they would come straight back.
  */
 export const outageTolerations = ({ spec: { tolerations = [] } }: Pod): Toleration[] =>
   tolerations
@@ -65,7 +70,7 @@ export const outageTolerations = ({ spec: { tolerations = [] } }: Pod): Tolerati
 
 function hostAffinity({ nodeAffinity, podAffinity, podAntiAffinity }: Affinity, input: PlacementInput): Affinity {
   const { nodeName } = input.guest.spec
-  // On the host, a `nodeName` would pass by the scheduler, and so by taints and cordons.
+  // `nodeName` becomes a node affinity, because on the host it would bypass the scheduler, and with it taints and cordons.
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName ?? ''] }] }]
   return omitUndefined({
     nodeAffinity: nodeName ? { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } : nodeAffinity,

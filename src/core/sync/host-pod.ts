@@ -18,12 +18,16 @@ import { tokenKey, tokenSecretName } from './tokens.ts'
 
 export type HostPodInput = ContainerInput & PlacementInput
 
-/** Digests of what was last sent. A webhook of the host may change all of it, so the host pod's own values prove nothing. */
+/**
+ * The annotations that record a digest of the images, resources and eviction settings last sent to the host. Changes
+ * are detected by these digests, because an admission webhook on the host may have rewritten the values in the host
+ * pod.
+ */
 export const SENT_IMAGES = syncerKey('images')
 export const SENT_RESOURCES = syncerKey('resources')
 export const SENT_EVICTION = syncerKey('eviction')
 
-/** The pod may be created only if nothing is refused. */
+/** Returns the host pod, and the fields that were dropped or refused. The pod may be created only if `refused` is empty. */
 export function hostPod(input: HostPodInput): Findings & { readonly pod: Draft<Pod> } {
   const { guest, place } = input
   const { namespace = '', name, labels } = guest.metadata
@@ -68,14 +72,14 @@ function named(spec: PodSpec, { guest, settings }: HostPodInput, findings: Findi
   return spec
 }
 
-/** One field of every container, in the form of a strategic merge patch. */
+/** Returns a strategic merge patch for a pod spec that sets one field of every container to its value in `pod`. */
 export function ofContainers(pod: Pod, field: 'image' | 'resources'): object {
   const { containers, initContainers } = pod.spec
   const select = (list: PodSpec['containers']): object[] => list.map((one) => ({ name: one.name, [field]: one[field] }))
   return { containers: select(containers), ...(initContainers && { initContainers: select(initContainers) }) }
 }
 
-/** The annotations of the host pod that change with the guest's pod. */
+/** Returns the annotations of the host pod that must be updated when the guest's pod changes. */
 export function followedAnnotations(guest: Pod): Record<string, string> {
   const digest = (sent: object): string => sha256Hex(canonicalJson(sent)).slice(0, 16)
   return {

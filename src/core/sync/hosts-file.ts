@@ -1,14 +1,19 @@
 /**
- * Gives a pod with a subdomain its full name in /etc/hosts, where `hostname -f` finds it. The host's kubelet would put the host's
- * namespace into that name, and host aliases are fixed before the pod has an address. So a first init container copies the kubelet's
- * file with the name added, and the pod's containers mount the copy.
+ * Writes the fully qualified name of a pod with a subdomain into /etc/hosts, where `hostname -f` finds it. The host's
+ * kubelet would put the host's namespace into that name, and `hostAliases` must be set before the pod has an IP
+ * address. So an extra init container copies the kubelet's file with the name added, and the pod's containers mount the
+ * copy.
  */
 import type { Container, PodSpec } from '../../api/builtin/pod.ts'
 
 const NAME = 'vkobe-hosts'
 const HOSTS = '/etc/hosts'
 
-/** Needs only a shell. `$1` is the host name and `$2` its domain. The pod's host aliases follow an empty line. */
+/**
+ * The shell script that copies the hosts file `$3` to `$4`, and adds `$1.$2` to the line of the host name `$1`. It
+ * stops matching at the first empty line, because the pod's host aliases follow there. It needs no program but the
+ * shell.
+ */
 const SCRIPT = `own=$1; while IFS= read -r line; do
   case $line in "") own=/ ;; *"\t$own") line="\${line%"$1"}$1.$2\t$1" ;; esac
   printf '%s\\n' "$line"
@@ -17,7 +22,7 @@ done <"$3" >"$4"`
 const ofNodeShare = (amounts: Readonly<Record<string, string>> = {}) =>
   Object.fromEntries(Object.entries(amounts).filter(([name]) => /^(cpu|memory|ephemeral-storage)$/.test(name)))
 
-/** `spec` is that of the host pod. */
+/** Returns the host pod's `spec` with the init container that writes the hosts file, and with that file mounted in every container. */
 export function withFullName(spec: PodSpec, domain: string, image: string, hostAssignsUsers = false): PodSpec {
   const { containers, initContainers = [], volumes = [], hostname = '' } = spec
   const { requests, limits } = containers[0]?.resources ?? {}
@@ -26,7 +31,8 @@ export function withFullName(spec: PodSpec, domain: string, image: string, hostA
     image,
     imagePullPolicy: 'IfNotPresent',
     command: ['sh', '-c', SCRIPT, 'sh', hostname, domain, HOSTS, `/${NAME}/hosts`],
-    // With those of another container, the pod keeps its total and its class, and meets the same limits.
+    // The resources are copied from the first container, so that the pod keeps its total and its QoS class, and still
+    // meets the host's limits.
     resources: { requests: ofNodeShare(requests), limits: ofNodeShare(limits) },
     volumeMounts: [{ name: NAME, mountPath: `/${NAME}` }],
     securityContext: {

@@ -1,4 +1,7 @@
-/** Guest labels get other keys on the host, so that no controller, policy or webhook there selects a guest's pod by chance. */
+/**
+ * Translates a guest's labels and selectors for the host. The labels get different keys there, so that no controller,
+ * policy or webhook of the host selects a guest's pod by chance.
+ */
 import type { LabelSelector } from '../../base/label-selector.ts'
 import { hashedName, NAMESPACE_LABEL } from './names.ts'
 
@@ -9,16 +12,16 @@ export const GUEST_LABEL_PREFIX = 'guest.kobe.kunobi.ninja/'
 export const hostLabelKey = (key: string): string =>
   `${GUEST_LABEL_PREFIX}${hashedName(key.slice(key.indexOf('/') + 1), key)}`
 
-/** Translates the labels of a pod, or the selector of a Service, in a guest namespace. */
+/** Returns the host's form of a pod's labels or a Service's selector, with an added label for the guest namespace. */
 export function hostLabels(namespace: string, labels: Labels = {}): Record<string, string> {
   const translated = Object.entries(labels).map(([key, value]) => [hostLabelKey(key), value])
   return { ...Object.fromEntries(translated), [NAMESPACE_LABEL]: namespace }
 }
 
-/** Selects the host pods of the guest pods that `selector` selects in these guest namespaces. */
+/** Returns a selector for the host pods of the guest pods that `selector` selects in the given guest namespaces. */
 export function hostSelector(namespaces: readonly string[] | 'all', selector: LabelSelector): LabelSelector {
   const { matchLabels = {}, matchExpressions = [] } = selector
-  // `In` needs a value, and no namespace has the empty name.
+  // `In` needs at least one value, so an empty list of namespaces becomes `['']`, which matches none.
   const inNamespaces =
     namespaces === 'all'
       ? { key: NAMESPACE_LABEL, operator: 'Exists' }

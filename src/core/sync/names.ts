@@ -1,25 +1,28 @@
-/** How an object of the guest is named and marked on the host, where all guest namespaces share one namespace. */
+/** Names and labels the host copies of a guest's objects. On the host, all guest namespaces share one namespace. */
 import type { DraftObject, ObjectMeta, OwnerReference } from '../../api/resource.ts'
 import { sha256Hex } from '../../base/sha256.ts'
 
 const PREFIX = 'vkobe.kobe.kunobi.ninja'
 
-/** Label of all that the syncer creates, on either side. It changes and deletes nothing without it. */
+/**
+ * The label of every object that the syncer creates, in the guest or on the host. The syncer does not treat an object
+ * without this label as its own.
+ */
 export const SYNCED_LABEL = `${PREFIX}/synced`
-/** Label of a host object: the namespace of its guest object. */
+/** The label of a host object that names the namespace of its guest object. */
 export const NAMESPACE_LABEL = `${PREFIX}/namespace`
-/** Annotations of a host object: the name and the UID of its guest object. */
+/** The annotations of a host object that record the name and the UID of its guest object. */
 const NAME_ANNOTATION = `${PREFIX}/name`
 const UID_ANNOTATION = `${PREFIX}/uid`
 
 export const syncerKey = (name: string): string => `${PREFIX}/${name}`
 
-/** The readiness gate of a host pod. */
+/** The one readiness gate of a host pod, which represents all readiness gates of the guest's pod. */
 export const HOST_GATE = syncerKey('guest-gates')
-/** Annotation of the guest's `kube-system`: why the syncer cannot use the host's API or DNS. The operator reads it. */
+/** An annotation on the guest's `kube-system` namespace that tells the operator why the syncer cannot use the host's API or DNS. */
 export const HOST_PROBLEM = syncerKey('host-problem')
 
-/** Where host objects go, and what owns them. */
+/** The host namespace in which a guest's objects are created, and the owner reference that they get. */
 export interface HostPlace {
   readonly namespace: string
   readonly owner: OwnerReference
@@ -38,13 +41,16 @@ export function hashedName(readable: string, identity: string): string {
   return `${start}-${sha256Hex(identity).slice(0, 12)}`
 }
 
-/** The name has no UID in it, so that a pod that is created again waits for its predecessor and never runs beside it. */
+/**
+ * Returns the name of a guest object's host copy. The name does not depend on the UID, so that a recreated pod has to
+ * wait for its predecessor and never runs beside it.
+ */
 export const hostName = (namespace: string, name: string): string => hashedName(name, `${namespace}/${name}`)
 
 export const hostNameOf = ({ metadata: { namespace = '', name = '' } }: DraftObject): string =>
   hostName(namespace, name)
 
-/** The metadata of a guest object's host host copy. Labels and annotations of the guest are not part of it. */
+/** Returns the metadata of a guest object's host copy. It includes none of the guest object's own labels and annotations. */
 export function hostMetadata(guest: DraftObject, place: HostPlace): ObjectMeta & { name: string } {
   const { namespace = '', name = '', uid = '' } = guest.metadata
   return {
@@ -58,7 +64,7 @@ export function hostMetadata(guest: DraftObject, place: HostPlace): ObjectMeta &
 
 export const isSynced = ({ metadata }: DraftObject): boolean => metadata.labels?.[SYNCED_LABEL] === 'true'
 
-/** The guest object that a host object stands for. Undefined if the syncer did not create it. */
+/** Returns the guest object that a host object is a copy of, or undefined if the syncer did not create it. */
 export function guestOf(host: DraftObject): GuestRef | undefined {
   const { labels = {}, annotations = {} } = host.metadata
   const namespace = labels[NAMESPACE_LABEL]

@@ -1,4 +1,4 @@
-/** A PodDisruptionBudget of the guest also holds against the host's drains. */
+/** Copies a guest's PodDisruptionBudget to the host, so that it also applies when the host's nodes are drained. */
 import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hostSelector } from './labels.ts'
 import { type HostPlace, hostMetadata } from './names.ts'
@@ -21,12 +21,13 @@ export function planBudget({ guest, host }: Pair<DisruptionBudget>, place: HostP
   return { actions: [{ ...write, kind: 'Create', object }] }
 }
 
-/** More pods than a guest can have, so the host allows no eviction. */
+/** A `minAvailable` that exceeds the pods any guest can have, so that the host allows no eviction. */
 const ALL_PODS = 1_000_000
 
 /**
- * A percentage or `maxUnavailable` needs the scale of the pods' owners, which only the guest knows. While it does not know it,
- * the guest allows no eviction, and its `desiredHealthy` means nothing.
+ * Returns the absolute `minAvailable` for the host's copy of a budget. A percentage or `maxUnavailable` depends on the
+ * scale of the pods' owners, which only the guest knows, so the guest's `desiredHealthy` is used. While the guest has
+ * not computed that, it allows no eviction, and neither does the copy.
  */
 function minAvailableOf({ metadata, spec, status }: DisruptionBudget): number {
   if (typeof spec.minAvailable === 'number') return spec.minAvailable

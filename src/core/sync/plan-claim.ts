@@ -1,6 +1,7 @@
 /**
- * A claim of the guest is a claim on the host. Once that is bound, the guest's is bound to a stand-in volume that says nothing
- * about the storage. Volumes that a guest creates never reach the host, because they could name a path on a node.
+ * Copies a guest's PersistentVolumeClaim to the host. Once the host's claim is bound, the guest's claim is bound to a
+ * stand-in: a placeholder PersistentVolume that reveals nothing about the real storage. PersistentVolumes that a guest
+ * creates never reach the host, because they could name a path on a node.
  */
 
 import {
@@ -16,7 +17,7 @@ import { type HostPlace, hostMetadata, hostName, SYNCED_LABEL } from './names.ts
 import { type Action, ignored, isHostCopy, NOTHING, type Pair, type Plan, removeFromHost, warning } from './plan.ts'
 
 export interface ObservedClaim extends Pair<PersistentVolumeClaim> {
-  /** The stand-in volumes that name a claim of this name. */
+  /** The placeholder PersistentVolumes in the guest whose `claimRef` has this claim's name. */
   readonly standIns: readonly PersistentVolume[]
   /** The StorageClasses that the pool allows. The first is the default. */
   readonly classes: readonly string[]
@@ -39,7 +40,7 @@ const CLAIM_FIELDS: AllowList = {
   dataSourceRef: SOURCE,
 }
 
-/** A stand-in must not promise to keep data that the host deletes. */
+/** A placeholder volume always has the reclaim policy Delete, because the host's claim is deleted together with the guest's. */
 const RECLAIM = { persistentVolumeReclaimPolicy: 'Delete' }
 const NOT_RETAINED = warning(
   'NotRetained',
@@ -58,7 +59,10 @@ export function planClaim(observed: ObservedClaim): Plan {
   return { ...plan, actions: [...plan.actions, ...released] }
 }
 
-/** The guest's controller manager protects a volume for as long as its phase is Bound. */
+/**
+ * Deletes a placeholder volume. Its phase is set to Released first, because the guest's controller manager keeps the
+ * protection finalizer on a volume that is Bound.
+ */
 function release(object: PersistentVolume): Action[] {
   const write = { side: 'guest', type: PERSISTENT_VOLUMES, object } as const
   const status: Action = { ...write, kind: 'PatchStatus', status: { ...object.status, phase: 'Released' } }
@@ -67,7 +71,8 @@ function release(object: PersistentVolume): Action[] {
 
 function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: PersistentVolumeClaim): Plan {
   if (isDeleting(guest) || guest.status?.phase === 'Lost') return NOTHING
-  // A new claim on the host would be an empty volume under the name of one that had data.
+  // The claim was bound before, so its host copy has been deleted. It is marked Lost instead of being copied again,
+  // because a new copy would silently replace its data with an empty volume.
   if ([guest.spec.volumeName, ...standIns.map(({ metadata }) => metadata.name)].includes(standInName(guest))) {
     return {
       actions: [{ kind: 'PatchStatus', side: 'guest', type: VOLUME_CLAIMS, object: guest, status: { phase: 'Lost' } }],
@@ -91,7 +96,8 @@ function planWithoutHost({ classes, place, standIns }: ObservedClaim, guest: Per
   const { dataSource, dataSourceRef = dataSource, ...plain } = kept
   const name = dataSourceRef?.name && hostName(guest.metadata.namespace ?? '', dataSourceRef.name)
   const spec = { ...plain, storageClassName, ...(name && { dataSource: { kind: 'PersistentVolumeClaim', name } }) }
-  // Without an owner, the data outlives a deletion of the owner ConfigMap. The claim still goes with the host namespace.
+  // The host claim gets no owner, so that its data survives a deletion of the ConfigMap that owns the other host
+  // copies. It is still deleted with the host namespace.
   const object = { metadata: { ...hostMetadata(guest, place), ownerReferences: [] }, spec }
   return { actions: [{ kind: 'Create', side: 'host', type: VOLUME_CLAIMS, object }], notes: ignored(findings.dropped) }
 }

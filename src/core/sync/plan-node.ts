@@ -1,4 +1,4 @@
-/** The guest sees the host nodes that its pool may use, under their real names and with few of their fields. */
+/** Mirrors into the guest the host nodes that its pool may use, under their real names and with only a few of their fields. */
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { isFinished, type Pod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../base/label-selector.ts'
@@ -8,7 +8,7 @@ import { NOTHING, type Pair, type Plan, type Surroundings, warning } from './pla
 import { wasScheduled } from './pod-status.ts'
 
 export interface ObservedNode extends Pair<Node>, Surroundings {
-  /** Whether a pod of the guest was scheduled to the node and has not finished. */
+  /** Reports whether a pod of the guest was scheduled to the node and has not finished. */
   readonly hasPods: () => boolean
 }
 
@@ -17,8 +17,9 @@ const SHOWN_LABEL =
 const SHOWN_INFO = ['architecture', 'operatingSystem', 'kubeletVersion'] as const
 
 /**
- * The node that a pod keeps in the guest, as a list of one or none. A pod that only names a node must not keep it after the
- * host has removed it: DaemonSets would wait for that node for ever.
+ * Returns the node that must stay in the guest because this pod runs on it, as a list of one or none. A pod that only
+ * names a node in `nodeName` does not count. It would keep a node that the host has removed, and DaemonSets would wait
+ * for that node forever.
  */
 export const nodeOf = (pod: Pod | undefined): string[] =>
   pod?.spec.nodeName && wasScheduled(pod) && !isFinished(pod) ? [pod.spec.nodeName] : []
@@ -41,7 +42,7 @@ function planShown(guest: Node | undefined, host: Node, settings: Surroundings['
     ...Object.entries(host.metadata.labels ?? {}).filter(([key]) => isShown(key)),
     [SYNCED_LABEL, 'true'],
   ])
-  // Every host pod tolerates the pool's taints, so they must not keep the guest's DaemonSets away.
+  // The taints that the pool tolerates are hidden. Every host pod tolerates them, so they must not keep the guest's DaemonSets away.
   const taints = host.spec?.taints?.filter((taint) => !isTolerated(taint, tolerations))
   const spec = { ...guest?.spec, unschedulable: host.spec?.unschedulable, taints: taints?.length ? taints : undefined }
   const status = nodeStatus(guest, host, settings)
@@ -60,7 +61,10 @@ function planShown(guest: Node | undefined, host: Node, settings: Surroundings['
   }
 }
 
-/** A cordon of the host comes with a taint, which no controller of the guest adds. */
+/**
+ * Reports whether someone cordoned the node in the guest. A cordon that was mirrored from the host is told apart by its
+ * taint, which no controller of the guest adds.
+ */
 const isCordonedInGuest = ({ spec }: Node, host: Node): boolean =>
   spec?.unschedulable === true &&
   !host.spec?.unschedulable &&
@@ -72,9 +76,9 @@ function nodeStatus(guest: Node | undefined, host: Node, { syncerHost, ports }: 
     ...guest?.status,
     capacity,
     allocatable,
-    // Heartbeats would cause writes while nothing happens.
+    // Heartbeat times are left out, because they would cause writes while nothing changes.
     conditions: conditions?.map(({ lastHeartbeatTime: _, ...condition }) => condition),
-    // The guest's API server prefers InternalDNS, and so finds the syncer where it expects the kubelet.
+    // The guest's API server prefers the InternalDNS address, and so sends its requests for the kubelet to the syncer.
     addresses: [...addresses.filter(({ type }) => type === 'InternalIP'), { type: 'InternalDNS', address: syncerHost }],
     daemonEndpoints: { kubeletEndpoint: { Port: ports.kubelet } },
     nodeInfo: {

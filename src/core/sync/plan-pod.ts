@@ -1,15 +1,16 @@
 /**
- * The life of a pod. The guest owns what is wanted and the host what is seen. The first row that fits applies.
+ * Plans the lifecycle of a guest pod and its host pod. The spec comes from the guest, and the status from the host. The
+ * first row that fits applies.
  *
- *   guest pod            host pod       what happens
- *   none, or another     exists         the host pod is deleted
- *   terminating          none           a final phase, then the last delete, which is the kubelet's part elsewhere
- *   finished             none           it stays
- *   was scheduled        none           the host lost it: the guest pod is deleted, and its controller creates another
- *   new                  none           references, tokens, then the host pod
- *   terminating          exists         the host pod is deleted with the same grace period; the status goes on
- *   alive                terminating    the guest pod is deleted with the same grace period
- *   alive                alive          binding, status, tokens, changes
+ *   guest pod           host pod      what happens
+ *   none, or a new UID  exists        The host pod is deleted.
+ *   terminating         none          The guest pod gets a final phase and is deleted for good, as a kubelet would do.
+ *   finished            none          The guest pod stays.
+ *   was scheduled       none          The host has lost the pod. The guest pod is deleted, so its controller replaces it.
+ *   new                 none          Its ConfigMaps, Secrets and tokens are copied, and then the host pod is created.
+ *   terminating         exists        The host pod is deleted with the same grace period. The status is still copied.
+ *   alive               terminating   The guest pod is deleted with the same grace period.
+ *   alive               alive         The node binding, the status, the tokens and changes of the spec are synced.
  */
 
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
@@ -43,7 +44,10 @@ export interface Referred extends Omit<HostPodInput, 'guest' | keyof Surrounding
 
 export interface ObservedPod extends Pair<Pod>, Surroundings {
   readonly tokenSecret: Secret | undefined
-  /** Called only to create something, so that nothing else depends on what a pod refers to. */
+  /**
+   * Returns the objects that the pod refers to. It is called only when a pod or container must be created, so that no
+   * other decision depends on those objects.
+   */
   readonly referred: (guest: Pod) => Referred
 }
 
@@ -85,7 +89,7 @@ const remove = (side: 'guest' | 'host', object: Pod, gracePeriodSeconds: number)
   gracePeriodSeconds,
 })
 
-/** Never 0, which would free the pod's name while its containers still run. */
+/** Returns the pod's deletion grace period, but at least 1 s. A period of 0 would free the pod's name while its containers still run. */
 const graceOf = (pod: Pod | undefined): number => Math.max(1, pod?.metadata.deletionGracePeriodSeconds ?? 1)
 
 const endHost = (host: Pod, grace: number): Action[] =>
@@ -93,11 +97,14 @@ const endHost = (host: Pod, grace: number): Action[] =>
 
 const endGuest = (guest: Pod, now: number): Action[] => [
   ...(isFinished(guest) ? [] : [setStatus(guest, lostStatus(guest, now))]),
-  // With a grace period of 0, only finalizers still hold the pod.
+  // If the grace period is already 0, only finalizers keep the pod, and another delete would do nothing.
   ...(guest.metadata.deletionGracePeriodSeconds === 0 ? [] : [remove('guest', guest, 0)]),
 ]
 
-/** The host pod under this name belongs to an earlier pod of the guest, or to somebody else. */
+/**
+ * Plans for a host pod that has the right name but is not this guest pod's copy. It belongs to an earlier guest pod,
+ * and is then deleted, or to somebody else.
+ */
 function planStranger(guest: Pod | undefined, host: Pod, now: number): Plan {
   const isOurs = guestOf(host) !== undefined
   const actions = isOurs ? endHost(host, 1) : []
@@ -111,7 +118,10 @@ function planStranger(guest: Pod | undefined, host: Pod, now: number): Plan {
   return { ...waiting, actions: [...actions, ...waiting.actions] }
 }
 
-/** The pod stays Pending. If it failed, its controller would create the same pod again and again. */
+/**
+ * Leaves the pod Pending, with the reason in its PodScheduled condition. If the pod were marked Failed, its controller
+ * would create the same pod again and again.
+ */
 function planWaiting(guest: Pod, why: Note, now: number): Plan {
   if (conditionOf(guest, 'PodScheduled')?.message === why.message) return NOTHING
   return { actions: [setStatus(guest, pendingStatus(guest, why, now))], notes: [why] }
@@ -130,7 +140,7 @@ function planCreation(observed: ObservedPod, guest: Pod, now: number): Plan {
     const message = `The PersistentVolumeClaim ${claim} is missing or not usable yet; see its Events.`
     return planWaiting(guest, { type: 'Normal', reason: 'WaitingForClaim', message }, now)
   }
-  // IMPORTANT: the pod comes last. The kubelet retries a missing volume only after up to two minutes.
+  // IMPORTANT: the pod is created after its ConfigMaps and Secrets. The kubelet retries a missing volume only after up to two minutes.
   const actions: Action[] = [
     ...[...referred.configMaps.values()].flatMap((pair) => planReference(CONFIG_MAPS, pair, place)),
     ...[...referred.secrets.values()].flatMap((pair) => planReference(SECRETS, pair, place)),
@@ -140,7 +150,10 @@ function planCreation(observed: ObservedPod, guest: Pod, now: number): Plan {
   return { actions, notes: ignored(dropped) }
 }
 
-/** The host may still have the claim of an earlier one of this name, with its data. */
+/**
+ * Reports whether the pod may mount the claim. The host's claim must be the copy of this very claim, because the host
+ * may still have an earlier claim of the same name, with its data.
+ */
 function isUsable(pod: Pod, name: string, { guest, host }: Pair<PersistentVolumeClaim>): boolean {
   if (guest === undefined || host === undefined || !isHostCopy(host, guest)) return false
   const isOwned = guest.metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) ?? false
@@ -148,7 +161,7 @@ function isUsable(pod: Pod, name: string, { guest, host }: Pair<PersistentVolume
 }
 
 function planPair(observed: ObservedPod, guest: Pod, host: Pod, now: number): Plan {
-  // A final phase never changes, although the cache of the host may still show an earlier one.
+  // A finished guest pod keeps its status, because the cache of the host may still show an earlier phase.
   const isBehind = isFinished(guest) && guest.status?.phase !== host.status?.phase
   const status = isBehind ? (guest.status ?? {}) : guestStatus(guest, host, observed.place, now)
   if (isDeleting(guest)) return { actions: [...endHost(host, graceOf(guest)), setStatus(guest, status)] }
@@ -164,7 +177,7 @@ function planPair(observed: ObservedPod, guest: Pod, host: Pod, now: number): Pl
 function planBinding(guest: Pod, host: Pod): Plan | undefined {
   const node = host.spec.nodeName
   if (!node || node === guest.spec.nodeName) return undefined
-  // Somebody in the guest, such as a scheduler of its own, may have bound the pod elsewhere.
+  // If something in the guest, such as its own scheduler, has bound the pod to another node, the host pod is deleted.
   return { actions: guest.spec.nodeName ? endHost(host, 1) : [{ kind: 'Bind', pod: guest, node }] }
 }
 

@@ -1,4 +1,4 @@
-/** A ConfigMap or Secret has a host copy on the host while a pod refers to it. */
+/** Copies a guest's ConfigMap or Secret to the host for as long as a pod refers to it. */
 import { type ConfigMap, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { ResourceType } from '../../api/resource.ts'
 import { guestOf, type HostPlace, hostMetadata, syncerKey } from './names.ts'
@@ -6,13 +6,19 @@ import { type Action, type Pair, removeFromHost } from './plan.ts'
 
 export type Reference = ConfigMap & Secret
 
-/** The version of the guest's object that the host copy holds. */
+/** The annotation of a host copy that records the UID and resourceVersion of the guest's object when it was copied. */
 const VERSION = syncerKey('version')
 
-/** The kubelet needs these types. Others become Opaque: the host would fill a token Secret with a token of its own. */
+/**
+ * The Secret types that a host copy keeps, because the kubelet needs them to pull images. All others become Opaque.
+ * Otherwise the host would fill a service account token Secret with a token of its own.
+ */
 const PULL_SECRETS = ['kubernetes.io/dockerconfigjson', 'kubernetes.io/dockercfg']
 
-/** Pass no guest object if no pod refers to it. */
+/**
+ * Returns the actions that create, update or delete the host copy. If no pod refers to the object, pass no `guest`, and
+ * the copy is deleted.
+ */
 export function planReference(type: ResourceType, { guest, host }: Pair<Reference>, place: HostPlace): Action[] {
   if (guest === undefined) return removeFromHost(type, host)
   const version = `${guest.metadata.uid}/${guest.metadata.resourceVersion}`
@@ -28,7 +34,7 @@ export function planReference(type: ResourceType, { guest, host }: Pair<Referenc
     object: { metadata: { ...own, annotations }, ...fields },
   } as const
   if (host === undefined) return [create]
-  // The type of a Secret cannot be changed.
+  // The host copy is recreated, because the type of a Secret cannot be changed.
   if (type === SECRETS && host.type !== secretType) return [...removeFromHost(type, host), create]
   return [{ kind: 'Patch', side: 'host', type, object: host, metadata: { annotations }, fields }]
 }

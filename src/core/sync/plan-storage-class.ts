@@ -1,11 +1,14 @@
-/** The guest sees the host's StorageClasses that its pool allows, without their parameters. */
+/** Mirrors into the guest the host's StorageClasses that its pool allows, without their parameters. */
 import { DEFAULT_CLASS_ANNOTATION, STORAGE_CLASSES, type StorageClass } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isSynced, SYNCED_LABEL } from './names.ts'
 import { NOTHING, type Pair, type Plan } from './plan.ts'
 import type { SyncPolicy } from './settings.ts'
 
-/** The first is the default. Of several default classes, Kubernetes uses the newest. */
+/**
+ * Returns the names of the StorageClasses that the guest may use, with its default first. If the pool lists none, that
+ * is only the host's default class, or like in Kubernetes the newest of several.
+ */
 export function allowedClasses(policy: SyncPolicy, hostClasses: readonly KubeObject[]): readonly string[] {
   const defaults = hostClasses
     .map(({ metadata }) => metadata)

@@ -1,4 +1,7 @@
-/** What the planners of the syncer answer. A write that would change nothing is skipped when the plan is carried out. */
+/**
+ * Defines the plans that the syncer's planners return. A plan may contain writes that change nothing; they are skipped
+ * when it is executed.
+ */
 import type { Secret } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { type Draft, isDeleting, type KubeObject, type ResourceType } from '../../api/resource.ts'
@@ -6,13 +9,13 @@ import type { BindPod, Note, Write } from '../../api/write.ts'
 import { guestOf, type HostPlace } from './names.ts'
 import type { SyncerSettings } from './settings.ts'
 
-/** An object of the guest and its host copy on the host. */
+/** An object of the guest and its copy in the host cluster. */
 export interface Pair<T> {
   readonly guest: T | undefined
   readonly host: T | undefined
 }
 
-/** What every planner knows besides the objects. */
+/** The settings that every planner gets besides the objects it observes. */
 export interface Surroundings {
   readonly settings: Pick<SyncerSettings, 'apiIp' | 'dnsIp' | 'clusterDomain' | 'syncerHost' | 'ports' | 'policy'>
   readonly place: HostPlace
@@ -28,7 +31,7 @@ export interface TokenRequest {
 export type Action =
   | (Exclude<Write, BindPod> & { readonly side: 'guest' | 'host' })
   | BindPod
-  /** Requests the tokens from the guest, and writes them into the Secret on the host. */
+  /** Requests a pod's service account tokens from the guest, and writes them into the pod's token Secret on the host. */
   | {
       readonly kind: 'WriteTokens'
       readonly pod: Pod
@@ -38,7 +41,7 @@ export type Action =
 
 export interface Plan {
   readonly actions: readonly Action[]
-  /** They are about the guest's object. */
+  /** The Events to record on the guest's object. */
   readonly notes?: readonly Note[]
   readonly requeueAfterMs?: number | undefined
 }
@@ -52,11 +55,11 @@ export function ignored(fields: readonly string[]): Note[] {
   return fields.length === 0 ? [] : [warning('FieldsIgnored', message)]
 }
 
-/** Whether the host object was created for this very guest object, and not for an earlier one of its name. */
+/** Reports whether the host object was created for this very guest object, and not for an earlier one of the same name. */
 export const isHostCopy = (host: KubeObject, guest: KubeObject | undefined): boolean =>
   guest !== undefined && guestOf(host)?.uid === guest.metadata.uid
 
-/** Deletes a host object, unless somebody else created it or it is being deleted already. */
+/** Returns the action that deletes a host object, or no action if somebody else created it or it is already being deleted. */
 export const removeFromHost = (type: ResourceType, object: KubeObject | undefined): Action[] =>
   object === undefined || guestOf(object) === undefined || isDeleting(object)
     ? []

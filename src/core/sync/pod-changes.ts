@@ -1,4 +1,7 @@
-/** Carries over what may change in a pod that exists: labels, images, resources, the deadline, tolerations and ephemeral containers. */
+/**
+ * Copies to the host pod what can change in a running guest pod: labels, images, resources, the deadline, tolerations
+ * and ephemeral containers.
+ */
 import { type Container, type ContainerStatus, PODS, type Pod } from '../../api/builtin/pod.ts'
 import { allowed, type Findings } from './allow-list.ts'
 import { autoscalerAnnotations, NO_AUTOSCALER_ANNOTATIONS } from './autoscaler.ts'
@@ -30,7 +33,7 @@ export function planChanges(guest: Pod, host: Pod): Action[] {
   return [...(isChanged ? [{ ...patch, metadata: { labels, annotations }, spec }] : []), ...(resources ? resize : [])]
 }
 
-/** Whether every change of the guest's spec has been sent to the host, or was refused. */
+/** Reports whether every change of the guest pod's spec has been sent to the host pod, or was refused. */
 export function hasSpecOf(guest: Pod, host: Pod): boolean {
   const answered = [...(host.spec.ephemeralContainers ?? []), ...(guest.status?.ephemeralContainerStatuses ?? [])]
   const isWaiting = guest.spec.ephemeralContainers?.some(({ name }) => !answered.some((one) => one.name === name))
@@ -52,7 +55,7 @@ function specChanges(guest: Pod, host: Pod): object {
   const missing = wanted.filter(
     ({ key, tolerationSeconds }) => !held.some((one) => one.key === key && one.tolerationSeconds === tolerationSeconds),
   )
-  // An update may add tolerations and change their seconds, but it may not remove one.
+  // All other tolerations are kept, because an update of a pod may add tolerations and change their seconds, but not remove one.
   const others = held.filter((one) => !wanted.some(({ key, effect }) => one.key === key && one.effect === effect))
   return {
     ...(isEarlier && { activeDeadlineSeconds }),
@@ -63,7 +66,7 @@ function specChanges(guest: Pod, host: Pod): object {
 interface Debugging {
   readonly actions: readonly Action[]
   readonly dropped: readonly string[]
-  /** `kubectl debug` prints the message of a waiting container, and would otherwise wait without a word. */
+  /** A waiting status for each refused ephemeral container. `kubectl debug` prints its message, and would otherwise hang silently. */
   readonly refused: readonly ContainerStatus[]
 }
 

@@ -1,4 +1,7 @@
-/** The fields of a pod that may reach the host. What is refused here is what the `baseline` Pod Security level refuses, and more. */
+/**
+ * Lists the fields of a guest's pod that may be copied to the host. It refuses everything that the `baseline` Pod
+ * Security level refuses, and more.
+ */
 
 import { DEFAULT_CAPABILITIES, isDefaultCapability, SAFE_SYSCTLS } from '../../base/pod-baseline.ts'
 import { type AllowList, type Judge, keep, keepIf, refuse, skip } from './allow-list.ts'
@@ -97,7 +100,7 @@ const VOLUME: AllowList = {
     },
   },
   persistentVolumeClaim: keep('claimName readOnly'),
-  // The guest's controller manager creates the claim.
+  // The template is not copied, because the guest's controller manager creates a claim from it, which is synced like any other.
   ephemeral: skip('volumeClaimTemplate'),
   image: keep('reference pullPolicy'),
   hostPath: refuse(NODE_ACCESS),
@@ -111,7 +114,7 @@ const POD_TERM = {
   ...keep('topologyKey namespaces'),
   labelSelector: SELECTOR,
   namespaceSelector: SELECTOR,
-  // The guest's API server has merged them into the selector.
+  // These keys are not copied, because the guest's API server has already merged them into the label selector.
   ...skip('matchLabelKeys mismatchLabelKeys'),
 }
 const POD_AFFINITY = {

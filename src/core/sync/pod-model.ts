@@ -1,4 +1,4 @@
-/** What a pod refers to. */
+/** Finds the ConfigMaps, Secrets and claims that a pod refers to. */
 
 import type { VolumeProjection } from '../../api/builtin/generated/types.ts'
 import type { Pod, PodSpec, Volume } from '../../api/builtin/pod.ts'
@@ -9,7 +9,7 @@ export type FileSource = VolumeProjection & Pick<Volume, 'secret'>
 export const fileSourcesOf = ({ volumes = [] }: PodSpec): FileSource[] =>
   volumes.flatMap((volume): readonly FileSource[] => volume.projected?.sources ?? [volume])
 
-/** The names of what a pod refers to in its namespace, whether or not it is optional or exists. */
+/** Returns the names of the ConfigMaps, Secrets and claims that a pod refers to, including optional and missing ones. */
 export function referencesOf(pod: Pod): Record<'configMaps' | 'secrets' | 'claims', string[]> {
   const { spec } = pod
   const containers = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]

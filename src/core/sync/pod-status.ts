@@ -1,4 +1,4 @@
-/** The status of a guest pod. It is worked out anew from the host pod each time, and nothing of it is written back. */
+/** Computes the status of a guest pod from the status of its host pod. Nothing in it is written back to the host. */
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import type { Container, ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
 import { gatedReadiness } from '../../api/readiness-gates.ts'
@@ -8,12 +8,12 @@ import { inGuestWords } from './guest-words.ts'
 import type { HostPlace } from './names.ts'
 import { hasSpecOf } from './pod-changes.ts'
 
-/** The conditions of the scheduler and the kubelet. All others belong to the guest's controllers. */
+/** The conditions that the host's scheduler and kubelet set. Other conditions belong to the guest's controllers. */
 const HOST_CONDITIONS = new Set([
   ...['PodScheduled', 'PodReadyToStartContainers', 'Initialized', 'ContainersReady', 'Ready'],
   ...['PodResizePending', 'PodResizeInProgress'],
 ])
-/** Either side may evict a pod. */
+/** The condition that marks an evicted pod. Both the guest and the host may set it. */
 const DISRUPTION = 'DisruptionTarget'
 
 type FullStatus = PodStatus & { readonly hostIPs?: readonly object[] }
@@ -21,7 +21,7 @@ type FullStatus = PodStatus & { readonly hostIPs?: readonly object[] }
 export const conditionOf = ({ status }: Pod, type: string): CoreCondition | undefined =>
   status?.conditions?.find((condition) => condition.type === type)
 
-/** A `nodeName` alone proves nothing, because users may set it themselves. */
+/** Reports whether the guest pod has been scheduled. Its `nodeName` does not show that, because users may set it themselves. */
 export const wasScheduled = (guest: Pod): boolean =>
   guest.status?.startTime !== undefined || conditionOf(guest, 'PodScheduled')?.status === 'True'
 
@@ -30,12 +30,13 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
   const { containers, initContainers, ephemeralContainers } = guest.spec
   const reworded = <T extends { readonly message?: string | undefined }>(holder: T): T =>
     holder.message ? { ...holder, message: inGuestWords(holder.message, guest, place) } : holder
-  // A webhook of the host may have added containers.
+  // Only the statuses of the guest's own containers are kept, because a webhook on the host may have added containers.
   const own = (statuses: readonly ContainerStatus[] | undefined, known: readonly Requester[] = []) =>
     statuses
       ?.flatMap((one) => known.filter(({ name }) => name === one.name).map((own) => withoutDefaults(one, own)))
       .map((one) => (one.state?.waiting ? { ...one, state: { waiting: reworded(one.state.waiting) } } : one))
-  // The two pods count their generations apart. What the host says of its latest holds for the guest's, once that was sent.
+  // The two pods have separate generations. The guest's generation counts as observed once its whole spec has been sent
+  // to the host, and the host has observed its own latest generation.
   const latest = hasSpecOf(guest, host) ? host.metadata.generation : undefined
   const generation = ({ observedGeneration }: Observer, before: Observer | undefined) =>
     latest !== undefined && observedGeneration === latest ? guest.metadata.generation : before?.observedGeneration
@@ -72,7 +73,7 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
 type Observer = Pick<PodStatus, 'observedGeneration'>
 type Requester = Pick<Container, 'name' | 'resources'>
 
-/** The host's LimitRange adds requests and limits that the guest's container does not have. */
+/** Removes from a container's status the requests and limits that the guest did not set, which the host's LimitRange has added. */
 function withoutDefaults(status: ContainerStatus, { resources: own = {} }: Requester): ContainerStatus {
   const only = <T>(seen: Readonly<Record<string, T>> = {}, wanted: object = {}) => {
     const kept = Object.entries(seen).filter(([name]) => Object.hasOwn(wanted, name))
@@ -90,7 +91,10 @@ function withoutDefaults(status: ContainerStatus, { resources: own = {} }: Reque
 
 const nonEmpty = <T>(list: readonly T[] | undefined): readonly T[] | undefined => (list?.length ? list : undefined)
 
-/** The pod is Ready only once the host sends it traffic, and not Ready as soon as a gate closes. */
+/**
+ * Returns the Ready condition for a pod with readiness gates. The pod becomes Ready only once the host pod is Ready and
+ * so gets traffic, but it stops being Ready as soon as one of its own gates is false.
+ */
 function gated(ready: CoreCondition, guest: Pod, now: number): CoreCondition {
   if (!guest.spec.readinessGates?.length) return ready
   const own = gatedReadiness(guest)
@@ -109,7 +113,7 @@ export function withConditions(guest: Pod, conditions: readonly CoreCondition[],
   return [...others, ...conditions.map((condition) => since(guest, condition, now))]
 }
 
-/** For a pod that has no host pod yet. */
+/** Returns the status of a pod that has no host pod yet, with the reason in its PodScheduled condition. */
 export function pendingStatus(
   guest: Pod,
   { reason, message }: { reason: string; message: string },
@@ -119,7 +123,10 @@ export function pendingStatus(
   return { ...guest.status, conditions }
 }
 
-/** For a pod whose host pod has gone before its end was seen. A Job holds its pod until the phase is final. */
+/**
+ * Returns a Failed status for a pod whose host pod disappeared before its end was seen. The pod needs a final phase,
+ * because a Job keeps its finalizer on the pod until then.
+ */
 export function lostStatus(guest: Pod, now: number): PodStatus {
   const { containerStatuses, initContainerStatuses } = guest.status ?? {}
   const message = 'The pod is gone from the host cluster.'

@@ -1,6 +1,7 @@
 /**
- * The host routes a Service's traffic by the readiness of host pods. So the host pod has one gate that stands for all those of
- * the guest's pod, whose own names could set off a controller of the host.
+ * Sets the host pod's readiness gate from the gates of the guest's pod, because the host routes Service traffic by the
+ * readiness of host pods. One gate represents all of the guest's, whose own names could trigger a controller on the
+ * host.
  */
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { closedGates } from '../../api/readiness-gates.ts'

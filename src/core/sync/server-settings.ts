@@ -1,20 +1,20 @@
-/** What the pod of a vkobe member with the embedded control plane hands to `kobe sync --control-plane`, as one JSON file. */
+/** Defines the JSON file that configures `kobe sync --control-plane`, which runs the embedded control plane in a vkobe member's pod. */
 
 export interface ServerSettings {
-  /** Where the API server listens. */
+  /** The address on which the API server listens. */
   readonly host: string
   readonly port: number
-  /** What `/version` reports. */
+  /** The Kubernetes version that `/version` reports. */
   readonly version: string
   /** The SQLite file. `durable` makes every write survive a power cut. */
   readonly store: { readonly path: string; readonly limitBytes: number; readonly durable: boolean }
-  /** The host's Service ranges, which the guest only publishes. Absent if they are not known. */
+  /** The host's Service CIDRs, if they are known. The guest only publishes them, because the host allocates the cluster IPs. */
   readonly serviceCidrs?: readonly string[] | undefined
   /** The folder that holds `SERVER_FILES`. */
   readonly pkiDir: string
 }
 
-/** Keys of the member's Secret. They are the same files as for upstream's control plane. */
+/** The certificate and key files in the member's Secret. A member with the upstream control plane uses the same files. */
 export const SERVER_FILES = [
   'server-ca.crt',
   'server-ca.key',

@@ -1,4 +1,7 @@
-/** The guest's ServiceAccount tokens reach a pod through one Secret on the host. They are bound to the guest's pod and end with it. */
+/**
+ * Delivers the guest's ServiceAccount tokens to a pod, through one Secret per pod on the host. The tokens are bound to
+ * the guest's pod, and become invalid when it is deleted.
+ */
 import type { Secret } from '../../api/builtin/core.ts'
 import type { ServiceAccountTokenProjection } from '../../api/builtin/generated/types.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
@@ -10,20 +13,29 @@ import { type Action, NOTHING, type Plan, type TokenRequest } from './plan.ts'
 import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
-/** A token names the node of its pod. The first is written before there is one, so that the kubelet need not wait for it. */
+/**
+ * The annotation of a token Secret that records the node its tokens were issued for. The first tokens are issued before
+ * the pod has a node, so that the kubelet need not wait for them, and are replaced once it has one.
+ */
 const ISSUED_ON = syncerKey('node')
 
-/** No Secret of the guest gets this name, because a namespace has no colon in its name. */
+/**
+ * Returns the name of a pod's token Secret on the host. It cannot collide with the copy of a guest's Secret, because
+ * the hashed text starts with `token:` and no namespace has a colon in its name.
+ */
 export const tokenSecretName = (namespace: string, pod: string): string =>
   hashedName(`token-${pod}`, `token:${namespace}/${pod}`)
 
 export const tokenKey = ({ audience = '', expirationSeconds }: ServiceAccountTokenProjection): string =>
   hashedName('token', `${expirationSeconds}/${audience}`)
 
-/** As the kubelet does: after 80% of the token's life, or after a day. */
+/** Returns the age at which a token is renewed. As in the kubelet, that is 80% of its lifetime, or a day at most. */
 export const renewAfterMs = (lifeSeconds: number): number => Math.min(lifeSeconds * 800, DAY_MS)
 
-/** `secret` is the Secret of this very pod, if it exists. */
+/**
+ * Plans to issue a pod's tokens if they are missing, due for renewal, or issued for another node. `secret` must belong
+ * to this very pod, and not to an earlier one of the same name.
+ */
 export function planTokens(pod: Pod, secret: Secret | undefined, place: HostPlace, now: number): Plan {
   const sources = fileSourcesOf(pod.spec).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? [])
   if (sources.length === 0) return NOTHING
@@ -43,7 +55,11 @@ export function planTokens(pod: Pod, secret: Secret | undefined, place: HostPlac
   }
 }
 
-/** A kubelet reads a changed Secret when the pod changes, or else after a minute. A pod that is still starting changes anyway. */
+/**
+ * Annotates a running host pod whose first tokens are being replaced, so that the kubelet mounts the new ones at once.
+ * A kubelet rereads a Secret when the pod changes, and otherwise after a minute. A pod that is still starting changes
+ * anyway.
+ */
 export function planRemount(host: Pod, secret: Secret | undefined): Action[] {
   if (host.status?.phase !== 'Running' || secret?.metadata.annotations?.[ISSUED_ON] !== '') return []
   const metadata = { annotations: { [ISSUED_ON]: host.spec.nodeName } }

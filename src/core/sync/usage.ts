@@ -1,4 +1,7 @@
-/** The guest's `metrics.k8s.io`: what the host has measured, for the guest's own pods and nodes and under their names. */
+/**
+ * Builds the guest's `metrics.k8s.io` objects from the host's measurements, for only the guest's pods and nodes and
+ * under their guest names.
+ */
 import { loopbackApi, METRICS_GROUP, METRICS_VERSION, metricsReader } from '../../api/aggregated-api.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -23,7 +26,10 @@ function renamed({ metadata: { name, namespace, labels } }: KubeObject, measured
   return { metadata: { name, namespace, labels, creationTimestamp: metadata.creationTimestamp }, timestamp, window }
 }
 
-/** The host pod may be that of an earlier pod of the same name, and may have containers that the host has added. */
+/**
+ * Returns the PodMetrics of a guest pod, without the containers that the host has added. Returns undefined if there is
+ * no measurement, or the host pod belongs to an earlier pod of the same name.
+ */
 export function podUsage(guest: Pod, host: Pod | undefined, measured: Measured | undefined): object | undefined {
   if (host === undefined || measured === undefined || !isHostCopy(host, guest)) return undefined
   const { containers, initContainers = [], ephemeralContainers = [] } = guest.spec
@@ -34,7 +40,10 @@ export function podUsage(guest: Pod, host: Pod | undefined, measured: Measured |
 export const nodeUsage = (guest: Node, measured: Measured | undefined): object | undefined =>
   measured !== undefined && isSynced(guest) ? { ...renamed(guest, measured), usage: measured.usage } : undefined
 
-/** What makes the guest's API server pass that API to the syncer, and lets those who may view a namespace read it. */
+/**
+ * Returns the objects that make the guest's API server forward `metrics.k8s.io` to the syncer, and the role that lets a
+ * namespace's viewers read it.
+ */
 export function metricsObjects(port: number, caBundle: string) {
   const labels = { [SYNCED_LABEL]: 'true' }
   return {

@@ -1,6 +1,8 @@
 /**
- * A guest's Ingress as HTTPRoutes on the pool's Gateway. The rules of a route hold for all of its names, so each name gets routes of
- * its own. IMPORTANT: a route without a name would serve every name of the Gateway; the Ingress must have passed `refusalsOf`.
+ * Translates a guest's Ingress into HTTPRoutes on the pool's Gateway. The rules of an HTTPRoute apply to all of its
+ * hostnames, so each hostname gets routes of its own.
+ * IMPORTANT: the Ingress must have passed `refusalsOf`, because a route without a hostname would serve every hostname
+ * of the Gateway.
  */
 import type { Service } from '../../../api/builtin/core.ts'
 import { HTTP_ROUTES, type HttpRoute } from '../../../api/builtin/gateway.ts'
@@ -13,23 +15,29 @@ import { ensure } from '../services/ensure.ts'
 import type { IngressSettings } from '../settings.ts'
 import { CLASS_ANNOTATION } from './refusals.ts'
 
-/** The most that the Gateway API allows in one route. */
+/** The maximum number of rules that the Gateway API allows in one HTTPRoute. */
 const MAX_RULES = 16
 
 export interface ObservedRoutes {
   readonly place: HostPlace
   readonly settings: IngressSettings
-  /** Those of the guest's Services that the Ingress names and that exist. */
+  /** The guest's Services that the Ingress refers to, as far as they exist. */
   readonly services: readonly Service[]
   /** The host's HTTPRoutes that were created for an Ingress of this name. */
   readonly routes?: readonly HttpRoute[]
 }
 
-/** No host copy of a Service has this ending, so no EndpointSlice of the guest can belong to it. */
+/**
+ * Returns the name of the host Service that backs `service` for this Ingress. No ordinary host copy of a Service ends
+ * in `-ingress`, so none of the guest's EndpointSlices can attach to this one.
+ */
 export const backendName = ({ metadata: { namespace, name } }: Ingress, service: string): string =>
   `${hashedName(service.slice(0, 40), `${namespace}/${name}/${service}`)}-ingress`
 
-/** The defaults of the CRD are spelled out, so that a stored route equals the wanted one. */
+/**
+ * Returns the actions that create, update and delete the host's HTTPRoutes for an Ingress. The routes spell out the
+ * CRD's defaults, so that a stored route equals the wanted one and is not written again.
+ */
 export function planRoutes(guest: Ingress, { place, settings, services, routes = [] }: ObservedRoutes): Action[] {
   const own = hostMetadata(guest, place)
   const allowed = (settings.allowedAnnotations ?? []).filter((key) => key !== CLASS_ANNOTATION)
@@ -57,7 +65,10 @@ export function planRoutes(guest: Ingress, { place, settings, services, routes =
   ]
 }
 
-/** A route names ports only by number. Without a backend, the Gateway answers the path with 500. */
+/**
+ * Returns the HTTPRoute rule for one Ingress path. A named port is resolved to its number, because a route takes only
+ * numbers. If the port does not exist, the rule has no backend, and the Gateway answers with 500.
+ */
 function ruleOf(
   guest: Ingress,
   { path, pathType, backend: { service } }: HTTPIngressPath,

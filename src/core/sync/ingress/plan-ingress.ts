@@ -1,14 +1,16 @@
 /**
- * Keeps a guest's Ingress and its host copy in step. The first row that applies decides:
+ * Syncs a guest's Ingress with its copy in the host cluster. The first case that applies decides:
+ * - If the Ingress is gone, or its class belongs to a controller in the guest, the host copy and its backends are
+ *   deleted.
+ * - If it asks for something that is not allowed, they are deleted too, its address is cleared, and an Event says why.
+ * - Otherwise its rules are copied to the host, and the host copy's address is copied to its status.
  *
- *   the Ingress is gone, or its class is one of the guest's own    delete the host copy and its backends
- *   it asks for something that is not allowed                      the same; clear its address, and say why
- *   otherwise                                                      rules down, address up
+ * If the pool has a Gateway, HTTPRoutes take the place of the host copy. The address is then the member's host name,
+ * once the Gateway has accepted the routes.
  *
- * With a Gateway, HTTPRoutes take the place of the host copy, and the address is the member's name once the Gateway has accepted them.
- *
- * The host copy leads to Services of its own, which always select the guest's pods. A Service's usual host copy would not do: a headless
- * Service has none, and one that loses its selector would lead to any address until the Ingress is removed.
+ * The host copy points to dedicated backend Services, which always select the guest's pods. A Service's ordinary host
+ * copy would not do: a headless Service has none, and one that loses its selector could lead to any address until the
+ * Ingress is removed.
  */
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { HTTP_ROUTES } from '../../../api/builtin/gateway.ts'
@@ -30,14 +32,14 @@ export interface ObservedIngress extends Pair<Ingress>, ObservedRoutes {
   readonly backends: readonly Service[]
   /** The IngressClasses of controllers that run in the guest. */
   readonly ownClasses: readonly string[]
-  /** The guest's other Ingresses that have one of its routes. Those with nothing on the host get no requests. */
+  /** The guest's other Ingresses that claim a host and path of this one. A rival without a host copy gets no requests. */
   readonly rivals: readonly { readonly guest: Ingress | undefined; readonly host: KubeObject | undefined }[]
 }
 
-/** Label of a host Service that was created for an Ingress. */
+/** The label of a host Service that was created as the backend of an Ingress. */
 export const BACKEND_LABEL = syncerKey('ingress-backend')
 
-/** It tells users and charts that Ingresses are served, and under which name. */
+/** Returns the IngressClass `kobe` for the guest. It tells users and charts that Ingresses are served, and under which host name. */
 export const guestClass = ({ host }: IngressSettings) => ({
   metadata: { name: 'kobe', labels: { [SYNCED_LABEL]: 'true' }, annotations: { [syncerKey('host')]: host } },
   spec: { controller: syncerKey('host-controller') },
@@ -47,7 +49,10 @@ export const serviceNamesOf = (ingress: Ingress): string[] => [
   ...new Set(pathsOf(ingress).flatMap(({ backend }) => backend.service?.name ?? [])),
 ]
 
-/** A controller sends the requests of a route to one backend, however many Ingresses claim it. */
+/**
+ * Returns the host and path of each rule, as keys for finding conflicts. An ingress controller sends the requests for
+ * one such key to a single backend, however many Ingresses claim it.
+ */
 export const routesOf = ({ spec }: Ingress): string[] =>
   (spec?.rules ?? []).flatMap(({ host = '', http }) =>
     (http?.paths ?? []).map(({ path = '/', pathType }) =>
@@ -64,7 +69,8 @@ export function planIngress(observed: ObservedIngress): Plan {
     ...backends.flatMap((one) => removeFromHost(SERVICES, one)),
   ]
   if (guest === undefined || isDeleting(guest)) return { actions: removal }
-  // The address goes first: without a host copy, it cannot be told from one that the guest's own controller has written.
+  // The address is cleared before the host copy is deleted. Without the copy, it could not be told apart from an
+  // address that the guest's own ingress controller has written.
   if (ownClasses.includes(classOf(guest)))
     return { actions: [...((host ?? routes[0]) ? planStatus(guest, undefined) : []), ...removal] }
   const refusals = refusalsOf(guest, services, settings)
@@ -128,7 +134,10 @@ function planHostCopy(guest: Ingress, { host, place, settings }: ObservedIngress
   return [{ ...write, kind: 'Create', object }]
 }
 
-/** A certificate of the guest never reaches the host: controllers choose among all of them by the names inside. */
+/**
+ * Returns the spec of the Ingress's host copy. The guest's TLS Secrets are never passed on, because an ingress
+ * controller chooses among all certificates by the names inside them, so one could be served for someone else's host.
+ */
 function hostCopySpec(guest: Ingress, { className, tls }: IngressSettings): object {
   const rules = (guest.spec?.rules ?? []).map(({ host, http }) => ({
     host,
@@ -149,7 +158,7 @@ function planStatus(guest: Ingress, ingress: readonly object[] | undefined): Act
   return [{ kind: 'PatchStatus', side: 'guest', type: INGRESSES, object: guest, status: { loadBalancer: { ingress } } }]
 }
 
-/** What a backend names and the guest lacks, as the beginning of a sentence. */
+/** Returns the start of a warning if the backend's Service or port does not exist in the guest, and otherwise an empty list. */
 function missingOf({ name, port }: IngressServiceBackend, services: readonly Service[]): string[] {
   const service = services.find(({ metadata }) => metadata.name === name)
   if (service === undefined) return [`The Service ${name} does not exist`]

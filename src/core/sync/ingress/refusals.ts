@@ -1,4 +1,7 @@
-/** What keeps an Ingress from the host. All of it is refused then: without its annotation for a login, it would be open to all. */
+/**
+ * Finds the reasons why a guest's Ingress may not be copied to the host. The whole Ingress is then refused instead of
+ * being copied in part: without an annotation that requires a login, for example, it would be open to everyone.
+ */
 import type { Service } from '../../../api/builtin/core.ts'
 import type { Ingress } from '../../../api/builtin/networking.ts'
 import { unparked } from '../services/address.ts'
@@ -7,7 +10,10 @@ import type { IngressSettings } from '../settings.ts'
 
 export const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
-/** Deployment tools keep their records in these, or they ask for a certificate, which the host's controller has already. */
+/**
+ * The annotations that never cause a refusal. Deployment tools keep their records in them, or they request a
+ * certificate, which the host's ingress controller already has.
+ */
 const ALWAYS_IGNORED = [
   CLASS_ANNOTATION,
   'kubectl.kubernetes.io/*',
@@ -25,15 +31,19 @@ const ALWAYS_IGNORED = [
   'kubernetes.io/tls-acme',
 ]
 
-/** Controllers put the path into their configuration, where a quote or a brace could begin a rule for another host. */
+/**
+ * Matches the paths that are allowed. Ingress controllers put the path into their configuration, where a quote or a
+ * brace could begin a rule for another host.
+ */
 const PLAIN_PATH = /^[\w/.~%:@!$&*+,=()|?^[\]-]*$/
 
-/** With these, ingress-nginx reads every path of a host as a regular expression. */
+/** Matches the annotations that make ingress-nginx read every path of a host as a regular expression. */
 const REGEX_ANNOTATION = /\/(use-regex|rewrite-target)$/
 
 /**
- * One pattern that nginx cannot compile fails every later reload of the controller, for all of its hosts. Unlike JavaScript, PCRE knows
- * inline flags and possessive quantifiers, has no empty class, and is strict about POSIX classes.
+ * Reports whether nginx could compile the path as a regular expression. One invalid pattern fails every later reload of
+ * the controller, for all of its hosts. The check adjusts for nginx's PCRE, which unlike JavaScript has inline flags
+ * and possessive quantifiers, has no empty character class, and is strict about POSIX classes.
  */
 function compiles(path: string): boolean {
   if (/\[\^?\]|\[[:.=].*[:.=]\]/.test(path)) return false
@@ -52,7 +62,7 @@ const MAX_LABEL_LENGTH = 63
 
 export const pathsOf = ({ spec }: Ingress) => (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
 
-/** Each entry is a sentence. `services` holds those that the Ingress names. */
+/** Returns a sentence for each reason to refuse the Ingress. `services` are the guest's Services that it refers to. */
 export function refusalsOf(ingress: Ingress, services: readonly Service[], settings: IngressSettings): string[] {
   const { host } = settings
   const hosts = (ingress.spec?.rules ?? []).map((rule) => rule.host ?? '')
@@ -93,7 +103,10 @@ export function refusalsOf(ingress: Ingress, services: readonly Service[], setti
   return lines.flatMap(([found, sentence]) => (found.length === 0 ? [] : sentence([...new Set(found)].join(', '))))
 }
 
-/** A prefix has no dot, so the name stays under the pool's wildcard certificate. */
+/**
+ * Reports whether `name` is the member's host name, or `PREFIX-` followed by that name. The prefix may have no dot, so
+ * that the pool's wildcard certificate covers the name.
+ */
 const isOwnHost = (name: string, own: string): boolean =>
   name === own || (name.endsWith(`-${own}`) && /^[a-z0-9-]+$/.test(name.slice(0, -own.length)))
 
@@ -110,7 +123,10 @@ function isAccepted(
   )
 }
 
-/** Otherwise the guest names the addresses, and the controller reaches what the guest must not, such as other guests. */
+/**
+ * Reports whether the Service selects pods. With any other Service the guest chooses the addresses, and could reach
+ * forbidden targets, such as other guests, through the ingress controller.
+ */
 function selectsPods(service: Service): boolean {
   const { spec } = unparked(service)
   return spec?.type !== 'ExternalName' && hasSelector(spec)

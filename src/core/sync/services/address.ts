@@ -1,6 +1,7 @@
 /**
- * Changes the cluster IP of a guest's Service. Only an ExternalName Service can get a new one, so the Service is parked as
- * one for a moment, with its spec in an annotation. Unlike deleting it, this keeps its UID and loses nothing in a crash.
+ * Changes the cluster IP of a guest's Service. Kubernetes allows a new IP only when a Service changes its type from
+ * ExternalName. So the Service is "parked": it briefly becomes an ExternalName Service, with its spec saved in an
+ * annotation. Unlike deleting and recreating it, this keeps its UID and loses nothing in a crash.
  */
 
 import { SERVICES, type Service, type ServiceSpec } from '../../../api/builtin/core.ts'
@@ -13,14 +14,14 @@ import { withAllocations } from './host-copy.ts'
 const PARKED_SPEC = syncerKey('parked-spec')
 const PARKED_NAME = 'changing-address.invalid'
 
-/** The Service as its user wrote it, also while it is parked. */
+/** Returns the Service as its user wrote it, even while it is parked as an ExternalName Service to change its cluster IP. */
 export function unparked(service: Service): Service {
   const { [PARKED_SPEC]: saved = '', ...annotations } = service.metadata.annotations ?? {}
   const spec = service.spec?.externalName === PARKED_NAME ? parseJson(saved) : undefined
   return isRecord(spec) ? { ...service, metadata: { ...service.metadata, annotations }, spec } : service
 }
 
-/** Returns the next write, or none if the Service has the address. */
+/** Returns the next of the two writes that give the Service the allocated cluster IP, or none if it already has that IP. */
 export function planAddress(stored: Service, allocated: ServiceSpec): Action[] {
   const replace = ({ metadata, spec }: Service): Action[] => [
     { kind: 'Patch', side: 'guest', type: SERVICES, object: stored, metadata, spec },

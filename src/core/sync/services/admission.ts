@@ -1,4 +1,7 @@
-/** The admission webhook that gives a guest's Service the host's cluster IP before anybody can read another. */
+/**
+ * Defines the admission webhook that gives a guest's Service the cluster IP of its host copy, before any client can
+ * read a different IP.
+ */
 
 import type { Service, ServiceSpec } from '../../../api/builtin/core.ts'
 import type { MutatingWebhookConfiguration } from '../../../api/builtin/generated/types.ts'
@@ -11,10 +14,14 @@ import { isInAdmission } from './plan-service.ts'
 
 export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
 
-/** Every default is spelt out, so that the stored object equals this one. */
+/**
+ * Returns the guest's MutatingWebhookConfiguration. It spells out every default, so that the stored object equals this
+ * one and is not written again.
+ */
 export function webhookConfiguration(url: string, caBundle: string): Draft<MutatingWebhookConfiguration> {
   const rule = { apiGroups: [''], apiVersions: ['v1'], resources: ['services'], scope: 'Namespaced' }
-  // Other updates keep their cluster IP, and so work while the syncer restarts.
+  // Only a new Service, or one that was ExternalName, needs a cluster IP. Other updates skip the webhook, and so still
+  // work while the syncer restarts.
   const expression = "oldObject == null || oldObject.spec.type == 'ExternalName'"
   const webhook = {
     name: WEBHOOK_NAME,
@@ -38,14 +45,18 @@ export type Admission =
   | { readonly kind: 'Allocated'; readonly allocated: ServiceSpec }
   | { readonly kind: 'CreateHostCopy'; readonly hostCopy: Draft<Service>; readonly leftover: Service | undefined }
 
-/** Decides for a Service that has a name and needs an address. It never changes the host copy of a Service that has one. */
+/**
+ * Decides how a Service under admission gets its cluster IP. The Service must already have a name. The host copy of a
+ * Service that already has an IP is never changed.
+ */
 export function planAdmission(
   operation: 'CREATE' | 'UPDATE',
   service: Draft<Service>,
   { guest, host: hostCopy }: Pair<Service>,
   context: ServiceContext,
 ): Admission {
-  // With the address of the stored Service, a second create would fail as Invalid, but clients expect AlreadyExists.
+  // A create of an existing Service is left unchanged. With the stored Service's IP it would fail as Invalid, but
+  // clients expect AlreadyExists.
   if (guest !== undefined && (operation === 'CREATE' || guest.spec?.type !== 'ExternalName'))
     return { kind: 'Unchanged' }
   const builtIn = builtInOf(service.metadata)

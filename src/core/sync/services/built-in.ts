@@ -1,4 +1,7 @@
-/** `default/kubernetes` and `kube-system/kube-dns` have no host copies. They show the addresses of the member's own Services. */
+/**
+ * Maintains the guest's Services `default/kubernetes` and `kube-system/kube-dns`. They get no host copies. Their
+ * cluster IPs are those of the host Services in front of the member's API server and DNS server.
+ */
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
 import type { ObjectMeta } from '../../../api/resource.ts'
@@ -34,7 +37,7 @@ export const builtInOf = ({ namespace, name }: ObjectMeta): BuiltIn | undefined 
 
 export const isBuiltIn = (metadata: ObjectMeta): boolean => builtInOf(metadata) !== undefined
 
-/** All three have the name of the Service. */
+/** The guest's stored objects for one built-in Service. All three have the Service's name. */
 export interface BuiltInObjects {
   readonly service: Service | undefined
   readonly endpoints: Endpoints | undefined
@@ -63,13 +66,16 @@ export function planBuiltIn(builtIn: BuiltIn, stored: BuiltInObjects, { settings
   }
 }
 
-/** The API server gives `default/kubernetes` the first address of the range, which is that of the host's API. */
+/**
+ * Returns the actions that give a built-in Service the right cluster IP and spec. The guest's API server gives
+ * `default/kubernetes` the first IP of the Service range, which would lead to the host's API server.
+ */
 function planOwnService({ namespace, name, labels, ports }: BuiltIn, clusterIP: string, stored?: Service): Action[] {
   const spec = { type: 'ClusterIP', clusterIP, ports }
   if (stored !== undefined) {
     const { type, selector } = unparked(stored).spec ?? {}
     const moves = type === 'ExternalName' ? [] : planAddress(stored, { clusterIP })
-    // With a selector, the guest's controllers would fight over the endpoints.
+    // A Service that has a selector is rewritten below, because the guest's controllers would fight the syncer over its endpoints.
     if (moves.length > 0 || (type === 'ClusterIP' && selector === undefined)) return moves
   }
   return ensure({ side: 'guest', type: SERVICES }, { metadata: { namespace, name, labels }, spec }, stored)

@@ -3,7 +3,10 @@ import type { DraftObject, KubeObject, ResourceType } from '../../../api/resourc
 import { canonicalJson } from '../../../base/canonical-json.ts'
 import type { Action } from '../plan.ts'
 
-/** Creates the object, or gives it the wanted labels, annotations and top-level fields if it differs in them. */
+/**
+ * Returns the action that creates the object, or patches in the wanted labels, annotations and top-level fields.
+ * Returns no action if the stored object already has them.
+ */
 export function ensure<T extends DraftObject>(
   place: { readonly side: 'guest' | 'host'; readonly type: ResourceType },
   wanted: T,

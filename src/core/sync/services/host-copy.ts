@@ -1,4 +1,4 @@
-/** The host Service that routes the cluster IP of a guest's Service. It is built from an allow-list. */
+/** Builds the host copy of a guest's Service, which routes that Service's cluster IP. Only allow-listed fields are copied. */
 import type { Service, ServicePort, ServiceSpec } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
 import type { Note } from '../../../api/write.ts'
@@ -12,7 +12,10 @@ export interface ServiceContext {
   readonly settings: Pick<SyncerSettings, 'apiIp' | 'dnsIp' | 'policy'>
 }
 
-/** `externalIPs` would let a guest intercept the host's traffic to any address. */
+/**
+ * The fields that are not copied to the host, with a warning. `externalIPs`, for example, would let a guest intercept
+ * the host's traffic to any address.
+ */
 const NOT_CARRIED = ['externalIPs', 'loadBalancerIP', 'loadBalancerClass', 'trafficDistribution'] as const
 
 export const needsAddress = ({ type, clusterIP, clusterIPs }: ServiceSpec = {}): boolean =>
@@ -20,7 +23,7 @@ export const needsAddress = ({ type, clusterIP, clusterIPs }: ServiceSpec = {}):
 
 export const hasSelector = ({ selector = {} }: ServiceSpec = {}): boolean => Object.keys(selector).length > 0
 
-/** The fields of the host copy's spec that the guest decides. Those that must be absent are undefined. */
+/** Returns the fields of the host copy's spec that come from the guest. Fields that must be removed are set to undefined. */
 export function hostCopySpec({ metadata, spec = {} }: Draft<Service>, { settings }: ServiceContext): ServiceSpec {
   const type = hostType(spec, settings)
   const isBalanced = type === 'LoadBalancer'
@@ -50,7 +53,10 @@ export function hostCopySpec({ metadata, spec = {} }: Draft<Service>, { settings
   } as ServiceSpec
 }
 
-/** `stale` names the annotations that the host copy must not have: some controllers would give it a load balancer for them alone. */
+/**
+ * Returns the host copy's metadata, and in `stale` the annotations to remove from it. A copy of another type than
+ * LoadBalancer must lose the pool's load balancer annotations, because they alone make some controllers create one.
+ */
 export function hostCopyMetadata(guest: Draft<Service>, { place, settings }: ServiceContext) {
   const own = hostMetadata(guest, place)
   const { loadBalancerAnnotations: pools = {} } = settings.policy
@@ -58,7 +64,7 @@ export function hostCopyMetadata(guest: Draft<Service>, { place, settings }: Ser
   return { metadata: { ...own, annotations: { ...pools, ...own.annotations } }, stale: [] }
 }
 
-/** Asks for the guest's cluster IP, if it has one. */
+/** Returns the host copy to create. If the guest's Service already has a cluster IP, the copy requests the same one. */
 export function newHostCopy(guest: Draft<Service>, context: ServiceContext): Draft<Service> {
   const clusterIP = guest.spec?.clusterIP || guest.spec?.clusterIPs?.[0]
   const spec = { ...hostCopySpec(guest, context), ...(clusterIP && { clusterIP }) }
@@ -78,12 +84,15 @@ export function withAllocations(
   return { ...spec, clusterIP, clusterIPs: [clusterIP], ...(spec.ports && { ports: spec.ports.map(withNodePort) }) }
 }
 
-/** Without a selector, the guest names the addresses, and must not publish those of others outside the cluster. */
+/**
+ * Returns the type of the host copy, which is ClusterIP unless the pool allows the guest's type. A Service without a
+ * selector is never exposed, because the guest chooses its endpoints and could publish other tenants' addresses.
+ */
 function hostType(spec: ServiceSpec, { policy }: ServiceContext['settings']): string {
   return (hasSelector(spec) && policy.serviceTypes?.find((type) => type === spec.type)) || 'ClusterIP'
 }
 
-/** Names what the host copy lacks. */
+/** Returns warnings about the type and the fields of a guest's Service that its host copy does not get. */
 export function hostCopyNotes(spec: ServiceSpec, { settings }: ServiceContext): Note[] {
   const notes: Note[] = []
   const { type = 'ClusterIP' } = spec

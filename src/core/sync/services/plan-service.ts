@@ -1,11 +1,11 @@
 /**
- * Keeps a guest's Service and its host copy in step. The first row that applies decides:
- *
- *   the guest's Service is gone or needs no address    delete the host copy, unless its Service may still be in admission
- *   no host copy                                            create it, with the guest's cluster IP
- *   the selector came or went                          delete the host copy, so that the host drops its old endpoints
- *   the cluster IPs differ                             the guest's Service gets the host copy's
- *   otherwise                                          spec down, load balancer status up
+ * Syncs a guest's Service with its copy in the host cluster. The first case that applies decides:
+ * - If the guest's Service is gone or needs no cluster IP, the host copy is deleted, unless the Service may still be in
+ *   admission.
+ * - If there is no host copy, it is created with the guest's cluster IP.
+ * - If the selector was added or removed, the host copy is deleted, so that the host drops its old endpoints.
+ * - If the cluster IPs differ, the guest's Service gets the host copy's IP.
+ * - Otherwise the spec is copied to the host, and the load balancer status to the guest.
  */
 
 import { SERVICES, type Service } from '../../../api/builtin/core.ts'
@@ -27,11 +27,11 @@ import {
   type ServiceContext,
 } from './host-copy.ts'
 
-/** Longer than any request to an API server lasts. */
+/** How long a host copy that the admission webhook created is kept without its guest Service. No API request lasts this long. */
 const ADMISSION_MS = 120_000
 const HOST = { side: 'host', type: SERVICES } as const
 
-/** The webhook creates a host copy before its Service is stored and has a UID. */
+/** Reports whether the admission webhook created this host copy for a Service that was not stored yet, and so had no UID. */
 export const isInAdmission = (hostCopy: Service): boolean => guestOf(hostCopy)?.uid === ''
 
 export function planService(
@@ -73,7 +73,10 @@ const moved = (guest: Service, hostCopy: Service): Note =>
     `The host cannot route ${guest.spec?.clusterIP} to this Service, so its cluster IP changes to ${hostCopy.spec?.clusterIP}. Restart the pods that have remembered the old one.`,
   )
 
-/** Without a load balancer the cluster IP stands in, because `helm install --wait` waits for an address. */
+/**
+ * Copies the load balancer address to a guest's Service of type LoadBalancer. If the host copy is not a load balancer,
+ * its cluster IP is reported instead, because `helm install --wait` waits for an address.
+ */
 function planStatus(guest: Service, hostCopy: Service): Action[] {
   if (guest.spec?.type !== 'LoadBalancer') return []
   const { type, clusterIP = '' } = hostCopy.spec ?? {}

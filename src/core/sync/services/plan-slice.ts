@@ -1,4 +1,4 @@
-/** Copies the EndpointSlices of Services without a selector to the host. For the others, the host makes its own. */
+/** Copies the EndpointSlices of Services without a selector to the host. For other Services, the host creates its own slices. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
@@ -11,7 +11,10 @@ import { hasSelector, needsAddress } from './host-copy.ts'
 
 const HOST = { side: 'host', type: ENDPOINT_SLICES } as const
 
-/** @param service the guest's Service that the slice names */
+/**
+ * Plans the host copy of a guest's EndpointSlice.
+ * @param service the guest's Service that the slice belongs to
+ */
 export function planSlice(
   { guest, host: hostCopy }: Pair<EndpointSlice>,
   service: Service | undefined,
@@ -19,7 +22,7 @@ export function planSlice(
 ): Plan {
   if (hostCopy !== undefined && guestOf(hostCopy) === undefined) return NOTHING
   const isWanted = guest !== undefined && guest.addressType !== 'FQDN' && service !== undefined && isManual(service)
-  // The address type cannot be changed.
+  // A host copy with another address type is deleted and later recreated, because that field cannot be changed.
   if (!isWanted || (hostCopy !== undefined && hostCopy.addressType !== guest.addressType)) {
     return { actions: removeFromHost(ENDPOINT_SLICES, hostCopy) }
   }
