@@ -1,4 +1,4 @@
-/** DNS over TCP: each message follows its length in two bytes. */
+/** Frames DNS messages for TCP, where each message is preceded by its length in two bytes. */
 import type { Readable } from 'node:stream'
 
 export function framed(message: Buffer): Buffer {
@@ -9,7 +9,7 @@ export function framed(message: Buffer): Buffer {
 
 export async function* messagesOf(stream: Readable): AsyncGenerator<Buffer> {
   let held = Buffer.alloc(0)
-  // The end of the stream must not destroy it: the last answer may not be sent yet.
+  // The stream must not be destroyed when its input ends, because the last answer may not have been sent yet.
   for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
     held = Buffer.concat([held, chunk])
     while (held.length >= 2 && held.length >= 2 + held.readUInt16BE()) {

@@ -1,11 +1,11 @@
-/** Turns the bytes of a query into the bytes of its response. */
+/** Turns the bytes of a DNS query into the bytes of its response. */
 import packet, { type Answer, type DecodedPacket, type OptAnswer, type Question } from 'dns-packet'
 import { answerQuestion } from '../../core/dns/answer.ts'
 import { isWithin, type Zone } from '../../core/dns/records.ts'
 import type { Log } from '../../kube/log.ts'
 import { askUpstream, type HostDns } from './upstream.ts'
 
-/** Resolves with undefined for what is no query. */
+/** Answers one DNS message. It resolves to undefined if the message is not a valid query. */
 export type Responder = (message: Buffer, transport: 'udp' | 'tcp') => Promise<Buffer | undefined>
 
 interface Reply {
@@ -20,10 +20,10 @@ const CODES = { NOERROR: 0, FORMERR: 1, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REF
 const CODE_BITS = 0xf
 const OPCODE_BITS = 0x7800
 const PLAIN_UDP_BYTES = 512
-/** The largest datagram that no network fragments. */
+/** The largest UDP response to an EDNS query. Datagrams of this size are not fragmented on common networks. */
 const EDNS_UDP_BYTES = 1232
 const TCP_BYTES = 65_535
-/** Each forwarded query holds a socket. */
+/** The maximum number of queries that are forwarded at once, because each one needs a socket. */
 const MAX_FORWARDED = 256
 
 export function createResponder(zone: Zone, host: HostDns, log: Log): Responder {
@@ -36,7 +36,8 @@ export function createResponder(zone: Zone, host: HostDns, log: Log): Responder 
     try {
       const { flags = 0, answers = [], authorities } = await askUpstream(host.resolvers, question)
       isFailing = false
-      // A reverse lookup or an alias would otherwise reveal the Services of the host and of other guests.
+      // Answers that point into the host's cluster domain are hidden. A reverse lookup or a CNAME would otherwise
+      // reveal the Services of the host and of other guests.
       if (answers.some((record) => pointsInto(record, host.domain))) return { code: CODES.NXDOMAIN }
       return { code: flags & CODE_BITS, answers: [...aliases, ...answers], authorities }
     } catch (error) {
@@ -77,7 +78,10 @@ const addressOf = ({ name, address }: NonNullable<HostDns['nodes']>[number], { t
 const pointsInto = (record: Answer, domain: string): boolean =>
   (record.type === 'PTR' || record.type === 'CNAME') && isWithin(record.data.toLowerCase(), domain)
 
-/** Resolvers ignore garbage: an answer to it could be reflected to a forged sender. */
+/**
+ * Decodes a message, or returns undefined if it is malformed. Such a message gets no answer, which could be reflected
+ * to a forged sender address.
+ */
 function decoded(message: Buffer): DecodedPacket | undefined {
   try {
     return packet.decode(message)

@@ -1,4 +1,4 @@
-/** Asks the resolvers of the member's pod for the names that are not the guest's. */
+/** Forwards the DNS questions that are outside the guest's zone to the host's resolvers. */
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { on, once } from 'node:events'
@@ -16,16 +16,16 @@ export interface HostDns {
   readonly resolvers: readonly Resolver[]
   /** The host's cluster domain. */
   readonly domain: string
-  /** The nodes whose names the resolvers do not know. */
+  /** The names and addresses of nodes that the resolvers do not know. Queries for them are answered locally. */
   readonly nodes?: readonly Readonly<Record<'name' | 'address', string>>[]
 }
 
-/** Shorter than the five seconds after which glibc and musl give up. */
+/** The timeout for one resolver. It is shorter than the five seconds after which a client with glibc or musl gives up. */
 const TIMEOUT_MS = 2000
 
 export const readHostDns = (): HostDns => parseResolvConf(readFileSync('/etc/resolv.conf', 'utf8'))
 
-/** @internal Reads the file that the kubelet writes for a pod. */
+/** @internal Reads the resolvers and the cluster domain from the resolv.conf that the kubelet writes for a pod. */
 export function parseResolvConf(text: string): HostDns {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/))
   const valuesOf = (keyword: string): string[] => lines.flatMap(([first, ...rest]) => (first === keyword ? rest : []))
@@ -36,7 +36,10 @@ export function parseResolvConf(text: string): HostDns {
   }
 }
 
-/** Asks one resolver after the other. @throws AggregateError if none answers */
+/**
+ * Asks the resolvers in order, and returns the first answer.
+ * @throws AggregateError if no resolver answers.
+ */
 export async function askUpstream(resolvers: readonly Resolver[], question: Question): Promise<DecodedPacket> {
   const id = randomInt(2 ** 16)
   const query = packet.encode({ id, type: 'query', flags: packet.RECURSION_DESIRED, questions: [question] })
@@ -52,7 +55,7 @@ export async function askUpstream(resolvers: readonly Resolver[], question: Ques
   throw new AggregateError(errors, 'no resolver of the host answered')
 }
 
-/** Each query has a socket of its own, because a random port makes a forged answer hard to guess. */
+/** Sends a query over UDP. Each query has a socket of its own, because a random source port makes an answer hard to forge. */
 async function overUdp({ address, port }: Resolver, query: Buffer): Promise<DecodedPacket> {
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')

@@ -1,4 +1,4 @@
-/** A cluster's zone as a view of the caches, so that a name resolves as soon as its Service is seen. */
+/** Presents the informer caches as a cluster's DNS zone, so that a name resolves as soon as its Service is in the cache. */
 
 import type { Service } from '../../api/builtin/core.ts'
 import { type EndpointSlice, serviceNameOf } from '../../api/builtin/networking.ts'
@@ -13,7 +13,8 @@ export function zoneOf(domain: string, services: Informer<Service>, slices: Info
   services.addIndex('namespace', ({ metadata }) => [metadata.namespace ?? ''])
   services.addIndex('reverse', ({ spec }) => reversed([spec?.clusterIP ?? '']))
   slices.addIndex('service', (slice) => [keyOf(slice.metadata.namespace, serviceNameOf(slice))])
-  // A slice changes with each of its pods, and is rarely asked for by address. So an index would cost more than it saves.
+  // The reverse names of an EndpointSlice are computed on demand instead of being indexed. A slice changes with each of
+  // its pods, and reverse lookups are rare, so an index would cost more than it saves.
   const reverseNames = memoize(
     ({ endpoints }: EndpointSlice) => new Set(reversed(endpoints?.flatMap(({ addresses }) => addresses))),
   )

@@ -1,4 +1,4 @@
-/** Stands in for kube-apiserver. */
+/** Runs Kobe's embedded API server in place of the kube-apiserver binary that envtest starts. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { codeOf } from '../../base/error-code.ts'
@@ -45,9 +45,9 @@ async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup):
   const disabled = [
     ...listOf(flags, 'disable-admission-plugins'),
     ...[ON_REQUEST].filter((name) => !listOf(flags, 'enable-admission-plugins').includes(name)),
-    // Nothing would remove these finalizers, so a namespace with a claim could never go.
+    // Without the workload controllers, nothing removes this plugin's finalizers, so a namespace with a claim could never be deleted.
     ...(garbageCollection && !workloads ? ['StorageObjectInUseProtection'] : []),
-    // Simulated nodes do not lose the taint that this plugin adds.
+    // Nothing would remove the not-ready taint that this plugin adds to the simulated nodes.
     ...(workloads ? ['TaintNodesByCondition'] : []),
   ]
   return omitUndefined<ControlPlaneOptions>({
@@ -55,7 +55,7 @@ async function optionsOf(flags: Flags, { garbageCollection, workloads }: Setup):
     port: Number(required(flags, 'secure-port')),
     storage: { type: 'sqlite', path: join(await askForDataDir(flags), 'kobe.db') },
     tls: { cert: serving('tls-cert-file', 'apiserver.crt'), key: serving('tls-private-key-file', 'apiserver.key') },
-    // A CA whose key is thrown away admits nobody.
+    // Without --client-ca-file, a new CA is used and its key discarded, so that no client certificate is accepted.
     clientCa: clientCa ? read(clientCa) : (await createPki({ hosts: [] })).caCert,
     serviceAccountKey: signingKey && read(signingKey),
     serviceAccountIssuer: flags.get('service-account-issuer')?.[0],

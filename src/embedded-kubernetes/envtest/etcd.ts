@@ -1,4 +1,7 @@
-/** Stands in for etcd. It only answers envtest's health check, and tells the API server in which folder to keep its objects. */
+/**
+ * Replaces the etcd binary that envtest starts. It stores nothing: it answers envtest's health check, and tells the API
+ * server in which folder to keep its objects.
+ */
 import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -12,7 +15,10 @@ import { type Report, type Setup, Unsupported } from './setup.ts'
 
 const DIRECT_USE = 'a program connected to etcd, whose API the stand-in does not serve'
 
-/** These concern addresses, logs, the disk or elections. Others, such as limits, change what a client of the API server sees. */
+/**
+ * Matches the etcd flags that can be ignored, because they concern only addresses, logs, the disk or elections. Other
+ * flags, such as size limits, would change what a client of the API server sees.
+ */
 const HARMLESS_FLAG =
   /^(data-dir|wal-dir|name|.*-urls|initial-cluster.*|log.*|debug|unsafe-no-fsync|heartbeat-interval|election-timeout)$/
 
@@ -32,14 +38,17 @@ export function serveEtcd(flags: Flags, { ignoredFlags }: Setup, report: Report)
       return response.writeHead(404).end()
     })
     .on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      // gRPC begins with the preface of HTTP/2.
+      // This error means that a gRPC client has connected, because gRPC begins with the HTTP/2 preface.
       if (error.code === 'HPE_PAUSED_H2_UPGRADE') report('refused', DIRECT_USE)
       socket.destroy()
     })
     .listen(Number(port), unbracketed(hostname))
 }
 
-/** Objects live in etcd's folder, so that they survive a restart of the API server and go when envtest cleans up. */
+/**
+ * Asks the etcd stand-in for its data directory. The API server stores its objects there, so that they survive its
+ * restart and are deleted when envtest cleans up.
+ */
 export async function askForDataDir(flags: Flags): Promise<string> {
   const url = new URL('/health', plainUrl(flags, 'etcd-servers'))
   const [response] = await once(nodeHttp.get(url, { agent: false }), 'response')
@@ -48,7 +57,10 @@ export async function askForDataDir(flags: Flags): Promise<string> {
   throw new Unsupported("--etcd-servers leads to a real etcd, which Kobe's API server cannot use")
 }
 
-/** Ends this process with etcd. If the API server went on, a test of an outage would pass without one. */
+/**
+ * Makes this process fail when the etcd stand-in stops. If the API server kept working, a test that stops etcd to cause
+ * an outage would pass without any outage.
+ */
 export function endWithEtcd(flags: Flags): void {
   const fail = () => {
     throw new Error('etcd was stopped, so its API server has ended; start both again')

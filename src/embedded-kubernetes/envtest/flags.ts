@@ -1,4 +1,4 @@
-/** The command line of a Go program. */
+/** Parses the command-line flags that envtest passes to kube-apiserver and etcd. */
 import { Unsupported } from './setup.ts'
 
 /** The values of each flag, in order, by its name without dashes. */

@@ -1,4 +1,7 @@
-/** The process of a stand-in. Its arguments are those that `stand-ins.ts` writes, followed by envtest's flags. */
+/**
+ * The entry point of the processes that stand in for etcd and kube-apiserver. Its arguments are those that
+ * `stand-ins.ts` writes, followed by envtest's flags.
+ */
 
 import { appendFileSync, existsSync } from 'node:fs'
 import { enableCompileCache } from 'node:module'
@@ -20,13 +23,14 @@ const report: Report = (kind, message) => {
 
 const isAbandoned = () => process.ppid !== Number(parent) || !existsSync(folder)
 
-// Every acknowledged write is stored already, so there is nothing to wait for.
+// The process exits at once, because every acknowledged write is already stored.
 process.on('SIGTERM', () => process.exit(0))
 process.on('uncaughtException', (error) => {
   if (!isAbandoned()) report(error instanceof Unsupported ? 'refused' : 'failed', errorMessage(error))
   process.exit(1)
 })
-// envtest gives each server a process group of its own, so neither Ctrl-C nor the end of a test reaches it.
+// The process exits when its parent or its folder is gone. envtest gives each server its own process group, so neither
+// Ctrl-C nor the end of a test would stop it.
 setInterval(() => {
   if (isAbandoned()) process.exit(0)
 }, WATCH_MS)

@@ -2,7 +2,10 @@
 import { ADMISSION_PLUGINS, servedRelease } from '../standalone/index.ts'
 import { type Flags, listOf } from './flags.ts'
 
-/** `api-server.ts` turns these into options. */
+/**
+ * The flags that are accepted with any value. `api-server.ts` turns them into the server's options, except for
+ * `service-account-key-file`, which it does not read.
+ */
 const APPLIED = [
   'bind-address',
   'cert-dir',
@@ -16,7 +19,10 @@ const APPLIED = [
   'tls-private-key-file',
 ]
 
-/** These concern logs, capacity, or the address under which pods would reach the server. */
+/**
+ * The flags that are accepted and ignored, because they concern only logs, capacity, or the address at which pods would
+ * reach the server.
+ */
 const WITHOUT_EFFECT = [
   'advertise-address',
   'endpoint-reconciler-type',
@@ -35,7 +41,7 @@ const anyOf = (...values: readonly string[]): RegExp => new RegExp(`^(${values.j
 
 export const SERVICE_RANGE = /^[\d.]+\/(1[2-9]|2\d)$/
 
-/** Each item of these flags must match. */
+/** The flags that are supported with only some values. Each comma-separated item of the value must pass the flag's test. */
 const LIMITED = new Map<string, { test(item: string): boolean }>([
   ['feature-gates', { test: isUsualGate }],
   ['runtime-config', { test: isUsualApi }],
@@ -51,7 +57,7 @@ const LIMITED = new Map<string, { test(item: string): boolean }>([
 const AUDIT = /^audit-/
 const ALL_APIS = /^api\/(all|alpha|beta)(=true)?$/
 
-/** Returns what the flags ask for in vain, although the server starts. */
+/** Returns a warning for each feature that the flags ask for and the server lacks, but that does not keep it from starting. */
 export function missingParts(flags: Flags): string[] {
   return [
     ...([...flags.keys()].some((name) => AUDIT.test(name))
@@ -63,7 +69,10 @@ export function missingParts(flags: Flags): string[] {
   ]
 }
 
-/** An item such as `batch/v1=true` may say what is so anyway. */
+/**
+ * Reports whether a --runtime-config item, such as `batch/v1=true`, is accepted. It is if it matches what the server
+ * serves anyway, or turns on all, alpha or beta APIs, which only causes a warning.
+ */
 function isUsualApi(item: string): boolean {
   const [name = '', value = 'true'] = item.split('=')
   if (ALL_APIS.test(item)) return true
@@ -78,7 +87,7 @@ function isUsualGate(item: string): boolean {
   return (isOn || /^(0|f|false)$/i.test(value)) && servedRelease().featureGates[name] === isOn
 }
 
-/** The value of an unknown flag is left out, because it may be a secret. */
+/** Returns the flags that the server cannot honour. The value of an unknown flag is left out, because it may be a secret. */
 export function unsupportedFlags(flags: Flags): string[] {
   return [...flags.keys()].flatMap((name) => {
     if (APPLIED.includes(name) || WITHOUT_EFFECT.includes(name) || AUDIT.test(name)) return []

@@ -1,21 +1,27 @@
-/** What `kobe envtest` and its stand-ins tell each other. envtest hides the output of its servers, so they report through a file. */
+/**
+ * Defines what `kobe envtest` and its stand-ins for etcd and kube-apiserver tell each other. envtest hides the output
+ * of its servers, so they report through a log file.
+ */
 
 export interface Setup {
   readonly garbageCollection: boolean
   readonly workloads: boolean
-  /** Flags of either server, without their dashes, that the user has chosen to do without. */
+  /** The flags of either server, without their dashes, that the user has chosen to have ignored instead of refused. */
   readonly ignoredFlags: readonly string[]
 }
 
 /**
- * `refused`: the suite asked for what the server cannot do. `missing`: the server started without a part that it was asked for.
- * `failed`: something else went wrong, which envtest may have retried.
+ * The kinds of report that a stand-in writes:
+ * - `started`: the API server is serving.
+ * - `refused`: the test suite asked for something that the server cannot do.
+ * - `missing`: the server started without a feature that it was asked for.
+ * - `failed`: something else went wrong, which envtest may have retried.
  */
 export type ReportKind = 'started' | 'refused' | 'missing' | 'failed'
 
 export type Report = (kind: ReportKind, message: string) => void
 
-/** It lies beside the stand-ins, and has a line `kind: message` for each report. */
+/** The log file in the folder of the stand-ins. It has a line `kind: message` for each report. */
 export const LOG_FILE = 'kobe-envtest.log'
 
 export class Unsupported extends Error {

@@ -1,4 +1,4 @@
-/** `kobe/control-plane`: the embedded API server, with the simulation of a leased cluster as an option. */
+/** The entry point of `kobe/control-plane`, which starts the embedded API server, optionally with simulated nodes and pods. */
 import {
   type ControlPlane,
   type ControlPlaneOptions as ServerOptions,
@@ -27,7 +27,7 @@ export interface ControlPlaneOptions extends Omit<ServerOptions, 'onReplace'> {
 
 /**
  * Starts a control plane, which serves requests once the promise resolves.
- * @throws StoreError if the storage file cannot be used; the error of `listen` if the address cannot be bound
+ * @throws StoreError if the storage file cannot be used, or the error of `listen` if the address cannot be bound.
  */
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   const start = options.workloads ? (await import('./workloads.ts')).startWithWorkloads : startServer

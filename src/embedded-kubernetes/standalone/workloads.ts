@@ -10,7 +10,7 @@ const NODES = 3
 export async function startWithWorkloads(options: ControlPlaneOptions): Promise<ControlPlane> {
   const { tokens = [], version, onError = () => undefined } = options
   const token = randomUUID()
-  // The caller keeps the key of its CA, so CertificateSigningRequests need another.
+  // CertificateSigningRequests are signed by a separate CA, because the caller does not pass the key of its own CA.
   const authority = await createPki({ hosts: [] })
   const server = await startControlPlane({
     ...options,
@@ -22,7 +22,7 @@ export async function startWithWorkloads(options: ControlPlaneOptions): Promise<
     ],
   })
   const kubeconfig = JSON.stringify({
-    // The CA of the serving certificate is not among the options. The peer is this very process.
+    // TLS verification is skipped, because the options lack the CA of the serving certificate. The server is this very process.
     clusters: [{ name: 'self', cluster: { server: server.url, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'self', user: { token } }],
     contexts: [{ name: 'self', context: { cluster: 'self', user: 'self' } }],

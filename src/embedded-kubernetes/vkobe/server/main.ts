@@ -1,4 +1,4 @@
-/** The one process of a vkobe member with the embedded control plane: the API server, its controllers and the syncer. */
+/** Runs a vkobe member with the embedded control plane. The API server, its controllers and the syncer share one process. */
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -27,13 +27,16 @@ interface ServerCommand extends SyncCommand {
 type ReadFile = (name: (typeof SERVER_FILES)[number]) => string
 
 const REQUIRED = { host: 'string', port: 'number', version: 'string', store: 'object', pkiDir: 'string' }
-/** Objects are held in memory, and the host's quota ends at far fewer pods. */
+/** The most pods that the controllers create. All objects are kept in memory, and the host's quota allows far fewer pods anyway. */
 const MAX_PODS = 5000
 
-/** Whether the error has a message for the user, as opposed to a bug. */
+/** Reports whether the error is an expected one with a message for the user, as opposed to a bug. */
 export const isExplained = (error: unknown): error is Error => isExplainedBySyncer(error) || error instanceof StoreError
 
-/** Resolves after the signal has aborted. If one part fails, all stop, and the kubelet starts the process again. */
+/**
+ * Runs the API server, the controllers and the syncer until the signal aborts. If one of them fails, all stop, and the
+ * kubelet restarts the process.
+ */
 export async function runGuestServer(command: ServerCommand, signal: AbortSignal): Promise<void> {
   const { log } = command
   const settings = readSettings<ServerSettings>(command.serverSettingsPath, REQUIRED)
@@ -45,7 +48,7 @@ export async function runGuestServer(command: ServerCommand, signal: AbortSignal
     log.error({ ...damaged }, 'an object is damaged in the store, and was set aside')
   const ended = new AbortController()
   const running = AbortSignal.any([signal, ended.signal])
-  // Nobody has work for the controllers before the member is ready, and their connections would delay that.
+  // The controllers start only after the syncer is ready. They have no work before that, and their connections would delay it.
   const ready = Promise.withResolvers<void>()
   const parts = [
     sync({ ...command, onReady: ready.resolve }, running).finally(() => ended.abort()),
@@ -77,7 +80,8 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
     tls: pair('apiserver'),
     serviceAccountKey: read('sa.key'),
     initialObjects: () => [...runtimeClasses(syncer), ...serviceRanges(settings.serviceCidrs)],
-    // As with upstream's API server, the member's NetworkPolicy decides where calls may lead. The syncer's webhook is on loopback.
+    // Webhook calls may go to any address. As with the upstream API server, the member's NetworkPolicy restricts them.
+    // Loopback is listed for the syncer's own webhook.
     webhooks: { allow: ['0.0.0.0/0', '127.0.0.1/32'], unserved: 'fail', reachService },
     containers: {
       kubelet: { host: syncer.syncerHost, port: syncer.ports.kubelet, ca: clientCa, ...pair('kubelet-client') },
@@ -92,14 +96,20 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
   }
 }
 
-/** A pod may name the pool's class without creating it. The handler is the host's affair. */
+/**
+ * Returns the pool's RuntimeClass as an initial object, so that a guest's pod can name it without creating it. The
+ * handler is a placeholder, because the host's class of that name decides.
+ */
 function runtimeClasses({ policy: { runtimeClassName: name } }: SyncerSettings) {
   if (name === undefined) return []
   const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name }, handler: 'host' }
   return [{ resource: 'runtimeclasses.node.k8s.io', object }]
 }
 
-/** Over a lost store, the API server goes on answering. That is how the operator finds out, and ends the lease. */
+/**
+ * Runs the syncer. If it finds that the guest's store was lost, the process stays up and the API server keeps
+ * answering, because that is how the operator detects the loss and ends the lease.
+ */
 async function sync(command: SyncCommand, signal: AbortSignal): Promise<void> {
   try {
     await runSyncCommand(command, signal)

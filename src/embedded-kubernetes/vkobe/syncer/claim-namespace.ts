@@ -1,8 +1,10 @@
 /**
- * Takes charge of the host namespace. Its owner ConfigMap names the guest's store and the one syncer that leads.
+ * Makes this syncer the leader of its host namespace. The ConfigMap that owns the host objects records the UID of the
+ * guest's store and the leading syncer.
  *
- * The syncer that started last leads, and an earlier one stops when it sees that. Unlike a Lease, this needs no renewals and
- * no wait after a restart. The moment in which both run is safe, as every write is fenced and host names are fixed.
+ * The syncer that started last leads, and an earlier one stops when it sees that. Unlike a Lease, this needs no
+ * renewals and no wait after a restart. It is safe that both run for a moment, because every write has preconditions
+ * and the names of host objects are deterministic.
  */
 import { CONFIG_MAPS, type ConfigMap } from '../../../api/builtin/core.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -13,11 +15,14 @@ export interface Claim {
   readonly namespace: string
   readonly name: string
   readonly storeUid: string
-  /** Unique for each process. */
+  /** The identity of this syncer, which is unique for each process. */
   readonly leader: string
 }
 
-/** @throws SyncerError if the namespace belongs to another store */
+/**
+ * Records this syncer as the leader in the owner ConfigMap, which it creates if needed, and returns that ConfigMap.
+ * @throws SyncerError if the namespace belongs to another store, which means that the guest has lost its data.
+ */
 export async function claimNamespace(host: KubeClient, claim: Claim): Promise<ConfigMap> {
   const { namespace, name, storeUid, leader } = claim
   const owner = await getIfPresent(host, CONFIG_MAPS, { namespace, name })
@@ -28,7 +33,7 @@ export async function claimNamespace(host: KubeClient, claim: Claim): Promise<Co
   return await host.replace(CONFIG_MAPS, { ...owner, data })
 }
 
-/** Says why the syncer has to stop, if `current` is no longer the owner that it claimed. */
+/** Returns the error with which the syncer must stop if the owner ConfigMap was deleted or names another leader. */
 export function lostClaim(claimed: ConfigMap, current: ConfigMap | undefined): SyncerError | undefined {
   const { namespace, name, uid } = claimed.metadata
   if (current?.metadata.uid !== uid) {

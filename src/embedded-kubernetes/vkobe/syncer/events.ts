@@ -27,7 +27,7 @@ export function createEventController(frame: Frame): Controller {
     subjects: events,
     concurrency: 2,
     reconcile: (event) => copy(frame, event),
-    // An Event may arrive before its subject.
+    // An Event may reach the cache before the object it is about, so an object's Events are queued again when it appears.
     sources: (controller) =>
       subjectsOf(frame).map((subject) =>
         frame.host.cache(subject).on(({ type, object }) => {
@@ -58,7 +58,7 @@ async function copy(frame: Frame, event: KubeEvent): Promise<void> {
   } catch (error) {
     if (isKubeError(error, 'AlreadyExists'))
       await client.patch(EVENTS, refOf(body), { type: 'merge', body }, FIELD_MANAGER)
-    // A namespace that is being deleted takes no more Events.
+    // Forbidden and NotFound are ignored, because a namespace that is being deleted accepts no new Events.
     else if (!isKubeError(error, 'Forbidden', 'NotFound')) throw error
   }
 }

@@ -22,9 +22,9 @@ export async function execute(frame: Frame, actions: readonly Action[]): Promise
   const rejected: unknown[] = []
   for (const action of actions) {
     await executeOne(frame, action, writers).catch((error: unknown) => {
-      // The cache is about to show the object.
+      // AlreadyExists is treated as a conflict and retried, because it only means that the cache does not show the object yet.
       if (isKubeError(error, 'AlreadyExists')) throw new KubeError('Conflict', error.message, error.details, error)
-      // A status that the guest rejects must not keep a pod from being deleted.
+      // A rejected status is thrown only after the other actions have run, so that it cannot keep a pod from being deleted.
       if (action.kind !== 'PatchStatus' || !isKubeError(error, 'Invalid', 'Forbidden')) throw error
       rejected.push(error)
     })
@@ -61,7 +61,7 @@ async function tokenFor({ guest }: Frame, pod: Pod, { key, audience, expirationS
   const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name, uid }
   const spec = { audiences: audience === undefined ? [] : [audience], expirationSeconds, boundObjectRef }
   const token = await requestToken(guest.client, account, omitUndefined(spec))
-  // The response states an hour for the default token, which is really valid for a year. Its claims tell the truth.
+  // The lifetime is read from the token's claims. For the default token the response states an hour, but it is valid for a year.
   const claims: { iat: number; exp: number } = JSON.parse(
     Buffer.from(token.split('.')[1] ?? '', 'base64url').toString(),
   )

@@ -1,4 +1,4 @@
-/** What the parts of the syncer share: a client and caches for the guest and for the host. */
+/** Defines what the parts of the syncer share, chiefly an API client and caches for the guest and for the host. */
 import { NAMESPACES } from '../../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import { CodedError } from '../../../base/error-code.ts'
@@ -16,8 +16,8 @@ import type { Log } from '../../../kube/log.ts'
 export interface Side {
   readonly client: KubeClient
   /**
-   * The one cache of a kind: all namespaces of the guest, or the guest's namespace on the host. Ask for it while the part is
-   * created, so that it is filled before any part starts.
+   * Returns the shared cache of a resource type. It covers all namespaces of the guest, or the guest's one namespace on
+   * the host. Call this while the part is being created, so that the cache is filled before any part starts.
    */
   cache<T extends KubeObject>(type: ResourceType<T>): Informer<T>
 }
@@ -26,10 +26,10 @@ export interface Frame extends Pick<ControllerRuntime, 'controllerMetrics'> {
   readonly settings: SyncerSettings
   readonly guest: Side
   readonly host: Side
-  /** For requests that a client cannot make, such as tunnels. */
+  /** The connection to the host's API server, for requests that `host.client` cannot make, such as tunnels. */
   readonly hostConnection: Connection
   readonly place: HostPlace
-  /** The UID of the guest's `kube-system`, which tells its store from an empty or a foreign one. */
+  /** The UID of the guest's `kube-system` namespace. A different UID shows that the guest's store was emptied or replaced. */
   readonly storeUid: string
   /** Records Events in the guest. */
   readonly events: EventRecorder
@@ -38,9 +38,9 @@ export interface Frame extends Pick<ControllerRuntime, 'controllerMetrics'> {
 }
 
 export interface Part {
-  /** They run once all caches are filled. */
+  /** The part's controllers, which are started once all caches are filled. */
   readonly controllers?: readonly Controller[]
-  /** Called once all caches are filled. Resolves when the part serves; the syncer is ready when all parts do. */
+  /** Called once all caches are filled. It resolves when the part is serving, and the syncer is ready when all parts are. */
   start?(signal: AbortSignal): Promise<void>
   /** Called after the signal has aborted. */
   stop?(): Promise<void>
@@ -48,7 +48,7 @@ export interface Part {
 
 export type CreatePart = (frame: Frame) => Part
 
-/** The syncer cannot go on. It has deleted nothing because of this. */
+/** An error after which the syncer cannot continue. The syncer stops without deleting anything. */
 export class SyncerError extends CodedError<'DataLost' | 'Replaced' | 'InvalidSettings'> {
   override readonly name = 'SyncerError'
 }
@@ -78,8 +78,10 @@ export function createSide(
 }
 
 /**
- * Reads a guest object without the cache. Use it before deleting anything on the host because the object is missing.
- * @throws SyncerError if the answer came from an empty or a foreign store, where everything is missing
+ * Reads a guest object from the API server instead of the cache. Call this before deleting anything on the host because
+ * its guest object seems to be missing.
+ * @throws SyncerError if the guest's store was emptied or replaced, in which case every object would seem to be
+ * missing.
  */
 export async function readFromGuest<T extends KubeObject>(
   { guest, storeUid }: Pick<Frame, 'guest' | 'storeUid'>,
@@ -87,7 +89,7 @@ export async function readFromGuest<T extends KubeObject>(
   ref: ObjectRef,
 ): Promise<T | undefined> {
   const object = await getIfPresent(guest.client, type, ref)
-  // IMPORTANT: this read comes second, so that it also covers a store that was lost just before the first.
+  // IMPORTANT: the store's UID is checked after the object is read, so that a store lost just before that read is detected too.
   const found = (await getIfPresent(guest.client, NAMESPACES, { name: 'kube-system' }))?.metadata.uid
   if (found !== storeUid) throw dataLost(storeUid, found)
   return object

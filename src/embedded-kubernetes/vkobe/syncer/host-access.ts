@@ -1,4 +1,7 @@
-/** Checks that the syncer can use the host's API and DNS. The answer goes into the guest, because the host may take no write. */
+/**
+ * Checks that the syncer can use the host's API and DNS. A problem is reported in an annotation in the guest, because
+ * the host may be accepting no writes.
+ */
 import { NAMESPACES, type Namespace } from '../../../api/builtin/core.ts'
 import { HOST_PROBLEM } from '../../../core/sync/names.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -8,12 +11,15 @@ import { askUpstream, type HostDns, readHostDns } from '../../cluster-dns/upstre
 import type { Frame, Part } from './frame.ts'
 
 const INTERVAL_MS = 15_000
-/** A network plugin may drop the first packets of a new pod. */
+/** How often each resolver is tried. A network plugin may drop the first packets of a new pod. */
 const DNS_TRIES = 3
 const SYSTEM = { name: 'kube-system' }
 const SETTING = 'spec.backend.vkobe.allowControlPlaneEgress'
 
-/** A syncer with a kubeconfig for the host runs in none of its pods, and so has no resolver of the host to ask. */
+/**
+ * Creates the part that checks access to the host. The DNS check is skipped if the syncer has a kubeconfig for the
+ * host, because it then runs outside the host's pods and has no host resolver to ask.
+ */
 export function createHostAccessPart(
   frame: Frame,
   dns: HostDns | undefined = frame.settings.hostKubeconfig === undefined ? readHostDns() : undefined,
@@ -28,13 +34,13 @@ export function createHostAccessPart(
     namespaces.record(await reportHostProblem(guest.client, frame.storeUid, problem))
   }
 
-  // DNS is asked only until it has answered once: a later outage of it must not recycle every idle member.
+  // DNS is checked only until it has answered once, so that a later DNS outage does not get every idle member recycled.
   async function askDns(): Promise<void> {
     dnsProblem = await whyNoDns(dns)
     if (dnsProblem === undefined) return
     await report(dnsProblem).catch((err: unknown) => log.warn({ err }, 'cannot report that DNS does not answer yet'))
   }
-  // The pod is Ready only after the first answer or report, so that a member without DNS is never offered.
+  // The syncer becomes Ready only after DNS has answered or the problem is reported, so that a member without DNS is never leased.
   let firstAnswer: Promise<void> | undefined
   const start = (): Promise<void> => (firstAnswer ??= askDns())
 
@@ -43,7 +49,7 @@ export function createHostAccessPart(
     const refusal = await whyRefused(frame)
     failures = refusal === undefined ? 0 : failures + 1
     dnsProblem &&= await whyNoDns(dns)
-    // One failure may be a restart of the host's API server.
+    // The first failure in a row is not reported, because the host's API server may only be restarting.
     if (failures !== 1) await report(refusal ?? dnsProblem)
     return { requeueAfterMs: INTERVAL_MS }
   }
@@ -78,7 +84,7 @@ async function whyRefused({ host, hostConnection, place: { namespace } }: Frame)
   }
 }
 
-/** Any answer will do, also that the name does not exist. */
+/** Returns a message if the host's DNS does not respond. Any response counts as success, even NXDOMAIN. */
 async function whyNoDns(dns: HostDns | undefined): Promise<string | undefined> {
   if (dns === undefined || dns.resolvers.length === 0) return undefined
   const tries = Array.from({ length: DNS_TRIES }, () => dns.resolvers).flat()

@@ -1,4 +1,4 @@
-/** The part of the syncer that has the guest's Ingresses served by the host's controller. */
+/** The part of the syncer that copies the guest's Ingresses to the host, so that the host's ingress controller serves them. */
 import { SERVICES } from '../../../api/builtin/core.ts'
 import { HTTP_ROUTES } from '../../../api/builtin/gateway.ts'
 import { INGRESS_CLASSES, INGRESSES, type Ingress } from '../../../api/builtin/networking.ts'

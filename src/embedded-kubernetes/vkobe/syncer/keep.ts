@@ -1,4 +1,4 @@
-/** Keeps one object in the guest as it is wanted, whatever the guest's administrator does to it. */
+/** Keeps one object in the guest in its wanted state, even if the guest's administrator changes or deletes it. */
 import type { DraftObject, ResourceType } from '../../../api/resource.ts'
 import { ensure } from '../../../core/sync/services/ensure.ts'
 import { type Controller, ReconcileLoop } from '../../../kube/controller/reconcile-loop.ts'
@@ -7,7 +7,7 @@ import { keyOf, objectKey } from '../../../kube/object-key.ts'
 import { execute } from './execute.ts'
 import type { Frame } from './frame.ts'
 
-/** Its first pass waits for `after`. */
+/** Returns a controller that creates `wanted` in the guest and reverts changes to it. Its first reconcile waits for `after`. */
 export function keepInGuest(frame: Frame, type: ResourceType, wanted: DraftObject, after?: Promise<void>): Controller {
   const { namespace, name = '' } = wanted.metadata
   const cache = frame.guest.cache(type)

@@ -1,4 +1,7 @@
-/** The servers that only the guest's API server calls. It runs in the same pod, so they listen on the loopback interface. */
+/**
+ * Creates the syncer's HTTPS servers that only the guest's API server calls. Both run in the same pod, so the servers
+ * listen on loopback.
+ */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer, type Server, type ServerOptions } from 'node:https'
@@ -6,7 +9,8 @@ import type { SyncerSettings } from '../../../core/sync/settings.ts'
 
 export function createLoopbackServer({ tls }: SyncerSettings, options: ServerOptions = {}): Server {
   const [cert, key, ca] = [tls.certFile, tls.keyFile, tls.caFile].map((path) => readFileSync(path))
-  // The API server keeps idle connections for 90 seconds, and does not repeat a POST on one that was just closed.
+  // The keep-alive timeout exceeds the 90 s for which the API server keeps an idle connection, because the API server
+  // does not retry a POST that it sent on a connection which was just closed.
   return createServer({ cert, key, ca, keepAliveTimeout: 120_000, ...options })
 }
 

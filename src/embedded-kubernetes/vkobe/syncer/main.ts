@@ -1,4 +1,4 @@
-/** The process of `kobe sync`: its settings, its two clients and its health endpoints. */
+/** Runs `kobe sync`. It reads the settings, creates the clients for the guest and the host, and serves the health endpoints. */
 
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
@@ -20,10 +20,13 @@ export interface SyncCommand {
   readonly onReady?: () => void
 }
 
-/** The kubelet probes once a second. A probe that waits lets the pod become Ready at once, instead of with the next one. */
+/**
+ * How long /readyz waits for the syncer to become ready before it answers 503. The kubelet probes once a second, so a
+ * waiting probe lets the pod become Ready at once instead of at the next probe.
+ */
 const HOLD_PROBE_MS = 900
 
-/** Whether the error has a message for the user, as opposed to a bug. */
+/** Reports whether the error is an expected one with a message for the user, as opposed to a bug. */
 export const isExplained = (error: unknown): error is Error =>
   error instanceof SyncerError || error instanceof KubeconfigError
 

@@ -1,7 +1,8 @@
 /**
  * The part of the syncer that serves `metrics.k8s.io` in the guest, for `kubectl top` and autoscalers.
  *
- * IMPORTANT: discovery never asks the host. While an APIService fails discovery, no namespace of the guest can be deleted.
+ * IMPORTANT: discovery requests must be answered without asking the host. While an APIService fails discovery, no
+ * namespace of the guest can be deleted.
  */
 
 import { readFileSync } from 'node:fs'
@@ -45,7 +46,7 @@ export function createMetricsApiPart(frame: Frame, { port, clientCaFile }: Metri
   }
 }
 
-/** The guest's API server has authorised the user for this very path. */
+/** Answers a metrics request. Only the guest's API server may send one, and it has already authorised the user for the path. */
 async function answer(frame: Frame, request: IncomingMessage): Promise<Answer> {
   if ((request.socket as TLSSocket).getPeerCertificate().subject?.CN !== FRONT_PROXY_USER)
     return failure(403, 'Forbidden', "only the cluster's API server may call this API")
@@ -55,7 +56,7 @@ async function answer(frame: Frame, request: IncomingMessage): Promise<Answer> {
   )
 }
 
-/** The guest's API server applies the selectors, so they mean what they mean for pods. */
+/** Returns the usage of the selected pods. They are listed from the guest's API server, so that selectors work exactly as for pods. */
 async function ofPods(frame: Frame, selection: ListOptions) {
   const { namespace } = frame.place
   const { items } = await frame.guest.client.list(PODS, selection)

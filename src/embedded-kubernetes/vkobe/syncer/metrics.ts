@@ -1,4 +1,4 @@
-/** The syncer's metrics in the text format of Prometheus. A client library would cost every member more memory than they do. */
+/** Renders the syncer's metrics in the Prometheus text format. It uses no client library, which would cost memory in every member. */
 import type { ControllerMetrics } from '../../../kube/controller/controller.ts'
 
 const TYPES = {

@@ -1,6 +1,6 @@
 /**
- * Keeps the objects of one kind in step. The key of a pass is the name in the guest, whether or not an object has it, so
- * that a host copy without a guest object gets its pass too.
+ * A generic controller that syncs the guest's objects of one kind with their host copies. The key of a reconcile is the
+ * name in the guest, whether or not that object exists, so that an orphaned host copy is reconciled too.
  */
 import { PODS } from '../../../api/builtin/pod.ts'
 import { VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
@@ -20,15 +20,15 @@ import { type Frame, readFromGuest } from './frame.ts'
 
 export interface PairSpec<T extends KubeObject> {
   readonly type: ResourceType<T>
-  /** Reads what else the planner needs from the caches, and calls it. */
+  /** Returns the plan for a guest object and its host copy. It reads any other input of the planner from the caches. */
   plan(pair: Pair<T>, ref: ObjectRef): Plan
-  /** Replaces the usual executor. */
+  /** Executes the plan's actions in place of the default executor. */
   execute?(actions: readonly Action[]): Promise<void>
-  /** What wakes it besides the two objects. */
+  /** Subscribes to other changes that must trigger a reconcile, besides those of the guest object and its host copy. */
   sources?(controller: Controller): readonly (() => void)[]
 }
 
-/** A quota that is full, for example, sends no event when it has room again. */
+/** The delay before a rejected write is retried. A timer is needed, because no event says that a full quota has room again, for example. */
 const REJECTED_RETRY_MS = 10_000
 
 export function createPairController<T extends KubeObject>(frame: Frame, spec: PairSpec<T>): Controller {
@@ -44,7 +44,7 @@ export function createPairController<T extends KubeObject>(frame: Frame, spec: P
     reconcile: (key) => syncPair(frame, spec, key),
     sources: (controller) => [
       enqueueOnChange(guests, controller),
-      // Status and deletions go before creations, so that a burst of new pods does not delay them.
+      // Changes on the host go to the front of the queue, so that a burst of new guest pods does not delay status updates and deletions.
       enqueueOnChange(
         hosts,
         { enqueue: (key) => controller.enqueueFirst(key) },
@@ -71,7 +71,7 @@ export function cachedPair<T extends KubeObject>(frame: Frame, type: ResourceTyp
   }
 }
 
-/** One pass. @internal */
+/** Reconciles one guest object with its host copy. @internal */
 export async function syncPair<T extends KubeObject>(
   frame: Frame,
   spec: PairSpec<T>,
@@ -89,7 +89,7 @@ export async function syncPair<T extends KubeObject>(
     return { requeueAfterMs: plan.requeueAfterMs }
   } catch (error) {
     if (!isKubeError(error) || error.code === 'Conflict') throw error
-    // The guest's users cannot read the syncer's log.
+    // The failure is recorded as an Event, because the guest's users cannot read the syncer's log.
     report(warning('SyncFailed', `Cannot sync with the host cluster: ${error.message}`))
     if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')) throw error
     frame.log.warn({ kind, key, reason: error.message }, 'a write was rejected; retrying')
@@ -97,7 +97,10 @@ export async function syncPair<T extends KubeObject>(
   }
 }
 
-/** Whether a cache is too weak a reason: nothing brings back what was deleted, and a pod or claim that was lost must not be created again. */
+/**
+ * Reports whether an action is too risky to take on cached data, which may be stale. A deletion or a claim marked Lost
+ * cannot be undone, and a pod or claim that the host has lost must not be created again.
+ */
 const isFinal = (action: Action): boolean =>
   action.kind === 'Delete' ||
   (action.kind === 'Create' && (action.type === PODS || action.type === VOLUME_CLAIMS)) ||
@@ -109,10 +112,11 @@ async function planAfresh<T extends KubeObject>(
   ref: ObjectRef,
   cached: Pair<T>,
 ): Promise<Plan> {
-  // IMPORTANT: the guest comes first. A host copy that is missing after that has really gone.
+  // IMPORTANT: the guest is read first. If it shows that a host copy was made, a copy that is missing afterwards is really gone.
   const guest = await readFromGuest(frame, spec.type, ref)
   const host = await getIfPresent(frame.host.client, spec.type, hostRefOf(frame, ref))
-  // A host copy that the cache did not show may be newer than the guest's answer. Its event brings another pass.
+  // If the host copy differs from the cached one, it may be newer than the guest object just read. Its watch event will
+  // trigger another reconcile.
   if (host !== undefined && host.metadata.resourceVersion !== cached.host?.metadata.resourceVersion) return NOTHING
   return spec.plan({ guest, host }, ref)
 }

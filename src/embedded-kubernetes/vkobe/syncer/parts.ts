@@ -1,4 +1,4 @@
-/** Everything that the syncer runs. */
+/** Lists the parts that the syncer runs. */
 import type { SyncerSettings } from '../../../core/sync/settings.ts'
 import { createDnsPart } from './dns.ts'
 import type { CreatePart } from './frame.ts'
@@ -15,7 +15,7 @@ const PARTS: readonly CreatePart[] = [
   createHostAccessPart,
 ]
 
-/** A member does not load the parts that its pool leaves off. */
+/** Returns the parts to run. The Ingress and metrics parts are imported only if the pool turns them on. */
 export async function partsFor({ ingress, metricsApi }: SyncerSettings): Promise<CreatePart[]> {
   const parts = [...PARTS]
   if (ingress !== undefined) {

@@ -1,4 +1,4 @@
-/** Pods, and the ConfigMaps and Secrets that they refer to. */
+/** Syncs the guest's pods, and the ConfigMaps and Secrets that they refer to. */
 import { CONFIG_MAPS, NAMESPACES, SECRETS, SERVICES } from '../../../api/builtin/core.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
 import { VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
@@ -66,7 +66,8 @@ export function referenceSync(frame: Frame, kind: 'configMaps' | 'secrets'): Pai
       const isUsed = pods.byIndex(kind, keyOf(namespace, name)).length > 0
       return { actions: planReference(type, { guest: isUsed ? guest : undefined, host }, frame.place) }
     },
-    // The pass of a new pod creates its references itself. Later, only an ephemeral container can add one.
+    // A new pod's own reconcile copies its ConfigMaps and Secrets. After that, only an ephemeral container can add a
+    // reference, and only the pod's deletion can remove one.
     sources: (controller) => [
       pods.on(({ type: change, object }) => {
         if (change !== 'DELETED' && object.spec.ephemeralContainers === undefined) return

@@ -19,7 +19,10 @@ const REQUIRED = {
 
 export const readSyncerSettings = (path: string): SyncerSettings => readSettings(path, REQUIRED)
 
-/** `required` gives the `typeof` of each field that must be there. @throws SyncerError */
+/**
+ * Reads a JSON settings file. `required` gives the `typeof` of each field that must be present.
+ * @throws SyncerError if the file is unreadable or lacks a required field.
+ */
 export function readSettings<Settings>(path: string, required: Readonly<Record<string, string>>): Settings {
   let settings: unknown
   try {

@@ -1,4 +1,4 @@
-/** Claims, their stand-in volumes, and the StorageClasses that the pool allows. */
+/** Syncs PersistentVolumeClaims, their placeholder volumes in the guest, and the StorageClasses that the pool allows. */
 import {
   PERSISTENT_VOLUMES,
   type PersistentVolume,
@@ -42,7 +42,7 @@ export function storageClassSync({ host, settings }: Frame): PairSpec<StorageCla
   return {
     type: STORAGE_CLASSES,
     plan: (pair) => planStorageClass(pair, allowedClasses(settings.policy, classes.list())),
-    // A new default class displaces the old one.
+    // Any change requeues all classes, because a new default class displaces the old one.
     sources: (controller) => [enqueueOnChange(classes, controller, () => classes.list().map(objectKey))],
   }
 }

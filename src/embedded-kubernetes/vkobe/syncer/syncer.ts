@@ -27,10 +27,14 @@ export interface SyncerOptions extends Pick<Frame, 'controllerMetrics'> {
 }
 
 const RETRY_MS = 250
-/** How long the host may fail before the operator is told. */
+/** How long requests to the host may fail at startup before the problem is reported to the operator. */
 const PATIENCE_MS = 20_000
 
-/** Resolves after the signal has aborted. Stopping deletes nothing. @throws SyncerError if it must not go on */
+/**
+ * Runs the syncer until the signal aborts. Stopping it deletes nothing.
+ * @throws SyncerError if another syncer has taken over, the owner ConfigMap was deleted, or the guest has lost its
+ * data.
+ */
 export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Promise<void> {
   const { settings, clock, log, onWaiting } = options
   const claimed = await claim(options, signal)
@@ -63,7 +67,10 @@ export async function runSyncer(options: SyncerOptions, signal: AbortSignal): Pr
   if (failed.signal.aborted && !signal.aborted) throw failed.signal.reason
 }
 
-/** The guest's API server starts beside the syncer, and the host's roles may take a moment to apply. */
+/**
+ * Claims the host namespace, and retries until that succeeds or the signal aborts. The guest's API server may still be
+ * starting, and the syncer's roles on the host may take a moment to apply.
+ */
 async function claim(options: SyncerOptions, signal: AbortSignal): Promise<ConfigMap | undefined> {
   const { settings, guest, host, clock, log, onWaiting } = options
   const own = { namespace: settings.hostNamespace, name: settings.owner, leader: randomUUID() }
@@ -98,7 +105,7 @@ async function claim(options: SyncerOptions, signal: AbortSignal): Promise<Confi
 function stopWhenUnsafe({ guest, host, storeUid }: Frame, claimed: ConfigMap, failed: AbortController): void {
   host.cache(CONFIG_MAPS).on(({ type, object }) => {
     const { name, resourceVersion } = object.metadata
-    // The first list may come from an API server that has not seen the claim yet.
+    // Versions older than this syncer's own write are ignored, because the first list may come from an API server that lags behind.
     if (name !== claimed.metadata.name || isNewer(claimed.metadata.resourceVersion, resourceVersion)) return
     const error = lostClaim(claimed, type === 'DELETED' ? undefined : object)
     if (error !== undefined) failed.abort(error)

@@ -17,10 +17,13 @@ import type { Frame, Part } from '../frame.ts'
 import { createLoopbackServer, listenOnLoopback } from '../loopback-server.ts'
 import { type KubeletRoute, parseRoute } from './routes.ts'
 
-/** The guest's API server has authenticated and authorised the user. Other certificates of the guest's CA prove nothing. */
+/**
+ * The only client that may call the kubelet: the guest's API server, which has already authenticated and authorised the
+ * user. Other certificates signed by the guest's CA are refused.
+ */
 const API_SERVER_USER = 'kube-apiserver-kubelet-client'
 
-/** As with a real kubelet, the API server shows the text to the user. */
+/** An error response of the kubelet. As with a real kubelet, the API server shows its message to the user. */
 class Refusal extends Error {
   readonly status: number
 
@@ -35,7 +38,10 @@ export function createKubeletPart(frame: Frame): Part {
   const guestPods = frame.guest.cache(PODS)
   const hostPods = frame.host.cache(PODS)
 
-  /** The API server may know a pod or an ephemeral container before the caches do. */
+  /**
+   * Returns the name of the host pod for a request. Before it refuses, it checks again without the caches, because the
+   * API server may know of a new pod or ephemeral container before they do.
+   */
   async function findHostPod(route: KubeletRoute): Promise<string> {
     const ref = { namespace: route.namespace, name: route.pod }
     const hostRef = { namespace: frame.place.namespace, name: hostName(route.namespace, route.pod) }
@@ -99,14 +105,17 @@ export function createKubeletPart(frame: Frame): Part {
   return {
     start(signal) {
       server.on('request', serve)
-      // A signal of its own for each tunnel, because Node warns about more than ten listeners on one.
+      // Each tunnel gets a derived signal, because Node warns when one signal has more than ten listeners.
       server.on('upgrade', (incoming, client, head) => upgrade(incoming, client, head, AbortSignal.any([signal])))
       return listenOnLoopback(server, frame.settings.ports.kubelet, signal)
     },
   }
 }
 
-/** The credentials are read for each request, because the token rotates. */
+/**
+ * Returns the address and credentials for a request to the host's API server. The credentials are read each time,
+ * because the token rotates.
+ */
 async function onHost({ hostConnection }: Frame, path: string): Promise<Destination> {
   const { headers, cert, key } = await hostConnection.credentials()
   const { hostname, port, pathname } = new URL(hostConnection.server)
@@ -131,7 +140,10 @@ function routeOf({ socket, method, url = '' }: IncomingMessage): KubeletRoute {
   )
 }
 
-/** The host pod may be that of an earlier pod of the same name, and may have containers that the host has added. */
+/**
+ * Returns why a request must be refused, if it must. A guest must not reach the host pod of an earlier pod of the same
+ * name, or a container that the host has added.
+ */
 function refuse({ pod, container }: KubeletRoute, guest: Pod | undefined, host: Pod | undefined): Refusal | undefined {
   if (guest === undefined) return new Refusal(404, `pod "${pod}" does not exist`)
   if (host === undefined || guestOf(host)?.uid !== guest.metadata.uid) {

@@ -3,10 +3,10 @@
 export interface KubeletRoute {
   readonly namespace: string
   readonly pod: string
-  /** Absent for port-forward. */
+  /** The name of the container, or undefined for port-forward. */
   readonly container: string | undefined
   readonly subresource: string
-  /** For the host. Only known parameters are in it. */
+  /** The query for the host's API server. Unknown parameters are left out. */
   readonly query: URLSearchParams
 }
 
@@ -22,7 +22,7 @@ const ROUTES = new Map<string, { subresource: string; parameters: Record<string,
 ])
 const PATH = /^\/(\w+)\/([a-z0-9-]+)\/([a-z0-9.-]+)(?:\/([a-z0-9-]+))?$/
 
-/** Returns undefined for every other route of a kubelet, such as `/pods`, `/run` and `/metrics`. */
+/** Parses a kubelet URL for logs, exec, attach or port-forward. Returns undefined for any other, such as `/pods`, `/run` or `/metrics`. */
 export function parseRoute(target: string): KubeletRoute | undefined {
   const url = URL.parse(target, 'https://kubelet')
   const [, name = '', namespace = '', pod = '', container] = PATH.exec(url?.pathname ?? '') ?? []

@@ -1,4 +1,4 @@
-/** The controllers that keep the host copies of Services, and those of EndpointSlices that users write. */
+/** The controllers that maintain the host copies of the guest's Services, and of the EndpointSlices of Services without a selector. */
 
 import { SERVICES, type Service } from '../../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, serviceNameOf } from '../../../../api/builtin/networking.ts'
@@ -14,13 +14,16 @@ import { execute } from '../execute.ts'
 import type { Frame } from '../frame.ts'
 import { createPairController } from '../pair-controller.ts'
 
-/** The host reports a deleted Service a moment before it frees the address. */
+/** How long a refused cluster IP is retried. The host reports a Service as deleted a moment before it frees the IP. */
 const ADDRESS_RELEASE_MS = 1000
 
 export function createServiceController(frame: Frame): Controller {
   const refusedAt = new Map<string, number>()
 
-  /** If the host keeps refusing the guest's cluster IP, the host copy takes any, and the next pass gives that to the guest. */
+  /**
+   * Creates a Service's host copy. If the host keeps refusing the guest's cluster IP, the copy is created with any free
+   * IP, and the next reconcile gives that IP to the guest's Service.
+   */
   async function createHostCopy(create: Extract<Action, { kind: 'Create' }>): Promise<void> {
     const { name = '' } = create.object.metadata
     const since = refusedAt.get(name) ?? frame.clock.monotonic()

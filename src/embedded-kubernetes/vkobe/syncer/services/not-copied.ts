@@ -1,4 +1,7 @@
-/** Tells users about network objects that stay in the guest, because the host would not confine them to it. */
+/**
+ * Warns the guest's users about Ingresses and NetworkPolicies that are not copied to the host, where their effect would
+ * not be confined to this guest.
+ */
 import { INGRESSES, NETWORK_POLICIES } from '../../../../api/builtin/networking.ts'
 import { apiVersionOf, type KubeObject } from '../../../../api/resource.ts'
 import type { Frame } from '../frame.ts'

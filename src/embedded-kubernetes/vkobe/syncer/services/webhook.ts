@@ -28,7 +28,7 @@ const SUFFIX_LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const SUFFIX_LENGTH = 5
 const MAX_PREFIX_LENGTH = 58
 
-/** The pauses add up to at most 8 seconds, and the guest waits 20 for the webhook. */
+/** The maximum number of attempts to create a host copy. Their pauses add up to at most 8 s, within the webhook's timeout of 20 s. */
 const MAX_ATTEMPTS = 12
 const CONFLICT_BACKOFF = { baseMs: 50, maxMs: 1_000, random: Math.random }
 
@@ -45,7 +45,7 @@ export async function serveReview(frame: Frame, incoming: IncomingMessage, outgo
 }
 
 async function review(frame: Frame, { operation, namespace, object, dryRun }: AdmissionRequest): Promise<object> {
-  // The API server generates a name only after admission, but the host copy's name follows from it.
+  // The name is generated here, because the host copy's name is derived from it. The API server would generate one only after admission.
   const name = object.metadata.name || generatedName(object.metadata.generateName)
   if (dryRun || name === undefined || !needsAddress(object.spec)) return { allowed: true }
   const service = { ...object, metadata: { ...object.metadata, namespace, name } }
@@ -83,7 +83,10 @@ async function allocate(
   return hostCopy.spec
 }
 
-/** The host counts each create in the status of the namespace's quota, and returns a conflict if others keep writing that. kubectl and Helm do not retry. */
+/**
+ * Creates the host copy, and retries on a conflict. The host counts each create in the status of the namespace's
+ * ResourceQuota, and returns a conflict if others keep writing that status. kubectl and Helm would not retry.
+ */
 async function createHostCopy({ host, clock }: Frame, hostCopy: Draft<Service>): Promise<Service> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -100,10 +103,13 @@ function generatedName(prefix: string | undefined): string | undefined {
   return prefix ? `${prefix.slice(0, MAX_PREFIX_LENGTH)}${suffix.join('')}` : undefined
 }
 
-/** Admission comes before validation, so the host is also the first to find a mistake in the Service. */
+/**
+ * Turns a failure into the status with which the webhook denies the Service. Admission runs before the guest's
+ * validation, so the host is also the first to find a mistake in the Service.
+ */
 function refusal(error: unknown, service: Draft<Service>): object {
   const { name = '' } = service.metadata
-  // The message begins with the request to the host, which means nothing to the guest.
+  // The method and path of the request to the host are cut from the message, because they mean nothing to the guest's user.
   const cause = errorMessage(error)
     .replace(/^[A-Z]+ \S+: (\d+: )?/, '')
     .replaceAll(hostNameOf(service), name)
