@@ -23,7 +23,7 @@ export function App() {
   const path = `${section}/${name}`
   const shown = useRef(path)
   useEffect(() => {
-    // The link that had the focus may be gone, and a screen reader should begin at the new view.
+    // Focus moves to the new view, because the focused link may be gone and a screen reader should begin there.
     if (shown.current !== path) main.current?.focus({ preventScroll: true })
     shown.current = path
     scrollTo(0, 0)
@@ -98,7 +98,7 @@ const THEME_KEY = 'kobe.theme'
 const { style } = document.documentElement
 style.colorScheme = localStorage.getItem(THEME_KEY) ?? ''
 
-/** Switches between the theme of the system and the other one. */
+/** Switches between light and dark. Switching back to the system's theme clears the stored choice. */
 function switchTheme(): void {
   const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light'
   const next = (style.colorScheme || system) === 'dark' ? 'light' : 'dark'

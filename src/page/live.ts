@@ -1,4 +1,4 @@
-/** Keeps the collections of a view up to date, over one stream that is opened again whenever it ends. */
+/** Keeps the data of a view up to date over one server-sent event stream, which is reopened whenever it ends. */
 import { signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../base/error-message.ts'
@@ -14,7 +14,7 @@ type Query = Input<'watchOverview'>['query']
 /** Why the view is not up to date; undefined while it is. */
 export const outage = signal<string | undefined>(undefined)
 
-/** The server sends something every 15 s. */
+/** The silence after which the stream counts as broken. The server sends something every 15 s. */
 const SILENCE_MS = 40_000
 const RETRY_MS = { first: 250, most: 5_000 }
 
@@ -23,10 +23,13 @@ document.addEventListener('visibilitychange', () => {
   tabIsVisible.value = !document.hidden
 })
 
-/** A collection is undefined until it has arrived. Events are newest first, and other items are ordered by name. */
+/**
+ * Returns the live collections that `query` asks for. A collection is undefined until it has arrived. Events are sorted
+ * newest first, and other items by name.
+ */
 export function useOverview(query: Query): Overview {
   const [overview, setOverview] = useState<Overview>({})
-  // A browser opens six connections to a server, so tabs in the background give theirs up.
+  // A background tab closes its stream, because a browser opens at most six connections to one server.
   const isVisible = tabIsVisible.value
   useEffect(() => {
     if (!isVisible) return undefined
@@ -37,7 +40,10 @@ export function useOverview(query: Query): Overview {
   return overview
 }
 
-/** Reads what no stream carries: at once, whenever `version` changes, and again after the time that `pauseMs` returns, if any. */
+/**
+ * Polls data that the stream does not carry. It calls `read` at once, whenever `version` changes, and again after the
+ * delay that `pauseMs` returns, if it returns one.
+ */
 export function usePolled<T>(
   read: () => Promise<T>,
   pauseMs: (answer: T) => number | undefined,
@@ -114,7 +120,10 @@ const { compare } = new Intl.Collator('en', { numeric: true })
 const byName = (a: Named, b: Named): number => compare(a.name, b.name)
 const newestFirst = (a: Named, b: Named): number => (`${a.at} ${a.name}` < `${b.at} ${b.name}` ? 1 : -1)
 
-/** Each stream begins with all items, so nothing is carried over from the one before. */
+/**
+ * Returns a function that applies one stream event to its collection, and returns the sorted items. Each stream starts
+ * with empty collections, because it begins by sending all items.
+ */
 function createCollections() {
   const collections = new Map<string, Map<string, Named>>()
   return (collection: string, { put, remove }: { put: Named[]; remove: string[] }): Named[] => {

@@ -1,15 +1,18 @@
-/** Single sign-on by the authorization code flow with PKCE. The browser visits the issuer; Kobe relays the requests for tokens. */
+/**
+ * Implements single sign-on with the OIDC authorization code flow and PKCE. The browser visits the issuer, and Kobe's
+ * server relays the token requests.
+ */
 import type { Answer, Input } from '../client/operations.ts'
 import { request } from './request.ts'
 
 export type Tokens = Answer<'redeemOidcGrant'>
 
-/** Kept in the tab while it is at the issuer. */
+/** A login in progress. It is kept in sessionStorage while the tab shows the issuer's pages. */
 interface Attempt {
   readonly state: string
   readonly codeVerifier: string
   readonly redirectUri: string
-  /** The fragment to return to. */
+  /** The URL fragment of the view to return to after the login. */
   readonly view: string
 }
 
@@ -22,13 +25,13 @@ const base64url = (bytes: Uint8Array): string =>
     .replaceAll('=', '')
 const random = (): string => base64url(crypto.getRandomValues(new Uint8Array(32)))
 
-/** The status is asked, because it answers without an error where there is no OIDC at all. */
+/** Reports whether the server offers single sign-on. It asks `getStatus` first, because that succeeds even on a server without OIDC. */
 export async function isLoginOffered(): Promise<boolean> {
   const { auth }: Answer<'getStatus'> = await (await request('getStatus', {})).json()
   return auth.methods.some(({ type }) => type === 'oidc') && (await request('getAuthDiscovery', {})).ok
 }
 
-/** Leaves the page for the issuer. */
+/** Starts the login by navigating to the issuer. */
 export async function beginLogin(): Promise<void> {
   if (!isSecureContext) throw new Error('Single sign-on needs https. Open the https address of Kobe.')
   const login: Answer<'getOidcAuthorization'> = await (await request('getOidcAuthorization', {})).json()
@@ -53,13 +56,13 @@ export async function beginLogin(): Promise<void> {
 
 export const isBackFromIssuer = (): boolean => new URLSearchParams(location.search).has('state')
 
-/** Throws an error with a message for the user. */
+/** Completes the login after the issuer has redirected back, and returns the tokens. Its errors have a message for the user. */
 export async function finishLogin(): Promise<Tokens> {
   const answer = new URLSearchParams(location.search)
   const attempt: Attempt | null = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null')
   sessionStorage.removeItem(STORAGE_KEY)
   history.replaceState(null, '', location.pathname)
-  // Otherwise a link from somebody else could log this tab in as them.
+  // The state must match this tab's attempt. Otherwise somebody could send a link that logs the tab in to their own account.
   if (attempt?.state !== answer.get('state')) throw new Error('This login was not begun in this tab. Log in again.')
   const { codeVerifier, redirectUri, view } = attempt
   if (view !== '') location.replace(view)

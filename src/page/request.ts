@@ -1,9 +1,9 @@
-/** Requests to Kobe's HTTP API. Their URLs are relative, so the page also works below a path of a proxy. */
+/** Sends requests to Kobe's HTTP API. The URLs are relative, so the page also works behind a proxy that adds a path prefix. */
 import { type Input, type OperationId, requestOf } from '../client/operations.ts'
 import { sentence } from './sentence.ts'
 
 export class RequestError extends Error {
-  /** Undefined if there was no response. */
+  /** The HTTP status, or undefined if there was no response. */
   readonly status: number | undefined
   readonly reason: string | undefined
 
@@ -19,10 +19,13 @@ export interface RequestOptions {
   readonly signal?: AbortSignal
 }
 
-/** Longer than the server waits for a provider or for an operation to start. */
+/** The timeout of a request. It is longer than the server itself waits for a provider, or for an operation to start. */
 const TIMEOUT_MS = 90_000
 
-/** Throws `RequestError` with a message for the user, unless the response is a success. */
+/**
+ * Sends a request and returns the successful response.
+ * @throws RequestError with a message for the user if there is no response, or its status is an error.
+ */
 export async function request<Id extends OperationId>(
   id: Id,
   input: Input<Id>,
@@ -32,7 +35,7 @@ export async function request<Id extends OperationId>(
   const headers = new Headers(token === undefined ? {} : { authorization: `Bearer ${token}` })
   if (body !== undefined) headers.set('content-type', 'application/json')
   const init = { method, headers, signal, body: body === undefined ? null : JSON.stringify(body) }
-  // Without `no-store`, a browser holds a request back while another tab has the same stream open.
+  // Without `no-store`, the browser's cache delays a request while another tab has the same stream open.
   const response = await fetch(`.${path}`, { ...init, cache: 'no-store' }).catch(() => {
     throw new RequestError('Kobe does not answer. Check that it is running and that you are online.')
   })

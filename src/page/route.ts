@@ -1,4 +1,4 @@
-/** The view and its filters are in the fragment of the URL, as in `#/pools/ci?q=outdated`. */
+/** Keeps the current view and its filters in the URL fragment, as in `#/pools/ci?q=outdated`. */
 import { signal } from '@preact/signals'
 import { filterByWords, type Words } from '../base/filter-by-words.ts'
 
@@ -14,7 +14,7 @@ addEventListener('hashchange', () => {
 
 export const parameter = (name: string): string => route.value.query.get(name) ?? ''
 
-/** Changes a filter without adding to the history. An empty value removes it. */
+/** Sets a query parameter of the current view without adding a browser history entry. An empty value removes the parameter. */
 export function setParameter(name: string, value: string): void {
   const { section, name: object, query } = parse()
   if (value === '') query.delete(name)

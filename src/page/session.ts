@@ -1,4 +1,7 @@
-/** Who is logged in. The token is kept only as long as the tab, and there is no cookie that another site could make use of. */
+/**
+ * Tracks who is logged in. The token is kept in sessionStorage, so it lasts only as long as the tab. There is no cookie
+ * that another site could exploit.
+ */
 import { signal } from '@preact/signals'
 import { errorMessage } from '../base/error-message.ts'
 import type { Answer, Input, OperationId } from '../client/operations.ts'
@@ -14,11 +17,11 @@ export const session = signal<Session>({ state: 'starting' })
 
 const STORAGE_KEY = 'kobe.session'
 let token: string | undefined
-/** Only after a single sign-on. */
+/** The OIDC refresh token, which exists only after a single sign-on. */
 let refreshToken: string | undefined
 let renewal: Promise<void> | undefined
 
-/** Throws an error with a message for the user if Kobe does not accept the token. */
+/** Starts a session with a bearer token. Throws an error with a message for the user if Kobe does not accept the token. */
 export async function logIn(given: string, renewWith?: string): Promise<void> {
   if (!/^[!-~]+$/.test(given)) throw new Error('A token has no spaces or special characters. Paste only the token.')
   const { auth }: Answer<'getStatus'> = await (await request('getStatus', {}, { token: given })).json()
@@ -34,7 +37,7 @@ function keep(bearer: string, renewWith: string | undefined, identity: string): 
   sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ token, refreshToken, identity }))
 }
 
-/** The tab forgets its tokens at once, whatever the issuer answers. */
+/** Ends the session. The tab forgets its tokens at once, without waiting for the issuer to revoke the refresh token. */
 export function logOut(why?: string): void {
   revoke(refreshToken)
   token = undefined
@@ -51,7 +54,7 @@ function revoke(used: string | undefined): void {
   })
 }
 
-/** Logs in by the link or the issuer's answer in the address, or continues the session of this tab. */
+/** Logs in with the login link or the OIDC redirect in the URL. If the URL has neither, it restores this tab's stored session. */
 export async function resume(): Promise<void> {
   if (isBackFromIssuer()) return await logInByIssuer().catch((error) => restore(errorMessage(error)))
   const code = /^#login=(.*)$/.exec(location.hash)?.[1]
@@ -67,7 +70,7 @@ export async function resume(): Promise<void> {
 
 async function logInByIssuer(): Promise<void> {
   const tokens = await finishLogin()
-  // The status would not say why the token is refused.
+  // `listPools` is called first, because its error says why a token is refused. The `getStatus` call in `logIn` would not.
   await request('listPools', {}, { token: tokens.idToken })
   await logIn(tokens.idToken, tokens.refreshToken)
 }
@@ -81,7 +84,10 @@ function restore(whyNot?: string): void {
   session.value = stored === null ? { state: 'out', why: whyNot } : { state: 'in', identity: stored.identity }
 }
 
-/** An issuer that refuses leaves the token as it is. One that does not answer is an error, and ends no session. */
+/**
+ * Renews the ID token with the refresh token. If the issuer refuses, the old token stays and the caller logs out. If
+ * the issuer does not answer, this throws and the session continues.
+ */
 async function renew(): Promise<void> {
   const used = refreshToken
   if (used === undefined) return
@@ -95,7 +101,7 @@ async function renew(): Promise<void> {
   }
 }
 
-/** Sends a request in the user's name. */
+/** Sends a request with the user's token. After a 401 it renews the token and retries once, or else logs out. */
 export async function send<Id extends OperationId>(
   id: Id,
   input: Input<Id>,
@@ -113,7 +119,10 @@ export async function send<Id extends OperationId>(
   }
 }
 
-/** Requests that are refused together share one renewal, because a refresh token may work only once. */
+/**
+ * Reports whether there is a newer token than `used`, and tries a renewal first if there is not. Concurrent requests
+ * share one renewal, because a refresh token may work only once.
+ */
 async function isRenewedSince(used: string | undefined): Promise<boolean> {
   if (used === token) {
     renewal ??= renew().finally(() => {

@@ -8,10 +8,10 @@ setInterval(() => {
   now.value = Date.now() + offsetMs
 }, 1000)
 
-/** Takes a `Date` header, so that a wrong clock on this machine does not change how long a lease seems to last. */
+/** Sets the page's clock from a response's `Date` header, so that a wrong local clock does not distort how long a lease has left. */
 export function setServerTime(header: string | null): void {
   const difference = Date.parse(header ?? '') - Date.now()
-  // The header has only whole seconds.
+  // A difference of up to 2 s is ignored, because the header has only whole seconds.
   offsetMs = Math.abs(difference) > 2_000 ? difference : 0
   now.value = Date.now() + offsetMs
 }
@@ -19,7 +19,7 @@ export function setServerTime(header: string | null): void {
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
 const DAY = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric' })
 
-/** The local time, with the day unless that is today. */
+/** Formats a time in the local time zone, with the date unless it is today. */
 export function momentOf(at: string | number): string {
   const date = new Date(at)
   if (Number.isNaN(date.getTime())) return `${at}`

@@ -14,7 +14,7 @@ const LOOKS: readonly (readonly [Look, RegExp])[] = [
   [['idle', 'pause'], /^(Idle|Stopped|Created|Unknown)$/],
 ]
 
-/** Every state has an icon as well as a colour. The states that are not listed are work in progress. */
+/** Returns the colour and the icon of a state. A state that is not listed in `LOOKS` is shown as work in progress. */
 export const lookOf = (state: string): Look => LOOKS.find(([, states]) => states.test(state))?.[0] ?? ['busy', 'busy']
 
 export function Badge({ state }: { state: string }) {

@@ -1,4 +1,4 @@
-/** What the charts share. */
+/** The time axis and the legend that the page's charts share. */
 import { momentOf } from '../time.ts'
 
 export const TimeAxis = ({ from, durationMs }: { from: string; durationMs: number }) => (
@@ -9,7 +9,7 @@ export const TimeAxis = ({ from, durationMs }: { from: string; durationMs: numbe
   </div>
 )
 
-/** `tones` has the class of each name. */
+/** Renders a chart's legend. `tones` maps each label to the CSS class of its colour. */
 export const Legend = ({ tones }: { tones: Readonly<Record<string, string>> }) => (
   <ul class="legend">
     {Object.entries(tones).map(([name, tone]) => (

@@ -1,4 +1,4 @@
-/** Actions that ask before they act. A refusal is shown in the dialog, and what the user typed stays. */
+/** Dialogs that ask for confirmation before an action. If the server refuses, the dialog shows why and keeps the user's input. */
 
 import { signal } from '@preact/signals'
 import { type ComponentChildren, Fragment } from 'preact'
@@ -30,9 +30,9 @@ export const Action = (props: { label: string; primary?: boolean; dialog: Compon
 )
 
 export interface Submission {
-  /** The trimmed text of a field, or undefined if it is empty. */
+  /** Returns the trimmed text of a form field, or undefined if it is empty. */
   field(name: string): string | undefined
-  /** The same for every attempt with the same input, so that a retry creates nothing twice. */
+  /** A key that stays the same until the user edits the input, so that a retry creates nothing twice. */
   readonly idempotencyKey: string
 }
 
@@ -76,7 +76,7 @@ function useSubmit({ onSubmit, onEdit }: DialogProps, close: () => void) {
   return { ...state, handlers }
 }
 
-/** The second click of a double click would confirm the next step unseen. */
+/** Ignores the second click of a double click, which would confirm the dialog's next step before the user has seen it. */
 function ignoreSecondClick(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault()
 }
@@ -87,7 +87,7 @@ export function Dialog(props: DialogProps) {
   const { isBusy, problem, handlers } = useSubmit(props, close)
   useLayoutEffect(() => dialog.current?.showModal(), [])
   const [opening] = useState(opened.peek())
-  // The browser sends this event later, when a click may already have opened the next dialog.
+  // The browser fires `close` asynchronously. A click may have opened the next dialog by then, and that one must stay open.
   const onClose = (): void => {
     if (opened.peek() === opening) closeDialog()
   }

@@ -93,7 +93,7 @@ export const Remarks = ({ lines }: { lines: readonly string[] }) =>
     </Notice>
   )
 
-/** How long ago something happened, or with `future`, how long it is until then. */
+/** Shows how long ago `at` was or, with `future`, how long it is until then. */
 export function Elapsed({ at, future }: { at: string; future?: boolean }) {
   const ms = (now.value - Date.parse(at)) * (future ? -1 : 1)
   return (

@@ -1,13 +1,13 @@
-/** The members of a pool as tiles, which move from left to right through their life. */
+/** Draws the members of a pool as tiles, which move from left to right as they are created, leased and recycled. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { Item } from '../live.ts'
 import { type Look, lookOf } from './badge.tsx'
 import { Icon } from './icon.tsx'
 
-/** `lease` is set if the user may see it. */
+/** A member of a pool, with its lease if the user may see that. */
 export type Member = Item<'members'> & { readonly lease?: Item<'leases'> | undefined }
 
-/** A larger pool is drawn with small tiles, which do not move. */
+/** The most members that are drawn as large tiles. A larger pool gets small tiles, which are not animated. */
 const MAX_LARGE_TILES = 60
 
 export const stateOf = ({ state }: Member): string => state.charAt(0).toUpperCase() + state.slice(1)
@@ -60,11 +60,11 @@ interface LaneProps {
   readonly members: readonly Member[]
   readonly isDense: boolean
   readonly floor?: number
-  /** Places up to this number are drawn even if they are empty. */
+  /** The number of slots that the lane shows even if they are empty. */
   readonly target?: number
 }
 
-/** A target is a number that a user wrote, and may be far above what exists. */
+/** The most empty slots that are drawn, because a user may set a warm target far above the members that exist. */
 const MAX_VACANT = 500
 
 function Lane({ title, members, isDense, floor = 0, target = 0 }: LaneProps) {
@@ -110,7 +110,7 @@ function Tile({ member, isDense }: { member: Member; isDense: boolean }) {
   )
 }
 
-/** Lets each tile glide from where it was in the previous picture. */
+/** Animates each tile from its position in the previous render to its new one. Returns the ref for the tiles' container. */
 function useMovingTiles(isEnabled: boolean) {
   const picture = useRef<HTMLDivElement>(null)
   const places = useRef(new Map<string | null, readonly [x: number, y: number]>())

@@ -1,4 +1,4 @@
-/** The plan of a rollout: its batches in order, what is in their way, and where their pods would go. */
+/** Shows the plan of a node rollout: its batches in order, what blocks them, and where their pods would move. */
 
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { plural } from '../../base/plural.ts'
@@ -17,9 +17,9 @@ export function PlanPreview({ plan }: { plan: Plan }) {
   const { refused, totalNodes, batches, estimateMs, notes, leftOut, groups } = plan
   const duration = plan.estimateUnknown ? 'duration unknown' : `about ${shortDuration(estimateMs)}`
   const heading = useRef<HTMLHeadingElement>(null)
-  // Otherwise a second Enter would start the rollout before anybody has read its plan.
+  // Focus moves to the heading. Otherwise a second Enter would start the rollout before the user has read its plan.
   useLayoutEffect(() => heading.current?.focus(), [])
-  // The list of remarks is folded, and these must be seen before the rollout starts.
+  // Interruptions get notices of their own, because the user must see them and the list of remarks shows only its first few.
   const interruptions = notes.filter(({ reason }) => reason === 'Interruption')
   const remarks = [
     ...notes.filter((note) => note.level !== 'Debug' && !interruptions.includes(note)).map(({ message }) => message),
@@ -89,7 +89,7 @@ const Node = ({ node: { name, reasons, findings, pods = [] } }: { node: PlannedN
   </>
 )
 
-/** Each destination is named once, after the pods that go there. */
+/** Lists the pods that would move, grouped by their destination. */
 export const Moves = ({ pods }: { pods: NonNullable<PlannedNode['pods']> }) => (
   <ul class="moves">
     {[...Map.groupBy(pods, ({ to, reason, verdict }) => to ?? reason ?? verdict)].map(([place, own]) => (

@@ -1,4 +1,7 @@
-/** An action without input, which shows what it would do as soon as it opens. Only what was last shown can be confirmed. */
+/**
+ * A dialog for an action without input, which previews the action's effect as soon as it opens. Only the preview that
+ * was shown last can be confirmed.
+ */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
@@ -12,14 +15,17 @@ interface PreviewDialogProps<Preview> {
   readonly confirm: string
   readonly wide?: boolean
   read(): Promise<Preview>
-  /** Default: every preview can be confirmed. */
+  /** Reports whether the preview may be confirmed. By default, every preview may. */
   canConfirm?(preview: Preview): boolean
-  /** Passes the preview's digest to the server, and returns what to announce. */
+  /**
+   * Performs the action, and returns the text to announce. It must send the preview's digest, so that the server can
+   * refuse a stale preview.
+   */
   onConfirm(preview: Preview, submission: Submission): Promise<string>
   children(preview: Preview): ComponentChildren
 }
 
-/** Whether the server has refused an action because its preview is out of date. */
+/** Reports whether the server refused an action because its preview is out of date. */
 export const isPreviewStale = (error: unknown): boolean =>
   error instanceof RequestError && (error.reason === 'plan_changed' || error.reason === 'pool_changed')
 
@@ -45,7 +51,7 @@ export function PreviewDialog<Preview>(props: PreviewDialogProps<Preview>) {
     }
     return await onConfirm(preview, submission).catch((error: unknown) => {
       if (!isPreviewStale(error)) throw error
-      // The new preview has to be asked for, so that a second click confirms nothing unseen.
+      // The user has to request the new preview, so that a second click cannot confirm something they have not seen.
       setState({ problem: `${errorMessage(error)} Nothing was done.` })
       return undefined
     })

@@ -2,13 +2,13 @@
 import type { ComponentChildren } from 'preact'
 import { sentence } from '../sentence.ts'
 
-/** A name moves to the next line as a whole. It breaks only if it is longer than a line. */
+/** Keeps a name on one line, unless it is longer than a whole line. */
 const Name = ({ children }: { children: ComponentChildren }) => <span class="name">{children}</span>
 
-/** A browser would break a name such as `worker-5` at its hyphen. */
+/** Wraps each hyphenated word in `Name`, because a browser would break a name such as `worker-5` at its hyphen. */
 const withNames = (text: string) => text.split(/( )/).map((word) => (word.includes('-') ? <Name>{word}</Name> : word))
 
-/** What stands between backticks is shown as code. */
+/** Renders a message, and shows the text between backticks as code. */
 export const Prose = ({ text }: { text: string }) => (
   <>{text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 1 ? <code>{part}</code> : withNames(part)))}</>
 )

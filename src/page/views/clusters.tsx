@@ -33,7 +33,7 @@ export const ClusterNotices = ({
   showsFailure,
 }: {
   cluster: Cluster
-  /** The view shows the failed operation, which says the same as `lastError`. */
+  /** Whether the view already shows the failed operation. If so, `lastError` is left out, because it says the same. */
   showsFailure: boolean
 }) => (
   <>

@@ -1,4 +1,7 @@
-/** Tells users about their leases that ended without their doing. A notice outlasts its lease, until it is dismissed. */
+/**
+ * Tells users about leases of theirs that ended without being released by them. A notice stays until it is dismissed,
+ * even after its lease is deleted.
+ */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Item } from '../live.ts'
@@ -10,7 +13,7 @@ import { nameOf } from './lease-dialogs.tsx'
 
 type Lease = Item<'leases'>
 
-/** The text for each lease, or undefined once it is dismissed. */
+/** The text of the notice for each lease name. A dismissed notice stays as undefined, so that it is not shown again. */
 const notices = signal<ReadonlyMap<string, string | undefined>>(new Map())
 let lastSeen: readonly Lease[] = []
 
@@ -30,7 +33,8 @@ function report(lease: Lease, why: string): void {
 function notice(leases: readonly Lease[]): void {
   const own = leases.filter((lease) => lease.own)
   for (const lease of own) if (lease.endedUnasked) report(lease, lease.message ?? lease.phase)
-  // Kobe keeps an ended lease for a few minutes, and the tab may have been hidden for longer.
+  // A lease that vanished after its expiry is reported too. Kobe keeps an ended lease for only a few minutes, and the
+  // tab may have been hidden for longer.
   const gone = lastSeen.filter(({ name, phase }) => phase === 'Bound' && !own.some((lease) => lease.name === name))
   for (const lease of gone) if (Date.parse(lease.expiresAt ?? '') <= now.value) report(lease, 'its time is up')
   lastSeen = own

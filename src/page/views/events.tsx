@@ -4,7 +4,7 @@ import { Elapsed, Filter, Loading, NoMatch, Toggle, View } from '../parts/layout
 import { NoEvents, Timeline } from '../parts/timeline.tsx'
 import { filtered, parameter } from '../route.ts'
 
-/** Each new filter opens a stream, so the server gets it only when the typing pauses. */
+/** Returns `text` once it has not changed for 400 ms. Each new filter opens a stream, so it is not sent on every keystroke. */
 function useSettled(text: string): string {
   const [settled, setSettled] = useState(text)
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** The last operation of a cluster, if it has failed: how far it got, why it stopped, and the way on. */
+/** Shows a cluster's last operation if it has failed: why it stopped, and how to continue. */
 import { withoutCodes } from '../../api/causes.ts'
 import { restOfRollout, whyNotResumable } from '../../client/resume-rollout.ts'
 import type { Item } from '../live.ts'
@@ -12,7 +12,7 @@ import { call } from '../session.ts'
 type ClusterItem = Item<'clusters'>
 type OperationItem = Item<'operations'>
 
-/** A failure stays in view until another operation has taken the cluster. */
+/** Returns the cluster's last operation if it failed, until another operation starts on the cluster. */
 export function failedOperation(
   { operation, lastOperation }: ClusterItem,
   operations: readonly OperationItem[],

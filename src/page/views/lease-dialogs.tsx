@@ -97,6 +97,6 @@ export async function downloadKubeconfig(lease: Lease): Promise<void> {
   if (kubeconfig === undefined) throw new Error(`There is no kubeconfig for ${nameOf(lease)}: ${message}`)
   const href = URL.createObjectURL(new Blob([kubeconfig], { type: 'application/yaml' }))
   Object.assign(document.createElement('a'), { href, download: `kobe-${nameOf(lease)}.yaml` }).click()
-  // The browser reads the URL after the click has returned.
+  // The URL is revoked only later, because the browser starts the download after `click` has returned.
   setTimeout(() => URL.revokeObjectURL(href), 60_000)
 }

@@ -10,7 +10,7 @@ export function Login({ why }: { why: string | undefined }) {
   const [problem, setProblem] = useState<string>()
   const [hasIssuer, setHasIssuer] = useState(false)
   useEffect(() => {
-    // Without the answer, the form still takes a token.
+    // If this request fails, the single sign-on button is hidden and the form still accepts a token.
     isLoginOffered().then(setHasIssuer, () => setHasIssuer(false))
   }, [])
   const signOn = (): void => {

@@ -1,4 +1,4 @@
-/** The nodes of a cluster, by group and zone. */
+/** Shows the nodes of a cluster, by group and zone. */
 import type { Item } from '../live.ts'
 import { Badge, lookOf } from '../parts/badge.tsx'
 import { Icon } from '../parts/icon.tsx'
@@ -9,7 +9,7 @@ type Group = Item<'clusters'>['groups'][number]
 type Step = Item<'operations'>['nodes'][number]
 type Node = Item<'nodes'> & { readonly state: string }
 
-/** A larger group is drawn with small tiles. */
+/** The most nodes that are drawn as large tiles. A larger group gets small tiles. */
 const MAX_LARGE_TILES = 36
 
 function stateOf({ ready, machine, cordoned, outdated }: Item<'nodes'>): string {
@@ -106,7 +106,7 @@ function Dots({ nodes }: { nodes: readonly Node[] }) {
   )
 }
 
-/** Small tiles have no names, so the nodes that need attention, or that match the filter, are listed. */
+/** Lists the nodes of a large group that need attention or match the filter, because its small tiles show no names. */
 function Summary({ nodes }: { nodes: readonly Node[] }) {
   const listed = parameter('q') ? nodes : nodes.filter(({ state }) => state !== 'Ready' && state !== 'Outdated')
   return (

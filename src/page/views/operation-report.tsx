@@ -1,4 +1,7 @@
-/** The timeline of one operation: each node's steps against time, with the holds above and the gaps beneath. */
+/**
+ * Shows the timeline of a node operation. Each node has a row of its steps. Above them are the times when the operation
+ * was on hold, and below them the gaps, in which a workload was unavailable.
+ */
 
 import type { ComponentChildren } from 'preact'
 import { withoutCodes } from '../../api/causes.ts'
@@ -37,7 +40,7 @@ const STEP_TONES = new Map(
 )
 const toneOf = ({ step }: Turn['steps'][number]): string => STEP_TONES.get(step) ?? 'bad'
 
-/** More nodes than this are drawn as one picture, above the rows of the slowest. */
+/** The most nodes that each get a row. More are drawn as one chart, followed by rows for the unfinished and slowest nodes. */
 const MAX_ROWS = 30
 
 export function Report({ name }: { name: string }) {
@@ -81,7 +84,7 @@ export function Report({ name }: { name: string }) {
   )
 }
 
-/** A node can have several turns, and a workload several gaps. */
+/** Keys list items by their index. Names would not be unique, because a node or a workload can appear several times. */
 const numbered = <T,>(items: readonly T[]) => items.map((item, index) => ({ name: `${index}`, item }))
 
 function Chart({ report }: { report: OperationReport }) {
@@ -169,7 +172,7 @@ const Row = ({
   </div>
 )
 
-/** One path for each colour, so that thousands of nodes stay cheap. */
+/** Draws the steps of all nodes as one SVG. It has one path per colour, so that thousands of nodes stay cheap to render. */
 function AllNodes({ nodes, durationMs }: { nodes: readonly Turn[]; durationMs: number }) {
   const bars = nodes.flatMap(({ steps }, row) =>
     steps.map((step) => ({ tone: toneOf(step), path: `M${step.startMs} ${row + 0.5}h${step.durationMs}` })),

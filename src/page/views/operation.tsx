@@ -1,4 +1,4 @@
-/** An operation that runs or has failed: its progress, the step of each node, and what is still to come. */
+/** Shows a running or failed node operation: its progress, the step of each node, and the nodes still to come. */
 
 import { useEffect, useState } from 'preact/hooks'
 import { errorMessage } from '../../base/error-message.ts'
@@ -124,10 +124,13 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
   )
 }
 
-/** A plan tries every eviction, so a larger operation is planned only on request. */
+/**
+ * The most nodes for which the remaining plan is loaded automatically. A larger operation is planned only on request,
+ * because planning tries every eviction.
+ */
 const MAX_PLANNED_UNASKED = 50
 
-/** Plans the rest of the operation again whenever a node begins or ends. */
+/** Loads the plan for the rest of the operation, and reloads it whenever a node starts or finishes. */
 function useRemaining(operation: OperationItem) {
   const { type, progress, cancelRequested, ended } = operation
   const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested && !ended
@@ -149,7 +152,7 @@ function useRemaining(operation: OperationItem) {
 }
 
 function Next({ plan, problem, isOpen, setOpen, begun }: ReturnType<typeof useRemaining> & { begun: readonly Node[] }) {
-  // What holds up an eviction now says little about a node whose turn comes later.
+  // Waits and non-blocking findings are left out, because what delays an eviction now says little about a node that is drained later.
   const batches = plan?.batches
     .map(({ nodes, ...batch }) => ({
       ...batch,

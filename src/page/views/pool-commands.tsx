@@ -1,4 +1,4 @@
-/** Undo, Pause and Resume for a pool. */
+/** The Undo, Pause and Resume buttons of a pool, with their dialogs. */
 import type { Answer } from '../../client/operations.ts'
 import type { Item } from '../live.ts'
 import { Action } from '../parts/dialog.tsx'
@@ -15,7 +15,10 @@ const COMMANDS = {
 } as const
 type Verb = keyof typeof COMMANDS
 
-/** In the list of pools, `onlyRecovery` leaves out the commands that a healthy pool has too. */
+/**
+ * Renders the commands that the user may run on a pool. With `onlyRecovery`, as in the list of pools, it shows only
+ * Resume, and Undo for a broken pool.
+ */
 export function PoolCommands({ pool, onlyRecovery }: { pool: Item<'pools'>; onlyRecovery: boolean }) {
   const isBroken = (pool.failedUpgrade ?? pool.stalled) !== undefined
   const recovers: Record<Verb, boolean> = { undo: isBroken, pause: false, resume: true }

@@ -1,4 +1,4 @@
-/** The revisions of a pool, newest first. */
+/** Shows the revisions of a pool, newest first. */
 import { changesOf, describeJobs, remarksOn } from '../../client/describe-revision.ts'
 import { type Item, usePolled } from '../live.ts'
 import { Badge } from '../parts/badge.tsx'

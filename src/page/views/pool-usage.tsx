@@ -1,4 +1,4 @@
-/** How well a pool has served its leases, and what other settings would do. */
+/** Shows how well a pool has served its leases, and the predicted effect of other settings. */
 import { shortDuration } from '../../base/short-duration.ts'
 import {
   describeCause,
@@ -61,10 +61,10 @@ function Figures({ usage }: { usage: PoolUsage }) {
 function Plot({ usage }: { usage: PoolUsage }) {
   const { intervals, limit, peakLeased, peakWanted } = usage
   const highest = Math.ceil(Math.max(1, peakLeased, ...intervals.map(({ idle }) => idle)))
-  // A limit far above the use would flatten the bars.
+  // The pool's limit is drawn only if it is near the usage, because a far higher limit would flatten the bars.
   const showsLimit = limit <= 2 * highest
   const top = showsLimit ? Math.max(limit, highest) : highest
-  // The queue hangs below the zero line.
+  // The bars for queued leases are drawn downwards from the zero line.
   const bottom = Math.max(...intervals.map(({ queued }) => queued))
   const idleLine = intervals.map(({ idle }, x) => `${x},${top - idle} ${x + 1},${top - idle}`).join(' ')
   return (

@@ -15,7 +15,7 @@ import { History } from './pool-history.tsx'
 import { Usage } from './pool-usage.tsx'
 
 type PoolItem = Item<'pools'>
-/** What the view has listed above the pools. */
+/** The problems that the view already lists above the pools, which a pool's card does not repeat. */
 type Listed = readonly Item<'attention'>[]
 type Members = readonly Member[]
 
@@ -26,7 +26,10 @@ function withLeases({ members, leases = [], ...rest }: Overview) {
 
 const PODS = { real: false, simulated: 'pods are simulated', none: 'no pods run' }
 
-/** An outdated member that is leased stays until its lease ends, which is no upgrade in progress. */
+/**
+ * Returns the state for a pool's badge. An outdated member that is leased does not make it Upgrading, because that
+ * member stays until its lease ends.
+ */
 function stateOfPool({ stalled, failedUpgrade, paused, unproven, phase }: PoolItem, members: Members): string {
   if (stalled) return 'Stalled'
   if (failedUpgrade) return 'UpgradeFailed'
@@ -102,7 +105,7 @@ function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
   }
 }
 
-/** The planner's other notes report single steps, which the picture shows. */
+/** Matches the reasons of the pool's notes that explain a wait. Other notes report single steps, which the member tiles already show. */
 const WAITS = /^(AtCeiling|Backoff|CapacityBlocked|CreatesLimited|HoldingFor\w+|UpgradePaused)$/
 
 function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
@@ -112,7 +115,7 @@ function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
     .map(({ reason, message }) =>
       reason === 'HoldingForFloor' ? `The upgrade waits for a new member, so that ${floor} stay ready` : message,
     )
-  // A line that came and went with every member would make the page jump.
+  // A fixed line is shown during an upgrade, because a line that came and went with every member would make the layout jump.
   if (lines.length === 0 && isUpgrading(members)) lines.push('Outdated members are being replaced')
   return delayed ? [...lines, `${delayed.name}: ${delayed.message}`] : lines
 }

@@ -1,4 +1,7 @@
-/** Changes the nodes of a cluster. Only what was last planned can be started, so every edit discards the plan. */
+/**
+ * The dialog that starts a rollout of a cluster's nodes. Only the plan that was shown last can be started, so every
+ * edit discards the plan.
+ */
 import { useRef, useState } from 'preact/hooks'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/operations.ts'
@@ -32,7 +35,7 @@ export function RolloutDialog({ cluster }: { cluster: Cluster }) {
     const planned = edits.current
     const started = plan && (await request.start(plan.digest ?? '').catch(unlessPlanChanged))
     if (started) return `${started.name} has started.`
-    // After a refusal the new plan has to be asked for, so that a second click starts nothing.
+    // If the server refused a stale plan, the user has to request the new one, so that a second click starts nothing.
     setPlan(undefined)
     const made = await request.plan()
     const current = await call('getCluster', { params: { name: cluster.name } })
@@ -141,7 +144,7 @@ function requestOf(cluster: string, { field, idempotencyKey }: Submission) {
   }
 }
 
-/** An empty field leaves its setting as it is. */
+/** Returns the machine settings that the user has entered. Empty fields are left out, so those settings stay unchanged. */
 function settingsOf(field: Submission['field']) {
   const disk = field('disk')
   if (disk !== undefined && !/^[1-9]\d*$/.test(disk)) throw new Error('The root disk must be a whole number of GB.')
