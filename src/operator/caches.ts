@@ -1,4 +1,4 @@
-/** The informers of the operator: one per kind, shared by controllers and HTTP. */
+/** Creates the operator's informers. There is one for each kind, shared by the controllers and the HTTP API. */
 
 import type { Secret } from '../api/builtin/core.ts'
 import { CONFIG_MAPS, SECRETS } from '../api/builtin/core.ts'
@@ -75,7 +75,10 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
   }
 }
 
-/** An older Role may not list triggers, which must not keep the operator from serving pools. */
+/**
+ * Returns the caches that must sync before the operator serves. Triggers are optional, because an older Role may not
+ * allow listing those ConfigMaps, and pools must still be served then.
+ */
 export const requiredCaches = ({ triggers: _, ...required }: ControllerCaches): Record<string, Informer<KubeObject>> =>
   required
 

@@ -1,6 +1,7 @@
 /**
- * Every backend and machine provider, and whether this version implements it. The operator's wiring, the default backend,
- * admission rules, refusals, CLI choices and docs/reference/backends.md derive from here; run `npm run generate` after a change.
+ * Lists every backend and machine provider, and whether this version implements it. The operator's wiring, the default
+ * backend, admission rules, error messages, CLI choices and docs/reference/backends.md derive from these lists. Run
+ * `npm run generate` after a change.
  */
 
 import type { BackendType } from '../api/v1alpha1/backend.ts'
@@ -26,7 +27,7 @@ import { createSimulatedProvider } from '../providers/simulated/simulated-provid
 import { createWebhookProvider } from '../providers/webhook/webhook-provider.ts'
 
 interface ProviderContext {
-  /** Client of the host cluster. */
+  /** The client of the host cluster. */
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
@@ -35,22 +36,22 @@ interface ProviderContext {
 export interface BackendContext extends ProviderContext {
   readonly namespace: string
   readonly stateDir: string
-  /** Leaves out backends that keep their members in `stateDir`. */
+  /** Whether to leave out the backends that keep their members in `stateDir`. */
   readonly stateless?: boolean
-  /** Members in `stateDir` keep running while Kobe is upgraded. */
+  /** Whether the members in `stateDir` must keep running while Kobe is upgraded. */
   readonly outlivesUpgrades?: boolean
   readonly compileCacheDir: string
-  /** The operator runs in a pod of the host cluster. */
+  /** Whether the operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
-  /** The default for pools that omit `spec.backend.embedded.workloads`. */
+  /** Whether embedded members simulate workloads if their pool omits `spec.backend.embedded.workloads`. */
   readonly simulateWorkloads: boolean
   /** The addresses and CIDR ranges at which embedded members may call webhooks. */
   readonly webhookAllow?: readonly string[]
-  /** Set by `--containers`. */
+  /** How embedded members run real pods in containers. It is set only by `--containers`. */
   readonly containers?: NodeRuntime | undefined
-  /** `KOBE_SYNC_IMAGE`. */
+  /** The image of the syncer in vkobe members, from `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string | undefined
-  /** `KOBE_SYNC_ARCH`. */
+  /** The CPU architecture of the nodes that can run the syncer's image, from `KOBE_SYNC_ARCH`. */
   readonly syncArch?: string | undefined
   readonly ownPod?: OwnPod | undefined
   readonly velero?: VeleroSettings | undefined
@@ -58,19 +59,19 @@ export interface BackendContext extends ProviderContext {
 
 interface BackendEntry {
   readonly summary: string
-  /** Its members run as pods, which the embedded API server cannot host. */
+  /** Whether the backend needs a real Kubernetes cluster as its host, because the embedded API server cannot run its members' pods. */
   readonly needsRealHost: boolean
-  /** Undefined if it is not implemented. */
+  /** Creates the backend. It is undefined if this version does not implement the backend. */
   readonly create?: (context: BackendContext) => Backend | Promise<Backend>
 }
 
 interface ProviderEntry {
   readonly summary: string
-  /** Undefined if it is not implemented. */
+  /** Creates the provider. It is undefined if this version does not implement the provider. */
   readonly create?: (context: ProviderContext) => Provider
 }
 
-/** In order of preference: a pool without a backend gets the first one that its host can run. */
+/** All backends, in order of preference. A pool that names no backend gets the first one that its host can run. */
 export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   k3s: {
     summary: 'k3s servers and agents in privileged pods of the host cluster.',

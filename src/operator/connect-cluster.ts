@@ -21,10 +21,13 @@ import type { ClientAt } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 
 const userAgent = `kobe/${KOBE_VERSION}`
-/** An HTTP request waits for the trial. */
+/** How long `tryKubeconfig` waits for the cluster. The limit is short because an HTTP request waits for the result. */
 const TRIAL_SECONDS = 3
 
-/** @throws KubeconfigError, KubeError */
+/**
+ * Returns a client for a ManagedCluster, which falls back to the other endpoints in its spec if one API server fails.
+ * @throws KubeconfigError if the kubeconfig is unusable, or KubeError if its Secret cannot be read
+ */
 export async function connectCluster(
   host: KubeClient,
   cluster: ManagedCluster,
@@ -32,7 +35,7 @@ export async function connectCluster(
   log: Log,
 ): Promise<ClosableClient> {
   const { inCluster, endpoints } = cluster.spec.connection
-  // The operator's shared client must stay open.
+  // An in-cluster connection reuses the operator's shared client, so closing the connection must do nothing.
   const keep = (): void => undefined
   if (inCluster === true)
     return Object.assign(createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing), {
@@ -51,7 +54,11 @@ export async function connectCluster(
   return Object.assign(createFallbackClient(clients, probing), { clientAt: clientsWith({ kubeconfig }) })
 }
 
-/** IMPORTANT: the address comes from the cluster's objects, so credentials go there only if the cluster's own CA vouches for it. */
+/**
+ * Returns a factory of clients that use these credentials at another API server address of the same cluster.
+ * IMPORTANT: the address comes from the cluster's objects and is not trusted. The factory returns undefined unless the
+ * server's certificate will be verified against the cluster's own CA.
+ */
 export const clientsWith =
   (credentials: KubeClientOptions): ClientAt =>
   (server) => {
@@ -65,7 +72,7 @@ async function kubeconfigOf(host: KubeClient, { metadata, spec }: ManagedCluster
   const secret = await readClusterSecret(host, metadata, spec.connection.kubeconfigSecretRef?.name ?? '')
   try {
     const text = secret.text(KUBECONFIG_KEY)
-    // An upload may have been stored under less strict rules.
+    // Check an uploaded kubeconfig again, because it may have been stored by a release with less strict rules.
     const refused = secret.isUpload ? refusedField(parseKubeconfig({ text })) : undefined
     if (refused !== undefined) throw new KubeconfigError(`kubeconfig: ${refused}`)
     return text

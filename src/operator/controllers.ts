@@ -1,4 +1,4 @@
-/** The operator's controllers and their shared dependencies. */
+/** Builds the dependencies that the operator's controllers share, and runs the controllers. */
 
 import { randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
@@ -47,24 +47,24 @@ import { randomHex } from './random-hex.ts'
 export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics' | 'ownNode'> {
   readonly client: KubeClient
   readonly caches: ControllerCaches
-  /** The reporting instance in Events. */
+  /** The name of this replica, which Events show as their reporting instance. */
   readonly identity: string
   readonly backends: readonly Backend[]
-  /** Default: every implemented provider. */
+  /** The machine providers. Default: every implemented provider. */
   readonly providers?: readonly Provider[]
   /** How the API servers of managed clusters are probed; see `FallbackOptions` for the defaults. */
   readonly probing?: Omit<FallbackOptions, 'clock'>
-  /** Default: the connection in the cluster's spec. */
+  /** Returns the client for a managed cluster. By default, Kobe connects as the cluster's spec says. */
   readonly clientOf?: (cluster: ManagedCluster) => KubeClient | undefined
   /** Runs the health checks that are commands. Only `kobe node maintain` has such checks. */
   readonly runCheckCommand?: AsyncCheck | undefined
-  /** Default: a share of the heap of this process. */
+  /** The memory that the caches of managed clusters may use. Default: a share of this process's heap. */
   readonly memory?: MemoryBudget | undefined
   /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
-  /** `KOBE_SYNC_IMAGE`. */
+  /** The image of the syncer in vkobe members, from `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
-  /** Without it, no chart is installed. */
+  /** The settings for installing Helm charts as addons. If they are absent, no chart is installed. */
   readonly charts?: ChartSettings | undefined
   readonly clock: Clock
   readonly log: Log
@@ -134,7 +134,10 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
 const byType = <T extends { readonly type: string }>(items: readonly T[]): Map<string, T> =>
   new Map(items.map((item) => [item.type, item]))
 
-/** Runs on followers too, because their HTTP API labels metrics by pool and connects to managed clusters. */
+/**
+ * Drops the metrics of deleted pools and the connections of deleted clusters. This runs on followers too, because their
+ * HTTP API also labels metrics by pool and connects to managed clusters.
+ */
 function forgetDeleted({ caches, metrics, sessions, providerLinks, log }: ControllerDeps): void {
   caches.pools.on(({ type, object }) => {
     if (type !== 'DELETED') return
@@ -166,8 +169,8 @@ const CONTROLLERS: readonly ((deps: ControllerDeps) => Controller)[] = [
 
 /** Runs all controllers until the signal aborts, then waits for reconciles in progress and disconnects from managed clusters. */
 export async function runControllers(deps: ControllerDeps, signal: AbortSignal): Promise<void> {
-  // A provider link treats its creation as the time of the takeover. One that was opened earlier for an HTTP request would shorten the wait
-  // for the previous leader's calls, so close those first.
+  // A link to a provider waits for the previous leader's calls to finish, counting from the link's creation. A link
+  // that an HTTP request opened before this replica became leader would wait too briefly, so close all links first.
   deps.providerLinks.close()
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)
@@ -184,7 +187,10 @@ export async function runControllers(deps: ControllerDeps, signal: AbortSignal):
 
 const SAVE_MS = 2_000
 
-/** Stores the usage and the timelines that are only in memory. An API server that does not answer must not hold up the stop. */
+/**
+ * Stores the pool usage and operation timelines that exist only in memory. It gives up after `SAVE_MS`, so that an
+ * unresponsive API server cannot delay the shutdown.
+ */
 export async function saveHistory({ usage, timelines, clock }: ControllerDeps): Promise<void> {
   const saved = new AbortController()
   await Promise.race([Promise.all([usage.save(), timelines.save()]), clock.after(SAVE_MS, saved.signal)])

@@ -44,34 +44,34 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<H
   readonly ownChecks?: HttpDeps['examine']
   readonly client: KubeClient
   readonly namespace: string
-  /** Leader election identity; unique among running processes. */
+  /** The identity for leader election. It must be unique among running processes. */
   readonly identity: string
   /** The first backend is the default for pools. */
   readonly backends: readonly Backend[]
   readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
   readonly tls: ServingTls
-  /** Base URL in kubeconfigs. Default: the HTTPS listener. */
+  /** The base URL that Kobe writes into kubeconfigs. Default: the URL of the HTTPS listener. */
   readonly publicUrl?: string
   readonly installCrds: boolean
   /** Migrates stored objects before and after the CRD update. It must call `installCrds`. */
   readonly migrate?: (installCrds: () => Promise<void>) => Promise<void>
-  /** `KOBE_SYNC_IMAGE`. */
+  /** The image of the syncer in vkobe members, from `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
-  /** Without it, no chart is installed. */
+  /** The settings for installing Helm charts as addons. If they are absent, no chart is installed. */
   readonly charts?: ChartSettings | undefined
   /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
-  /** `/metrics` requires the token in the Secret `kobe-metrics`. */
+  /** Whether `/metrics` requires the token in the Secret `kobe-metrics`. */
   readonly metricsAuth?: boolean
-  /** HTTP API limits. */
+  /** Overrides for the default limits of the HTTP API. */
   readonly limits?: Partial<HttpLimits>
   /** How long `stop` waits for open sessions to leased clusters, in milliseconds. Default 0. */
   readonly shutdownTimeoutMs?: number
-  /** The pod that this process runs in, if all replicas are pods of `namespace`. Leadership then moves faster. */
+  /** The name of this process's pod. Set it only if all replicas are pods in `namespace`. Leadership is then handed over faster. */
   readonly podName?: string
   /** Called whenever this replica becomes the leader, before its controllers start. */
   readonly onLeading?: () => Promise<void>
-  /** Only for an operator that has no other replicas. */
+  /** The login links of the web page. They exist only in memory, so set this only for an operator that has no other replicas. */
   readonly loginLinks?: LoginLinks
   readonly clock: Clock
   readonly log: Log
@@ -80,26 +80,29 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions, Pick<H
 export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
-  /** For other listeners in this process. */
+  /** The HTTP application, so that other listeners in this process can serve it too. */
   readonly app: ServedApp
   readonly caches: ControllerCaches
   /** The registry that `/metrics` serves. */
   readonly registry: Registry
   isLeader(): boolean
-  /** Applies to new connections and kubeconfigs. */
+  /** Replaces the serving certificate and CA. The change applies to new connections and to kubeconfigs that are issued afterwards. */
   setTls(tls: ServingTls): void
-  /** Makes the metrics and `kobe doctor` report these expiry times. Call it once. */
+  /** Registers the function from which the metrics and `kobe doctor` read the certificates' expiry times. Call it only once. */
   followCertificates(read: () => CertificateEnds): void
   /** Rejects on a fatal failure; resolves after `stop`. */
   readonly done: Promise<void>
-  /** Gives up leadership at once, and stops HTTP when its sessions have ended. Members keep running; the caller closes backends and client. */
+  /**
+   * Gives up leadership at once, and stops the HTTP server when its open sessions have ended. Members keep running, and
+   * the caller must close the backends and the client.
+   */
   stop(): Promise<void>
 }
 
-/** A plan preview ignores pending expectations. */
+/** A stand-in for the pool controller's expectations. A preview does not wait for the cache to show the operator's own writes. */
 const SEES_ALL = { satisfied: () => true }
 
-/** The default of 10 ms would wake an idle operator a hundred times a second. */
+/** How often the event loop's lag is sampled. The default of 10 ms would wake an idle operator a hundred times a second. */
 const EVENT_LOOP_SAMPLE_MS = 100
 
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
@@ -149,10 +152,10 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       stopping.abort()
       log.info({}, 'stopping')
       diagnostics.close()
-      // The caches run on while sessions finish, so that the end of a lease still cuts them.
+      // Keep the caches running while open sessions finish, so that a session is still cut off when its lease ends.
       const closed = http.close(options.shutdownTimeoutMs).finally(() => stopped.abort())
       await Promise.allSettled([closed, leading])
-      // Even a replica that never led has opened sessions for its HTTP API.
+      // Close the connections to managed clusters. Even a replica that never led may have opened some for its HTTP API.
       await deps.sessions.close()
       await deps.recorder.flush()
       deps.recorder.close()
@@ -175,7 +178,10 @@ async function installCrds({ client, clock, backends, providers }: ControllerDep
   await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), clock)
 }
 
-/** A replica that loses leadership (a pause, a slow API server) rejoins the election. */
+/**
+ * Takes part in leader election until `stop` aborts, and runs the controllers while this replica leads. A replica that
+ * loses leadership, for example because the API server was slow, rejoins the election.
+ */
 async function lead(
   options: OperatorOptions,
   deps: ControllerDeps,
@@ -232,7 +238,7 @@ function electionOf({ client, namespace, podName: name, log }: OperatorOptions, 
   return {
     signal: AbortSignal.any([stop, watchPodDeletion(client, { namespace, name }, log, stop)]),
     hasExited: (holder: string) => hasReplicaExited(client, namespace, holder),
-    // Pods are replaced routinely, and no lease is bound until the next replica has noticed.
+    // Retry often, because pods are replaced routinely, and no ClusterLease is bound until another replica has taken over.
     retryPeriodMs: 1000,
   }
 }
@@ -284,7 +290,7 @@ async function serve(
   )
   const running = await startHttp(app, {
     https: { host: listen.host, port: listen.httpsPort, ...tls },
-    // Plain HTTP carries bearer tokens in the clear: loopback only, whatever `listen` says.
+    // Plain HTTP carries bearer tokens unencrypted, so it listens only on loopback, whatever `listen.host` says.
     http: { host: '127.0.0.1', port: listen.httpPort },
   })
   publicUrl ??= running.httpsUrl

@@ -1,19 +1,19 @@
-/** A replica's leader election identity, and the state of its pod as reported by the kubelet. */
+/** Builds a replica's leader election identity, and detects when a replica's pod has exited or is being deleted. */
 import { type ContainerState, PODS } from '../api/builtin/pod.ts'
 import { createInformer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { parseReplicaIdentity } from '../kube/election/replica-pod.ts'
 import type { Log } from '../kube/log.ts'
 
-/** The name of the container in the chart. The exit of a sidecar says nothing about the operator. */
+/** The name of the operator's container in the Helm chart. Only this container's exit counts, not a sidecar's. */
 const CONTAINER = 'operator'
 
 export const replicaIdentity = (hostname: string, pid: number, startedAt: number): string =>
   `${hostname}-${pid}-${startedAt}`
 
 /**
- * Whether the kubelet reports that the replica's container has exited since the replica started. Both times come from the
- * same node's clock. A missing pod proves nothing: after a forced deletion the process may still run.
+ * Reports whether the kubelet has seen the replica's container exit since the replica started. Both times come from the
+ * same node's clock. A missing pod does not count as exited, because the process may still run after a forced deletion.
  */
 export async function hasReplicaExited(client: KubeClient, namespace: string, identity: string): Promise<boolean> {
   const replica = parseReplicaIdentity(identity)

@@ -1,4 +1,4 @@
-/** The CRDs as the operator installs them: the published ones, narrowed to the backends and providers it can run. */
+/** Builds the CRDs that the operator installs: the published ones, narrowed to the backends and providers that it can run. */
 import type { CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
 import { type AdapterKind, BACKEND_ALTERNATIVES, unavailableMessage } from '../api/v1alpha1/availability.ts'
@@ -9,7 +9,10 @@ import type { HostFeatures } from './host-features.ts'
 
 type Schema = Record<string, unknown>
 
-/** A pool that is already stored with such a version stays writable, and reports the version as unsupported. */
+/**
+ * Rejects a malformed Kubernetes version in an embedded pool. A pool that is already stored with such a version stays
+ * writable, and reports the version as unsupported.
+ */
 const EMBEDDED_VERSION_RULE = {
   rule: `self.backend.type != 'embedded' || self.cluster.version.matches('${VERSION_PATTERN}') || (oldSelf.hasValue() && oldSelf.value().cluster.version == self.cluster.version)`,
   optionalOldSelf: true,
@@ -20,7 +23,10 @@ const EMBEDDED_VERSION_RULE = {
 const capiSnapshot = (spec: string): string =>
   `(${spec}.backend.type == 'capi' && has(${spec}.snapshot) && ${spec}.snapshot.enabled)`
 
-/** A pool that is already stored like this stays writable, makes fresh members and says so. */
+/**
+ * Rejects snapshots in a capi pool. A pool that is already stored with them stays writable, builds its members without
+ * a snapshot and reports that.
+ */
 const CAPI_SNAPSHOT_RULE = {
   rule: `!${capiSnapshot('self')} || (oldSelf.hasValue() && ${capiSnapshot('oldSelf.value()')})`,
   optionalOldSelf: true,
@@ -29,7 +35,10 @@ const CAPI_SNAPSHOT_RULE = {
     "backend capi has no snapshots, because Kobe cannot tell a cluster's content from what its provider made for that one cluster. Set it to false, or use backend k3s, vkobe or embedded",
 }
 
-/** @param available types by kind; the first backend is the default */
+/**
+ * Returns the CRDs with the defaults and validation rules that fit this operator and its host.
+ * @param available the backend and provider types that the operator can run; the first backend is the default
+ */
 export function tailoredCrds(
   available: Readonly<Record<AdapterKind, readonly string[]>>,
   host: Pick<HostFeatures, 'optionalOldSelf'>,
@@ -51,14 +60,17 @@ export function tailoredCrds(
   return definitions
 }
 
-/** An object that is already stored with another type stays writable; otherwise it could not even lose its finalizer. */
+/**
+ * Adds validation rules that admit only these backend or provider types. An object that is already stored with another
+ * type stays writable, because its finalizer could not be removed otherwise.
+ */
 function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): void {
   const rule = (condition: string, type?: string) => ({
     rule: `${condition} || (oldSelf.hasValue() && oldSelf.value() == self)`,
     optionalOldSelf: true,
     message: unavailableMessage(kind, type, types),
   })
-  // These types have a message of their own.
+  // Backends for which Kobe suggests an alternative pass the general rule, and are rejected by a rule with a more specific message.
   const explained = kind === 'backend' ? [...BACKEND_ALTERNATIVES.keys()] : []
   property(block, 'type')['x-kubernetes-validations'] = [
     rule(`self in ${JSON.stringify([...types, ...explained])}`),
@@ -66,7 +78,10 @@ function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): 
   ]
 }
 
-/** Sets the default namespace of k3s members. Defaults also apply on read, so a pool stored without a namespace rolls once. */
+/**
+ * Sets the default namespace of k3s members in the CRD. Defaults also apply on read, so a pool that was stored without
+ * a namespace replaces its members once.
+ */
 export function defaultMemberNamespace(definitions: readonly Draft<CustomResourceDefinition>[], name: string): void {
   const k3s = property(property(specOf(definitions, 'ClusterPool'), 'backend'), 'k3s')
   k3s['default'] = {}

@@ -1,4 +1,4 @@
-/** Informers retry forever, so the operator's startup needs a way to stop waiting for them. */
+/** Limits how long the operator's startup waits for its caches. The informers themselves retry forever. */
 import { ConfigError } from '../config.ts'
 import type { Clock } from '../kube/clock.ts'
 import { unsyncedCaches } from './caches.ts'
@@ -11,7 +11,10 @@ export interface StartLimits {
   readonly clock: Clock
 }
 
-/** @throws the reason of the signal; ConfigError at the timeout */
+/**
+ * Waits until the caches have synced.
+ * @throws the signal's reason if it aborts, or ConfigError if `cacheTimeoutMs` passes first
+ */
 export async function waitForCaches(
   synced: Promise<unknown>,
   caches: Parameters<typeof unsyncedCaches>[0],

@@ -1,4 +1,4 @@
-/** Ownership and retention of lease diagnostics, the same for every storage. */
+/** Adds ownership and retention to the diagnostics bundles of leases, independently of where they are stored. */
 
 import { hash } from 'node:crypto'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
@@ -16,7 +16,7 @@ export interface BundleMeta extends Omit<StoredDiagnostics, 'open'> {
 export interface BundleEntry extends Pick<BundleMeta, 'capturedAt' | 'keptUntil'> {
   /** The size that counts against `maxBytes`. */
   readonly storedBytes: number
-  /** Also succeeds if another replica has already removed the bundle. */
+  /** Deletes the bundle. It also succeeds if another replica has already deleted it. */
   remove(): Promise<void>
 }
 
@@ -31,13 +31,13 @@ export interface BundleStorage {
 }
 
 export interface DiagnosticsArchive extends DiagnosticsStore, DiagnosticsReader {
-  /** Removes expired bundles, then the oldest until the rest fits. */
+  /** Removes expired bundles, and then the oldest ones until the rest fit in the storage's `maxBytes`. */
   prune(): Promise<void>
   close(): void
 }
 
 export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clock; log: Log }): DiagnosticsArchive {
-  // Serialized, because concurrent runs would race to delete the same bundles.
+  // Pruning runs one call at a time, because concurrent calls would race to delete the same bundles.
   const queue = createKeyedQueue()
   const warn = (err: unknown): void => log.warn({ err }, 'diagnostics could not be pruned')
   const prune = (): Promise<void> => queue.run('prune', () => pruneAll(storage, clock.now())).catch(warn)
@@ -60,7 +60,10 @@ export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clo
   }
 }
 
-/** The ID includes the owner, so other users cannot find the bundle. Hashing prevents path traversal. */
+/**
+ * Returns a bundle's storage ID. It includes the owner, so that other users cannot find the bundle, and is a hash to
+ * prevent path traversal.
+ */
 function bundleId(lease: string, owner: string): string {
   return hash('sha256', `${lease}\n${owner}`).slice(0, 40)
 }

@@ -1,4 +1,4 @@
-/** Stores diagnostics in a private directory, as one bundle and one metadata file each. */
+/** Stores diagnostics in a private directory. Each bundle has one file with its content and one with its metadata. */
 import { randomUUID } from 'node:crypto'
 import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

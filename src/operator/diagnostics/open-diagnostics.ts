@@ -10,7 +10,7 @@ export interface DiagnosticsOptions {
   readonly client: KubeClient
   readonly namespace: string
   readonly diagnosticsS3?: S3Location
-  /** A directory, which replicas may share. */
+  /** The directory in which bundles are stored. Several replicas may share it. */
   readonly diagnosticsDir?: string
   readonly clock: Clock
   readonly log: Log

@@ -8,19 +8,22 @@ import type { BundleEntry, BundleStorage } from './archive.ts'
 
 export interface S3Location {
   readonly bucket: string
-  /** Empty, or ends with a slash. */
+  /** The prefix of all keys. It is either empty or ends with a slash. */
   readonly prefix: string
   readonly region: string
   /** The URL of an S3-compatible store. Default: AWS. */
   readonly endpoint?: string
 }
 
-/** `<id>/<capturedAt>-<keptUntil>-<state>.json`. Other objects under the prefix are not Kobe's and are never deleted. */
+/** Matches a bundle's key, `<id>/<capturedAt>-<keptUntil>-<state>.json`. Other objects under the prefix are never deleted. */
 const KEY = /^[0-9a-f]{40}\/(\d+)-(\d+)-(complete|truncated)\.json$/
 
-/** Credentials come from the SDK's default chain: variables, a web identity, the pod's or the machine's role. */
+/**
+ * Opens the bucket as bundle storage. Credentials come from the AWS SDK's default chain: environment variables, a web
+ * identity, or the role of the pod or machine.
+ */
 export async function s3Storage(location: S3Location): Promise<BundleStorage> {
-  // The AWS SDK is slow to load.
+  // The AWS SDK is imported only when it is needed, because it is slow to load.
   const sdk = await import('@aws-sdk/client-s3')
   const { bucket: Bucket, prefix, region, endpoint } = location
   const client = new sdk.S3({

@@ -14,7 +14,7 @@ import type { BundleEntry, BundleMeta, BundleStorage } from './archive.ts'
 const TYPE = 'kobe.kunobi.ninja/diagnostics'
 const BUNDLE_KEY = 'bundle.json.gz'
 const META_KEY = 'meta.json'
-/** A Secret holds 1 MiB. */
+/** The size limit of a compressed bundle. Kubernetes limits a Secret to 1 MiB. */
 const MAX_BUNDLE_BYTES = 1_000_000
 
 export function secretStorage(client: KubeClient, namespace: string, maxBytes = 16 * 2 ** 20): BundleStorage {
@@ -45,7 +45,7 @@ export function secretStorage(client: KubeClient, namespace: string, maxBytes = 
   }
 }
 
-/** A Secret that has lost its metadata counts as expired. */
+/** Returns a bundle's metadata. A Secret that lacks the metadata key counts as expired, so it is pruned. */
 const metaOf = (secret: Secret): BundleMeta => JSON.parse(secretText(secret, META_KEY) ?? '{"keptUntil":0}')
 const packedOf = ({ data }: Secret): Buffer => Buffer.from(data?.[BUNDLE_KEY] ?? '', 'base64')
 

@@ -1,4 +1,4 @@
-/** Runs single checks of `kobe doctor`. One that fails or hangs becomes a finding, and holds up no other. */
+/** Runs individual checks of `kobe doctor`. A check that throws or hangs is reported as a finding and does not delay the others. */
 import { CLUSTER_ROLES } from '../../api/builtin/rbac.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { type Check, type Finding, unchecked, type Verdict } from '../../core/doctor/finding.ts'
@@ -14,7 +14,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 
-/** Below the 60 s after which ingress controllers give up on a response. */
+/** The time limit for one check. It is below the 60 s after which ingress controllers give up on a response. */
 const DEADLINE_MS = 40_000
 const REVIEWS_AT_ONCE = 8
 
@@ -38,7 +38,7 @@ export function notChecked(error: unknown): Verdict {
   return unchecked(errorMessage(error), `${fix}, and run the command again`)
 }
 
-/** Whose rights are reviewed. Without it, they are the client's own. */
+/** The user whose permissions are reviewed. If no account is given, the client's own permissions are reviewed. */
 interface Account {
   readonly user: string
   readonly groups: readonly string[]
@@ -60,13 +60,16 @@ async function missingRoles(client: KubeClient, need: Need): Promise<string[]> {
   for (const name of boundRoles(need))
     await client.get(CLUSTER_ROLES, { name }).catch((error: unknown) => {
       if (isKubeError(error, 'NotFound')) missing.push(name)
-      // An operator that may not read roles got its rights from the file that also defines these.
+      // Ignore Forbidden. An operator that may not read ClusterRoles got its permissions from the manifest that also defines these roles.
       else if (!isKubeError(error, 'Forbidden')) throw error
     })
   return missing
 }
 
-/** Asks about each right on its own, because a list of rules leaves out what a webhook authorizer grants. */
+/**
+ * Returns the permissions that the account lacks. Each gets its own access review, because a SelfSubjectRulesReview
+ * leaves out what a webhook authorizer grants.
+ */
 export async function deniedRights(
   client: KubeClient,
   rights: readonly Right[],

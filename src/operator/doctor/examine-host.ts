@@ -1,6 +1,6 @@
 /**
- * The checks of `kobe doctor` that need only the host's API. They read past the caches and store nothing, so the operator and an
- * administrator with a kubeconfig make them alike.
+ * Runs the checks of `kobe doctor` that need only the host cluster's API. They bypass the caches and store nothing, so
+ * both the operator and an administrator with a kubeconfig can run them.
  */
 
 import { type Deployment, STATEFUL_SETS } from '../../api/builtin/apps.ts'
@@ -42,21 +42,24 @@ import { attempt, notChecked } from './examination.ts'
 import { examinePolicy } from './examine-policy.ts'
 import { surveyHost } from './survey-host.ts'
 
-/** Who examines the installation, and the checks that depend on that. */
+/** The party that runs the checks, either the operator or an administrator, with the checks that the two run differently. */
 export interface Examiner {
   readonly client: KubeClient
   readonly clock: Clock
   readonly namespace: string
-  /** Set if the chart installed the operator. Only an administrator may read the Deployment. */
+  /** Set if the Helm chart installed the operator. `deployment` is present only for an administrator, as the operator may not read it. */
   readonly chart?: { readonly deployment?: Deployment } | undefined
   /** Reviews the operator's rights on the host. */
   rights(need: Need, signal: AbortSignal): Promise<Verdict[]>
   certificates(): Verdict[] | Promise<Verdict[]>
-  /** The checks that need the operator's credentials for the cluster and its provider. */
+  /** Runs the checks that need the operator's credentials for a managed cluster and its provider. */
   reach(cluster: ManagedCluster): Promise<Finding[]>
-  /** Checks the storage of a pool's snapshots, which only the operator does, from its own network. */
+  /** Checks the storage of a pool's snapshots. Only the operator implements this, because the result depends on its network. */
   snapshots?(pool: ClusterPool): Promise<Verdict[]>
-  /** Reads the keys of a policy's issuer, likewise. */
+  /**
+   * Checks that the keys of a policy's OIDC issuer can be read. Only the operator implements this, as the result
+   * depends on its network.
+   */
   issuer?(policy: AccessPolicy): Promise<Verdict[]>
 }
 
@@ -76,7 +79,7 @@ export async function examineHost(examiner: Examiner): Promise<Finding[]> {
     ),
     ...examineChart(examiner),
     ...own.map((need) => examineRights(examiner, 'operator', need)),
-    // The OpenAPI document is open to every user, while the chart gives the operator no right to read CRDs.
+    // Read the installed schemas from the OpenAPI document, which every user may read. The chart does not let the operator read CRDs.
     attempt(clock, { check: 'crds', subject: group }, async () =>
       judgeCrds(
         customResourceDefinitions(),
@@ -129,7 +132,7 @@ async function examineAll<T extends KubeObject>(
   }
 }
 
-/** What a backend needs is checked once, however many pools use it. */
+/** Checks each pool, and checks the requirements of each backend once, however many pools use it. */
 function examinePools(examiner: Examiner, pools: readonly ClusterPool[]): Promise<Finding[]>[] {
   const { client, clock, namespace } = examiner
   const needs = pools.flatMap((pool) => poolNeeds(pool).map((need) => ({ need, backend: pool.spec.backend.type })))
@@ -153,7 +156,10 @@ async function preconditionsOf({ client }: Examiner, { set, namespace }: Need): 
   return set === 'members' ? judgeMemberNamespace(namespace, await tryPrivileged(client, namespace)) : []
 }
 
-/** The operator may neither read the namespace nor create pods in it, but Pod Security also comments on a StatefulSet. */
+/**
+ * Finds out whether the namespace admits privileged pods, with a dry run of a StatefulSet. The operator may neither
+ * read the namespace nor create pods in it, but Pod Security admission also warns about a StatefulSet's pod template.
+ */
 async function tryPrivileged(client: KubeClient, namespace: string): Promise<PrivilegedTrial> {
   const name = 'kobe-doctor'
   const labels = { app: 'kobe-doctor' }

@@ -1,4 +1,4 @@
-/** `kobe doctor` as the operator answers it, with its own rights, its certificates in use and its cloud credentials. */
+/** Runs the checks of `kobe doctor` inside the operator, with its own permissions, its current certificates and its cloud credentials. */
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -25,11 +25,11 @@ const URL_TIMEOUT_MS = 5_000
 interface Replica {
   readonly namespace: string
   readonly isOfChart: boolean
-  /** Undefined unless the administrator has set one. */
+  /** The operator's public URL, or undefined if the administrator has not set one. */
   readonly publicUrl: string | undefined
-  /** Undefined until the replica has started. */
+  /** When the certificates in use expire, or undefined while the replica is still starting. */
   readonly certificates: CertificateEnds | undefined
-  /** The CAs that kubeconfigs get, in PEM. */
+  /** The CA certificates that Kobe puts into kubeconfigs, in PEM. */
   readonly ca: string | undefined
   readonly ownChecks?: (() => Promise<readonly Finding[]>) | undefined
 }
@@ -41,9 +41,9 @@ export async function examineInstallation(deps: ControllerDeps, replica: Replica
   return (await Promise.all([url, examineFromInside(deps, replica), replica.ownChecks?.() ?? []])).flat()
 }
 
-/** Connects as the kubeconfig of a lease does. */
+/** Checks that the operator answers at its public URL, with the same CA that a lease's kubeconfig trusts. */
 async function tryPublicUrl({ publicUrl, ca, isOfChart }: Replica, over: AbortSignal): Promise<Verdict[]> {
-  // Many networks do not let a pod reach the load balancer of its own cluster, so a failure there would prove nothing.
+  // A chart installation skips the check. Many networks do not let a pod reach its own cluster's load balancer, so it could fail falsely.
   if (publicUrl === undefined || isOfChart) return []
   const url = `${publicUrl.replace(/\/+$/, '')}/livez`
   const signal = AbortSignal.any([over, AbortSignal.timeout(URL_TIMEOUT_MS)])
@@ -101,7 +101,7 @@ async function askStorage({ backends }: ControllerDeps, { metadata, spec }: Clus
 
 async function askProvider(deps: ControllerDeps, cluster: ManagedCluster): Promise<Verdict[]> {
   if (deps.providerLinks.of(cluster)?.provider.obstacles === undefined) return []
-  // This waits for the cluster's caches, which a follower has not filled before.
+  // Listing the nodes waits for the managed cluster's caches, which may still be empty on a replica that is not the leader.
   await createClusterInsight(deps).nodes(cluster, { fresh: true })
   const seen = await observeCluster(deps, cluster, { withoutScheduling: true })
   const { obstacles, obstaclesError } = await observeObstacles(seen, cluster.spec.nodeGroups, PROVIDER_TIMEOUT_MS)
@@ -112,7 +112,7 @@ async function askProvider(deps: ControllerDeps, cluster: ManagedCluster): Promi
   ]
 }
 
-/** A parser's message may quote the kubeconfig. */
+/** Rethrows an error, and replaces it unless it is a KubeError, because a parser's message may quote credentials from the kubeconfig. */
 function withoutQuotes(cause: unknown): never {
   throw isKubeError(cause) ? cause : new KubeconfigError("its kubeconfig is unusable; the operator's log says why")
 }

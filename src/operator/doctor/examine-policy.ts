@@ -1,4 +1,4 @@
-/** What `kobe doctor` finds in an AccessPolicy: the notes that `kobe status` shows, and whether its issuer's keys can be read. */
+/** Checks an AccessPolicy for `kobe doctor`. It reports the notes that `kobe status` shows, and whether the issuer's keys can be read. */
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { errorMessage } from '../../base/error-message.ts'

@@ -29,7 +29,7 @@ export async function surveyHost(client: KubeClient, namespace: string): Promise
   }
 }
 
-/** Most installations give the operator no right to list nodes, and need not. */
+/** Returns the listed items, or none if listing is forbidden. Most installations do not let the operator list nodes, and do not need to. */
 async function ifAllowed<T>(list: Promise<{ readonly items: readonly T[] }>): Promise<readonly T[]> {
   try {
     return (await list).items

@@ -1,4 +1,7 @@
-/** What a run reads and writes on Nodes outside of its operation: the mark that keeps operators away, and the final cleanup. */
+/**
+ * Reads and writes Nodes for `kobe node maintain` and `kobe node retire`, outside of their NodeOperation. It keeps the
+ * owner annotation that stops Kobe operators from starting a rollout, and cleans up the nodes at the end.
+ */
 
 import { NODES, type Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -19,7 +22,7 @@ import { listInPages } from '../../kube/list-in-pages.ts'
 
 export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
 
-/** Until when the node is marked by that side; 0 if it is not. */
+/** Returns when the node's owner annotation expires, if it was written by a maintenance run or an operator as `by` says. Otherwise 0. */
 function markedUntil(node: Node, by: 'run' | 'operator'): number {
   const owner = markOwnerOf(node)
   return owner !== undefined && isMaintenanceOwner(owner) === (by === 'run') ? momentOf(owner.until, 0) : 0
@@ -28,7 +31,7 @@ function markedUntil(node: Node, by: 'run' | 'operator'): number {
 const isOperatorAtWork = (nodes: readonly Node[], now: number): boolean =>
   nodes.some((node) => markedUntil(node, 'operator') > now)
 
-/** Between two batches, an operator's rollout has no owner mark, but its taints and annotations are still there. */
+/** Reports whether the node has taints or annotations from a rollout. These remain between batches, when no owner annotation is set. */
 export const hasTraces = (node: Node): boolean =>
   hasRotationTaint(idleFacts(node)) ||
   [Annotation.scaleDownDisabledBy, RUN_MARKS.cordon, RUN_MARKS.mark].some(
@@ -46,8 +49,9 @@ const mergeChanges = (changes: readonly NodeChange[]): NodeChange =>
   }))
 
 /**
- * Keeps an owner mark on a node outside of the batch, so that operators also stay away between batches. It outlasts any command that
- * this process could leave behind. @throws KubeError
+ * Keeps an owner annotation on a node outside of the current batch, so that Kobe operators also stay away between
+ * batches. The annotation expires later than any command that this process could leave running.
+ * @throws KubeError if the node cannot be patched
  */
 export async function keepOwnerMark(
   client: KubeClient,
@@ -61,7 +65,7 @@ export async function keepOwnerMark(
   const outside = nodes.filter(({ metadata }) => !batch.has(metadata.name))
   const candidates = outside.length > 0 ? outside : nodes
   if (candidates.some((node) => markedUntil(node, 'run') >= now + neededMs) || isOperatorAtWork(nodes, now)) return
-  // An expired mark still tells its operator which restart the node belongs to.
+  // Never overwrite an operator's owner annotation. Even after it has expired, it tells that operator which restart the node belongs to.
   const node = candidates.findLast((one) => markedUntil(one, 'operator') === 0)
   const until = formatTimestamp(now + neededMs + MARK_RENEWAL_MS)
   const owner = { cluster: MAINTENANCE_OWNER, uid: record.id, operation: record.id, until }
@@ -71,7 +75,11 @@ export async function keepOwnerMark(
 
 const MARK_RENEWAL_MS = 300_000
 
-/** With the annotation of its first turn, a retried node would count as finished before Kobe has checked it. @throws KubeError */
+/**
+ * Removes the restart ID annotation from nodes that are retried. With the annotation from its first attempt, a node
+ * would count as finished before Kobe has checked it.
+ * @throws KubeError if a node cannot be patched
+ */
 export async function reopenNodes(client: KubeClient, names: readonly string[]): Promise<void> {
   const body = { metadata: { annotations: { [Annotation.restartId]: null } } }
   for (const name of names) await ignoreNotFound(client.patch(NODES, { name }, { type: 'merge', body }))
@@ -79,11 +87,15 @@ export async function reopenNodes(client: KubeClient, names: readonly string[]):
 
 export interface UnreleasedNode {
   readonly node: string
-  /** The API server's reason. */
+  /** Why the API server refused the write that releases the node. */
   readonly why: string
 }
 
-/** Sends one write for each node, so that a crash leaves no node half released. Returns the nodes whose write was refused. @throws KubeError */
+/**
+ * Removes the run's cordons, taints and annotations with one write for each node, so that a crash leaves no node half
+ * released. Returns the nodes whose write the API server refused.
+ * @throws KubeError if a write fails for another reason
+ */
 export async function releaseNodes(client: KubeClient, nodes: readonly Node[], end: RunEnd): Promise<UnreleasedNode[]> {
   const refused: UnreleasedNode[] = []
   const isAlone = !isOperatorAtWork(nodes, end.now)

@@ -43,11 +43,11 @@ import { startPrivateHost } from './private-host.ts'
 import { storedTimeline, withTimeline } from './stored-timeline.ts'
 
 interface OperationRunnerOptions extends CommandProviderOptions {
-  /** The cluster whose nodes are maintained. */
+  /** The client of the cluster whose nodes are maintained. */
   readonly target: KubeClient
   readonly clientAt: ClientAt
   readonly checks: RunnerChecks
-  /** Returns the API server that holds the run's own two objects. Default: one in this process. */
+  /** Starts the API server that stores the run's ManagedCluster and NodeOperation. Default: an in-memory server in this process. */
   readonly startHost?: typeof startPrivateHost
   readonly clock: Clock
   readonly log: Log
@@ -55,7 +55,7 @@ interface OperationRunnerOptions extends CommandProviderOptions {
 
 export interface RunnerChecks {
   readonly all: readonly RunCheck[]
-  /** The time for each call. */
+  /** The time limit for each execution of a check. */
   readonly timeoutMs: number
   /** Runs the check once, for the cluster or for one node. It must not reject. */
   run(check: RunCheck, node: Node | undefined, signal: AbortSignal): Promise<CommandOutcome>
@@ -72,9 +72,9 @@ const checkRunner =
   }
 
 const { namespace } = MAINTAINED_CLUSTER
-/** The status is only in memory, and its lines should keep up with the output of the commands. */
+/** How often the operation's status is written. Writes are cheap in memory, and progress lines should keep up with the commands' output. */
 const STATUS_INTERVAL_MS = 200
-/** No decision depends on the operation's own status, so a change of it alone is stored only this often. */
+/** How often the record is saved if only the NodeOperation's status has changed. That can wait, because no decision depends on it. */
 const COPY_INTERVAL_MS = 5_000
 const SYNC_POLL_MS = 50
 
@@ -86,7 +86,7 @@ export class OperationRunner {
   readonly #halting = new AbortController()
   readonly #closing = new AbortController()
   #controller: Promise<void> | undefined
-  /** That of the last poll. */
+  /** The connection to the maintained cluster, as of the last `poll`. */
   #session: ClusterSession | undefined
   #copiedAt = 0
   #copiedTurns = 0
@@ -103,7 +103,7 @@ export class OperationRunner {
       [caches.clusters, caches.operations, caches.triggers].map((one) => one.start(runner.#closing.signal)),
     )
     const { operation: _claimedLater, ...status } = record.cluster ?? {}
-    // A plan puts failed nodes last, but those with a command go first.
+    // The planner puts failed nodes last, but a node whose command has already started must go first, so it is not listed as failed.
     const failedNodes = status.failedNodes?.filter((name) => !record.commands.has(name)) ?? []
     const idle: ManagedClusterStatus = { ...status, failedNodes, state: 'Running' }
     await patchStatus(client, caches.clusters, cluster, idle)
@@ -118,7 +118,8 @@ export class OperationRunner {
     this.#options = options
     this.#closeHost = close
     this.provider = createCommandProvider(options)
-    // IMPORTANT: the cluster has the record before any write that relies on it. Before the start, there are only dry runs.
+    // IMPORTANT: the run's record must be saved in the cluster before any write that relies on it. Until the controller
+    // starts, all writes are dry runs, which need no record.
     const guarded = guardedClient(target, async (send) => {
       if (this.#controller !== undefined) await this.save()
       return await send()
@@ -163,7 +164,7 @@ export class OperationRunner {
   async plan(signal: AbortSignal): Promise<RolloutPlan> {
     const { record } = this.#options.store
     const session = await this.#deps.sessions.of(this.cluster)
-    // A large cluster takes longer to list than a plan would wait.
+    // Wait for the caches here, because listing a large cluster takes longer than `plan` would wait by itself.
     while (!session.isCurrent() && session.lastError() === undefined) {
       await this.#deps.clock.after(SYNC_POLL_MS)
       signal.throwIfAborted()
@@ -171,12 +172,13 @@ export class OperationRunner {
     this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
     return await createClusterInsight(this.#deps).plan(this.cluster, {
       ...requestOf(record),
-      // A new retirement has chosen its nodes itself, but the planner still explains a selector that matches none.
+      // Pass the user's selection if no nodes are chosen yet. A retirement chooses its nodes itself, but if it found
+      // none, the planner explains why the selector does not match.
       ...((record.nodes === undefined || (record.options.retirement && record.nodes.length === 0)) && record.selection),
     })
   }
 
-  /** Starts the operation, or continues that of the record. Its Events go to `onEvent`. */
+  /** Starts the operation, or resumes the one that is stored in the run's record. Its Events go to `onEvent`. */
   async begin(onEvent: EventRecorder['record']): Promise<void> {
     const { client, caches, clock, sessions, recorder } = this.#deps
     const { record } = this.#options.store
@@ -194,7 +196,7 @@ export class OperationRunner {
       )
     }
     if (record.operation !== undefined && !hasEnded({ ...operation, status: record.operation })) {
-      // The stored steps can be seconds behind the commands. They would show a finished command as running again.
+      // Drop the stored steps of the nodes, which are derived again. They can be seconds old and would show a finished command as running.
       const { nodes: _derivedAnew, ...status } = record.operation
       await patchStatus(client, caches.operations, operation, status)
     }
@@ -204,7 +206,11 @@ export class OperationRunner {
     this.#controller = createOperationController(deps, STATUS_INTERVAL_MS).run(this.#halting.signal)
   }
 
-  /** Does what the controller does not: it follows the commands and Leases, and keeps the owner mark. @throws KubeError */
+  /**
+   * Does the periodic work outside of the controller: records finished nodes, renews the owner annotation and reads the
+   * nodes' Leases.
+   * @throws KubeError if a request to the cluster fails
+   */
   async poll(): Promise<void> {
     const { store, clock } = this.#options
     const session = await this.#deps.sessions.of(this.cluster)
@@ -218,7 +224,7 @@ export class OperationRunner {
     await this.copyTimeline()
   }
 
-  /** Copies the timeline into the record whenever a node's turn has ended. */
+  /** Copies the timeline into the run's record if the work on another node has ended since the last copy. */
   async copyTimeline(): Promise<void> {
     const { store } = this.#options
     const timeline = await this.timeline()
@@ -227,12 +233,15 @@ export class OperationRunner {
     store.record = withTimeline(store.record, timeline)
   }
 
-  /** Lets nothing happen until the cluster has been listed anew. */
+  /** Makes the caches list the cluster again. The controller takes no action until they have done so. */
   async relist(): Promise<void> {
     if (!this.#halting.signal.aborted) (await this.#deps.sessions.of(this.cluster)).relist()
   }
 
-  /** Stores the record with the current statuses. @throws KubeError */
+  /**
+   * Saves the run's record with the current statuses of the ManagedCluster and the NodeOperation.
+   * @throws KubeError if the write fails or the run's lock is not held
+   */
   save(): Promise<void> {
     const { store, clock } = this.#options
     const { status } = this.cluster
@@ -253,7 +262,7 @@ export class OperationRunner {
     await this.#deps.client.patch(NODE_OPERATIONS, ref, { type: 'merge', body: { spec: { cancel: true } } })
   }
 
-  /** Stops the controller and the checks. The commands of nodes go on. */
+  /** Stops the controller and the health checks. Commands that are already running for nodes continue. */
   async halt(): Promise<void> {
     const saved = this.#deps.timelines.save()
     this.#halting.abort()
@@ -271,7 +280,7 @@ export class OperationRunner {
 
   #announce(): void {
     const { commands, options } = this.#options.store.record
-    // Nodes join during a retirement, and count only from the moment when they are Ready.
+    // During a retirement, also wake the controller when a node's readiness changes, because a joining node counts only once it is Ready.
     const nodes = (options.retirement && this.#session?.nodes.list()) || []
     const readiness = nodes.map((node) => `${node.metadata.uid} ${hasReadyCondition(node)}`).join()
     if (commands === this.#announced?.commands && readiness === this.#announced.readiness) return

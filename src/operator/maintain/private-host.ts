@@ -1,4 +1,7 @@
-/** An API server in this process, for the two objects of a run. Its credentials never leave memory. */
+/**
+ * Runs an API server in this process to store the ManagedCluster and NodeOperation of a maintenance run. Its
+ * credentials stay in memory.
+ */
 import { customResourceDefinitions } from '../../api/v1alpha1/crds.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { createPki, renderKubeconfig, startControlPlane } from '../../embedded-kubernetes/control-plane/index.ts'
@@ -7,7 +10,7 @@ import { createKubeClient } from '../../kube/client/kube-client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { installCustomResources } from '../../kube/install-custom-resources.ts'
 
-/** The published schema must not admit the provider of a run, and only this process writes here. */
+/** A schema that accepts anything, because the published CRDs reject a run's `command` provider. Only this process writes to the server. */
 const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
 
 export async function startPrivateHost(clock: Clock): Promise<{ readonly client: KubeClient; close(): Promise<void> }> {

@@ -1,4 +1,4 @@
-/** The Lease by which runs of `kobe node maintain` exclude each other. */
+/** Holds the Kubernetes Lease that lets only one `kobe node maintain` or `kobe node retire` run on a cluster at a time. */
 import { LEASES } from '../../api/builtin/coordination.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import { RUN_OBJECT } from '../../core/maintain/record.ts'
@@ -15,13 +15,16 @@ const POLL_MS = 500
 
 export class RunLock {
   readonly identity: string
-  /** Why this process must never act again. */
+  /** The reason why the lock is lost for good. Once it is set, this process must not change the cluster again. */
   lost: string | undefined
-  /** Why the term has lapsed, if it has. */
+  /** Why the Lease could not be renewed. It is meaningful only while `isHeld` is false. */
   trouble = NO_ANSWER
-  /** Runs before a lapsed term is renewed, because another run may have come and gone meanwhile. It may set `lost`. */
+  /** Runs before an expired Lease is renewed, to check that no other run has come and gone in the meantime. It may set `lost`. */
   confirm: (() => Promise<unknown>) | undefined
-  /** Runs before that. Whatever made the term lapse may have left connections that deliver nothing. */
+  /**
+   * Runs before `confirm` when the Lease has expired. Whatever prevented the renewal may have left dead connections
+   * that must be replaced.
+   */
   reconnect: (() => Promise<void>) | undefined
   readonly #client: KubeClient
   readonly #clock: Clock
@@ -45,7 +48,11 @@ export class RunLock {
     return this.lost === undefined && this.#lease.validForMs() > 0
   }
 
-  /** Waits for the term of a silent holder to end. Returns the holder instead if it turns out to be alive. @throws KubeError */
+  /**
+   * Acquires the lock, and waits for the Lease to expire if its holder has stopped renewing it. If the holder turns out
+   * to be alive, returns its identity without acquiring the lock.
+   * @throws KubeError if a request fails
+   */
   async acquire(signal: AbortSignal, onWait: (holder: string) => void): Promise<string | undefined> {
     let first: string | null | undefined
     while (!(await this.#tryHold())) {
@@ -60,12 +67,18 @@ export class RunLock {
     return undefined
   }
 
-  /** If the term has lapsed, as after a pause of this process, waits for attempts to renew it. The first may predate the pause. */
+  /**
+   * Waits for up to two renewal attempts if the Lease has expired, as it does when this process is suspended. One is
+   * not enough, because the first attempt may have started before the suspension.
+   */
   async renewIfLapsed(): Promise<void> {
     for (let left = 2; left > 0 && !this.isHeld; left -= 1) await this.#nextRenewal
   }
 
-  /** @throws KubeError, after which the Lease expires by itself */
+  /**
+   * Stops renewing the Lease and deletes it.
+   * @throws KubeError if the deletion fails, in which case the Lease expires by itself
+   */
   async release(): Promise<void> {
     this.#released.abort()
     if (!this.isHeld) return

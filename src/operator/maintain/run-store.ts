@@ -1,4 +1,4 @@
-/** Keeps the record of a run in a ConfigMap of its cluster. Only the holder of the lock writes it. */
+/** Stores the record of a maintenance run in a ConfigMap of the maintained cluster. Only the holder of the run's lock writes it. */
 
 import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
@@ -10,14 +10,17 @@ import { isKubeError, KubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { RunLock } from './run-lock.ts'
 
-/** A record of another format gets another key. An earlier release would resume a retirement as if its nodes came back. */
+/**
+ * The ConfigMap key for each format of the record. A retirement has its own key, because an earlier release would
+ * otherwise resume it as a maintenance and expect its nodes to come back.
+ */
 const KEYS = { maintenance: 'run.v1.json', retirement: 'retire.v1.json' }
 
 export interface StoredRun {
   readonly object: ConfigMap
-  /** Undefined if it was edited, or has another format. */
+  /** The parsed record, or undefined if the ConfigMap was edited by hand or has an unknown format. */
   readonly record: RunRecord | undefined
-  /** The process that wrote it last. */
+  /** The identity of the process that last wrote the record. */
   readonly writer: string
 }
 
@@ -31,7 +34,7 @@ export async function readRun(client: KubeClient): Promise<StoredRun | undefined
 }
 
 export class RunStore {
-  /** It may be ahead of the cluster until `save` resolves. */
+  /** The current record. It may be newer than the copy in the cluster until `save` resolves. */
   record: RunRecord
   readonly #client: KubeClient
   readonly #lock: RunLock
@@ -52,7 +55,10 @@ export class RunStore {
     return this.#object?.metadata.creationTimestamp
   }
 
-  /** @throws KubeError, also if this process does not hold the lock before and after the write */
+  /**
+   * Writes the record to the ConfigMap if it has changed.
+   * @throws KubeError if the write fails, or if this process does not hold the lock both before and after it
+   */
   save(): Promise<void> {
     return this.#writes.run(RUN_OBJECT.name, () => this.#write())
   }
@@ -67,7 +73,7 @@ export class RunStore {
   }
 
   async #write(): Promise<void> {
-    // The controller repeats later writes, but a failure of the first one ends the run.
+    // The first write waits for an expired lock to be renewed, because its failure ends the run. The controller retries later writes.
     const isFirst = this.#saved === undefined
     if (isFirst) await this.#lock.renewIfLapsed()
     this.#requireLock()
@@ -81,7 +87,7 @@ export class RunStore {
         ? this.#client.create(CONFIG_MAPS, { metadata: RUN_OBJECT, data })
         : this.#client.replace(CONFIG_MAPS, { metadata: this.#object.metadata, data }))
     } catch (error) {
-      // The answer to an earlier write may have been lost.
+      // An earlier write of this process may have succeeded although its response was lost, so read the ConfigMap again.
       if (isKubeError(error, 'Conflict', 'NotFound')) await this.#reread()
       throw error
     }

@@ -22,7 +22,7 @@ import { secretText } from '../../kube/secret-data.ts'
 
 interface AccessOptions {
   readonly kubeconfigPath: string
-  /** Where the account's token is used, if not at the kubeconfig's server. The CA is PEM. */
+  /** The API server at which the account's token is used, if it differs from the kubeconfig's. `ca` is that server's CA, in PEM. */
   readonly server: string | undefined
   readonly ca: string | undefined
   readonly isInteractive: boolean
@@ -35,13 +35,13 @@ interface Refusal {
 }
 
 const TOKEN_WAIT_MS = 30_000
-/** An API server may take a moment to see a new token. */
+/** How long a new token is retried before it counts as refused. An API server may take a moment to accept it. */
 const TRIAL_MS = 3_000
 const POLL_MS = 200
 
 export const accessManifests = (needs: AccountNeeds): object[] => renderAccount(needs).map(({ manifest }) => manifest)
 
-/** Creates or updates the account, and returns a kubeconfig for it. */
+/** Creates or updates Kobe's ServiceAccount in the cluster, and returns a kubeconfig for it, or the reason why that failed. */
 export async function grantAccess(
   needs: AccountNeeds,
   options: AccessOptions,
@@ -76,7 +76,10 @@ function withoutUser(url: string): string {
   return `${protocol}//${host}${pathname}`
 }
 
-/** Only a 401 counts: Kobe may be able to reach a server that this machine cannot. */
+/**
+ * Reports whether the server keeps answering the token with 401. Other errors do not count, because the operator may be
+ * able to reach a server that this machine cannot.
+ */
 async function isTokenRefused(kubeconfig: string): Promise<boolean> {
   const client = createKubeClient({ kubeconfig, env: processEnv(), requestTimeoutMs: TRIAL_MS })
   try {
@@ -99,7 +102,7 @@ async function setUp(client: KubeClient, needs: AccountNeeds, options: AccessOpt
   const server = new URL(endpoint.server).origin
   const kubeconfig = kubeconfigFor(endpoint, token)
   if (!(await isTokenRefused(kubeconfig))) return { server, kubeconfig }
-  // An earlier token may be in use at another address.
+  // Revoke the token only if this command created it. An existing token may be in use at another address.
   if (isNew) await client.delete(SECRETS, ACCOUNT)
   return {
     why: `${server} refuses the account's token, as a proxy such as Rancher's does${isNew ? '; the token was revoked' : ''}`,
@@ -107,7 +110,7 @@ async function setUp(client: KubeClient, needs: AccountNeeds, options: AccessOpt
   }
 }
 
-/** Returns the account's token. */
+/** Applies the account's objects and waits for its token. Returns a refusal if an object of the same name belongs to somebody else. */
 async function applyAccount(
   client: KubeClient,
   objects: readonly AccountObject[],
@@ -136,13 +139,17 @@ async function applyAccount(
   return { why, fix: 'check that its controller manager runs, and run the command again' }
 }
 
-/** IMPORTANT: only the addresses and the trust settings are taken from the administrator's kubeconfig. */
+/**
+ * Returns a kubeconfig that authenticates with the account's token.
+ * IMPORTANT: only the addresses and the trust settings are copied from the administrator's kubeconfig, never its
+ * credentials.
+ */
 function kubeconfigFor(
   { server, proxyUrl, trust: { ca, servername, rejectUnauthorized } }: Endpoint,
   token: string,
 ): string {
   const { name } = ACCOUNT
-  // A CA file may also hold a private key.
+  // Keep only the certificates, because a CA file may also contain a private key.
   const certificates = ca?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   const cluster = {
     server: withoutUser(server),

@@ -1,4 +1,4 @@
-/** The backends of `kobe up` and `kobe operator`, with the housekeeping that members on this machine need. */
+/** Opens the backends for `kobe up` and `kobe operator`, and adds the housekeeping for members that run on this machine. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend } from '../../backends/backend.ts'
@@ -19,11 +19,11 @@ import { keepWorkloadsOff } from './workloads-migration.ts'
 export interface OpenBackends {
   readonly all: readonly Backend[]
   migrate(installCrds: () => Promise<void>): Promise<void>
-  /** Removes members on this machine, and namespaces of guests, whose ClusterInstance is gone. */
+  /** Removes the members on this machine, and the host namespaces of vkobe guests, whose ClusterInstance no longer exists. */
   destroyOrphans(): Promise<void>
-  /** Whether there are members on this machine and `destroyOrphans` would remove all of them. */
+  /** Reports whether this machine has members and `destroyOrphans` would remove all of them. */
   hasOnlyOrphans(): Promise<boolean>
-  /** Whether a member on this machine is not serving yet, although its status from before a restart says Ready. */
+  /** Reports whether a member on this machine is not serving yet, although its status from before Kobe's restart says Ready. */
   isResuming(instance: ClusterInstance): Promise<boolean>
   /** Stops the members on this machine and keeps their data. */
   stopLocalMembers(): Promise<void>
@@ -36,7 +36,10 @@ interface OpenBackendsOptions
     'clock' | 'compileCacheDir' | 'inCluster' | 'ownPod' | 'simulateWorkloads' | 'syncArch' | 'velero'
   > {
   readonly client: ClosableKubeClient
-  /** Default: true on an embedded host, where a second operator must agree with `kobe up`. */
+  /**
+   * Whether embedded members simulate workloads by default. If omitted, it is true on an embedded host, so that a
+   * second operator there agrees with `kobe up`.
+   */
   readonly simulateWorkloads?: boolean
 }
 
@@ -69,9 +72,9 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
     },
     hasOnlyOrphans: async () => embedded !== undefined && (await hasOnlyOrphans({ ...options, backend: embedded })),
     async isResuming({ metadata, status }) {
-      // A leased member may stay stopped for good, for example while its lease is damaged.
+      // Only a Ready member counts as resuming. A leased member may stay stopped indefinitely, for example while its lease is damaged.
       if (status?.phase !== InstancePhase.Ready) return false
-      // The instance controller reports a member whose record cannot be read.
+      // Ignore a member whose record cannot be read, because the instance controller reports that.
       const member = await embedded?.peek(metadata.name, metadata.uid).catch(() => undefined)
       return member !== undefined && member.state !== 'Running'
     },

@@ -1,4 +1,4 @@
-/** The members' compile cache: in node_modules, where setup warms it, or else in the state directory. */
+/** Returns the folder for the members' Node.js compile cache: in node_modules, where setup fills it, or else in the state directory. */
 
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ function isWritable(path: string): boolean {
     accessSync(path, constants.W_OK)
     return true
   } catch {
-    // A read-only install, such as a system package.
+    // The installation is read-only, as a system package is.
     return false
   }
 }

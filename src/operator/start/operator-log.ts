@@ -19,10 +19,10 @@ const SECRET_FIELDS = [
   '*.clientKey',
 ]
 
-/** Characters to buffer while the disk is full; further lines are dropped. */
+/** The number of characters that are buffered while the disk is full. Further lines are dropped. */
 const MAX_BACKLOG_LENGTH = 1 << 20
 
-/** The log shares its disk with the host's database, so it is rotated at this size. */
+/** The size at which the log is rotated. It is limited because the log shares its disk with the embedded host's database. */
 const MAX_FILE_SIZE = 20 << 20
 const OLDER_FILES = 4
 /** Only the owner may read the log, because audit lines contain user names and addresses. */
@@ -32,11 +32,14 @@ type Destination = ReturnType<typeof pino.destination>
 
 export interface OperatorLog {
   readonly log: Log
-  /** Writes what is buffered. */
+  /** Tries once to write the buffered lines. */
   flush(): void
 }
 
-/** `auditTo`: a file for the audit lines, or `off`. By default they are part of the log, at every level. */
+/**
+ * Creates the operator's log. `auditTo` is a separate file for the audit lines, or `off`. By default, audit lines go to
+ * the main log, whatever its level.
+ */
 export function createOperatorLog(
   level: LogLevel,
   file?: string,
@@ -46,7 +49,7 @@ export function createOperatorLog(
   const separate = auditTo && auditTo !== 'off' ? openAuditFile(auditTo) : undefined
   const auditLog = separate?.log ?? main.log.child({}, { level: auditTo === 'off' ? 'silent' : 'info' })
   return {
-    // Child loggers inherit the property.
+    // `audit` is set on the logger itself, so that child loggers inherit it.
     log: Object.assign(main.log, { audit: (fields: object, message: string) => auditLog.info(fields, message) }),
     flush() {
       main.flush()

@@ -1,13 +1,15 @@
-/** Server settings from the environment. */
+/** Reads the settings of the operator's server from environment variables. */
 import { join, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ConfigError, type Variables } from '../../config.ts'
 import type { OperatorOptions } from '../operator.ts'
 
 /**
- * - `KOBE_DIAGNOSTICS_DIR`: where diagnostics of leases are kept; default `diagnostics` in the state folder.
- * - `KOBE_DIAGNOSTICS_S3_URL`, `KOBE_DIAGNOSTICS_S3_ENDPOINT`, `KOBE_DIAGNOSTICS_S3_REGION`: a bucket instead.
- * - `KOBE_REQUESTS_PER_SECOND`, `KOBE_REQUEST_BURST`: what one principal may ask of the HTTP API; 100 and 1000 by default.
+ * Reads where diagnostics are stored, and the rate limits of the HTTP API.
+ * - `KOBE_DIAGNOSTICS_DIR`: the folder for the diagnostics of leases. Default: `diagnostics` in the state directory.
+ * - `KOBE_DIAGNOSTICS_S3_URL`, `KOBE_DIAGNOSTICS_S3_ENDPOINT`, `KOBE_DIAGNOSTICS_S3_REGION`: an S3 bucket to use
+ *   instead.
+ * - `KOBE_REQUESTS_PER_SECOND`, `KOBE_REQUEST_BURST`: the rate limit for each caller. Defaults: 100 and 1000.
  */
 export function readServing(
   env: Variables,
@@ -23,7 +25,10 @@ export function readServing(
   })
 }
 
-/** `KOBE_SHUTDOWN_TIMEOUT_SECONDS`, in milliseconds. It is 0 by default, because a single replica takes no requests meanwhile. */
+/**
+ * Returns `KOBE_SHUTDOWN_TIMEOUT_SECONDS` in milliseconds. The default is 0, because a stopping replica accepts no new
+ * requests, and with a single replica the wait would be downtime.
+ */
 export function readShutdownTimeout(env: Variables): number {
   const text = env['KOBE_SHUTDOWN_TIMEOUT_SECONDS'] || '0'
   if (/^\d+$/.test(text)) return Number(text) * 1000
@@ -34,7 +39,7 @@ function readS3(env: Variables): OperatorOptions['diagnosticsS3'] {
   const url = env['KOBE_DIAGNOSTICS_S3_URL']
   if (!url) return undefined
   const [, bucket, path] = /^s3:\/\/([a-z0-9.-]+)(?:\/+(.*?)\/*)?$/.exec(url) ?? []
-  // The value is not repeated, because it may contain a key.
+  // The message does not quote the value, because it may contain an access key.
   if (bucket === undefined) throw new ConfigError('KOBE_DIAGNOSTICS_S3_URL must have the form s3://bucket/prefix')
   const endpoint = env['KOBE_DIAGNOSTICS_S3_ENDPOINT'] || undefined
   if (endpoint !== undefined && !/^https?:\/\/./.test(endpoint)) {

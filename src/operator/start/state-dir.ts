@@ -1,4 +1,4 @@
-/** The layout of the state directory. */
+/** Defines the layout of the state directory, and creates and removes it. */
 
 import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
@@ -13,25 +13,25 @@ import { hasContent, IGNORE_ALL, isKobeState, MARKER } from './state-owner.ts'
 
 export interface StateDir {
   readonly path: string
-  /** PID and start time of the running `kobe up`. */
+  /** The file with the PID and start time of the running `kobe up`. */
   readonly lockFile: string
-  /** The host control plane: keys, data, log. */
+  /** The folder with the keys, data and log of the embedded host control plane. */
   readonly host: string
-  /** One folder per member, and the process that hosts shared ones. */
+  /** The folder that has a subfolder for each embedded member on this machine. */
   readonly members: string
-  /** CA and serving certificate of the HTTPS listener. */
+  /** The folder with the CA and the serving certificate of the HTTPS listener. */
   readonly tls: string
   readonly hostKubeconfig: string
-  /** Endpoint and token for the CLI. */
+  /** The file from which the CLI reads the endpoint and token. */
   readonly clientFile: string
   readonly operatorLog: string
-  /** What `kobe up --detach` would have printed on a terminal. */
+  /** The file with the output of `kobe up --detach`, which would otherwise go to the terminal. */
   readonly detachedLog: string
-  /** Ports and other choices that a restart keeps. */
+  /** The file with the ports and other settings that are kept across restarts. */
   readonly settingsFile: string
 }
 
-/** Created by the embedded backend and the diagnostics store. */
+/** Further entries of the state directory, which the embedded backend and the diagnostics store create. */
 const OTHER_ENTRIES = ['shared', 'compile-cache', 'diagnostics']
 const TLS_FILES: readonly string[] = [...ENTRY_NAMES, 'serving.crt', 'serving.key', 'lock']
 
@@ -57,7 +57,8 @@ export function gitWarning(dir: StateDir): string | undefined {
 }
 
 function foreignEntries(dir: StateDir): string[] {
-  // Listed first: a Kobe that starts at the same time writes its marker before its entries.
+  // List the entries before looking for the marker file. Another Kobe that starts at the same time writes the marker
+  // first, so its entries are never mistaken for the user's.
   const taken = entriesOf(dir).filter(hasContent)
   return taken.length === 0 || isKobeState(dir.path) ? [] : taken
 }
@@ -84,7 +85,7 @@ export function removeStateDir(dir: StateDir): void {
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true })
 
-/** Users may keep their own certificates beside Kobe's. */
+/** Removes only the TLS files that Kobe writes, because users may keep their own certificates in the same folder. */
 function removeTlsFiles(folder: string): void {
   for (const name of existsSync(folder) ? readdirSync(folder) : []) {
     if (TLS_FILES.includes(name.replace(/\.\w+\.tmp$/, ''))) remove(join(folder, name))
@@ -100,7 +101,10 @@ function removeIfEmpty(path: string): void {
   }
 }
 
-/** Creates the directory, or claims an existing one. A caller that `onlyAdds` files may share one with the user's entries. */
+/**
+ * Creates the state directory, or marks an existing directory as Kobe's. With `onlyAdds`, the caller promises to
+ * overwrite nothing, so the directory is accepted even if the user's entries have the same names as Kobe's.
+ */
 export function openStateDir(path: string, { onlyAdds = false } = {}): StateDir {
   const dir = stateDirAt(path)
   if (!onlyAdds) refuseForeignEntries(dir)
@@ -108,7 +112,7 @@ export function openStateDir(path: string, { onlyAdds = false } = {}): StateDir 
     const isNew = !existsSync(dir.path)
     makeFolder(dir.path)
     if (foreignEntries(dir).length === 0) markStateDir(dir)
-    // The directory holds keys and tokens, and by default it is inside the user's project.
+    // Add a .gitignore, because the directory holds keys and tokens, and by default it is inside the user's project.
     createIfPossible(join(dir.path, '.gitignore'), isNew ? IGNORE_ALL : ignoreOwn(dir))
   } catch (error) {
     const why = errorMessage(error)
@@ -123,7 +127,8 @@ function createIfPossible(path: string, text: string): void {
   try {
     writeFileSync(path, text, { flag: 'wx' })
   } catch (error) {
-    // `kobe up` reports a full disk itself, and an operator with a provided certificate may never write here.
+    // Ignore a full or read-only disk. `kobe up` reports a full disk itself, and an operator that was given a
+    // certificate may never write here.
     if (!['EEXIST', 'ENOSPC', 'EROFS', 'EACCES'].includes(codeOf(error))) throw error
   }
 }
@@ -133,7 +138,7 @@ export const memberNames = ({ members }: StateDir): string[] =>
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
 
-/** The paths alone; nothing is read or written. */
+/** Returns the paths in a state directory, without reading or writing anything. */
 export function stateDirAt(path: string): StateDir {
   const root = resolve(path)
   return {

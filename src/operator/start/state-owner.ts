@@ -5,11 +5,17 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { LOCK_FILE } from '../../client/config-files.ts'
 
-/** An empty file, so that a full disk cannot damage it. It is written before any other entry, and removed last. */
+/**
+ * The file that marks a directory as Kobe's. It is empty, so that a full disk cannot truncate it, and is written first
+ * and removed last.
+ */
 export const MARKER = '.kobe-state'
 export const IGNORE_ALL = '# Created by Kobe\n*\n'
 
-/** Earlier releases wrote no marker, so their state is recognized by any one file with content that only Kobe writes. */
+/**
+ * Reports whether Kobe created the state in this directory. Earlier releases wrote no marker file, so any one file with
+ * content that only Kobe writes counts too.
+ */
 export function isKobeState(root: string): boolean {
   const text = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
   const hasKeys = (path: string, ...keys: string[]) => keys.every((key) => key in JSON.parse(text(path)))
@@ -27,7 +33,10 @@ export function isKobeState(root: string): boolean {
   return signs.some(holds)
 }
 
-/** An empty file or folder holds nothing that could be lost. One that cannot be read may. */
+/**
+ * Reports whether deleting the path could lose data. That is so unless it is missing or empty. An unreadable path
+ * counts as having data.
+ */
 export function hasContent(path: string): boolean {
   const isEmpty = () => (statSync(path).isDirectory() ? readdirSync(path).length === 0 : statSync(path).size === 0)
   return existsSync(path) && !holds(isEmpty)
@@ -40,7 +49,7 @@ function holds(check: () => boolean): boolean {
   try {
     return check()
   } catch {
-    // A file that is missing, unreadable or in another format proves nothing.
+    // The check fails if its file is missing, unreadable or in another format.
     return false
   }
 }

@@ -1,9 +1,10 @@
 /**
- * Embedded pools from before `spec.backend.embedded.workloads` existed ran no workloads, and their users rely on that.
- * Where the default is now `simulated`, those pools and their members are set to `none`.
+ * Migrates embedded pools that were created before `spec.backend.embedded.workloads` existed. They ran no workloads,
+ * and their users rely on that. Where the default is `simulated`, this sets those pools and their members to `none`.
  *
- * The installed CRD tells whether they are that old, but it cannot store the field. So they are annotated first, then
- * the CRDs are updated, then the field is set. A crash between any two writes is continued by the next start.
+ * Only the old CRD shows that the objects are that old, but it cannot store the field. So the objects are annotated
+ * first, then the CRDs are updated, and then the field is set. After a crash between any two writes, the next start
+ * continues.
  */
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/builtin/extensions.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
@@ -28,7 +29,11 @@ interface MigrationContext {
 
 const NONE = { backend: { embedded: { workloads: 'none' } } }
 
-/** IMPORTANT: must end before caches and controllers start, or members would start with simulated nodes. */
+/**
+ * Updates the CRDs and sets `workloads: none` on old embedded pools and their members.
+ * IMPORTANT: this must finish before the caches and controllers start, or those members would start with simulated
+ * nodes.
+ */
 export async function keepWorkloadsOff(context: MigrationContext, installCrds: () => Promise<void>): Promise<void> {
   if (await predatesWorkloads(context.client)) await retryConflicts(() => markPending(context))
   await installCrds()
@@ -38,7 +43,7 @@ export async function keepWorkloadsOff(context: MigrationContext, installCrds: (
 async function predatesWorkloads(client: KubeClient): Promise<boolean> {
   const name = `${CLUSTER_POOLS.plural}.${CLUSTER_POOLS.group}`
   const crd = await getIfPresent(client, CUSTOM_RESOURCE_DEFINITIONS, { name }).catch((error: unknown) => {
-    // The embedded host returns this error for a damaged object. It has already reported the damage, and installing the CRD repairs it.
+    // The embedded host returns this error if the stored CRD is corrupt. It has already reported that, and installing the CRD repairs it.
     if (isKubeError(error, 'ServerError') && error.details.kind === CUSTOM_RESOURCE_DEFINITIONS.plural) return undefined
     throw error
   })
@@ -67,7 +72,7 @@ async function finishPending({ client, namespace, log }: MigrationContext): Prom
   }
 }
 
-/** A pool's member has its settings in the status, a standalone instance in the spec. */
+/** Sets `workloads: none` on an instance: in the status for a pool's member, and in the spec for a standalone instance. */
 async function finishInstance(client: KubeClient, instance: ClusterInstance): Promise<void> {
   if (instance.status?.createdWith?.backend === undefined) {
     return await mark(client, CLUSTER_INSTANCES, instance, { stage: 'done', spec: NONE })

@@ -1,4 +1,4 @@
-/** Certificate expiry: the metric, and warnings about certificates that Kobe cannot renew while it runs. */
+/** Reports when certificates expire: as a metric, and as warnings for the certificates that Kobe cannot renew while it runs. */
 import { Gauge, type Registry } from 'prom-client'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -17,7 +17,7 @@ export function certificateEnds(
   provided: Partial<Pick<ServingTls, 'cert' | 'ca'>> = {},
 ): CertificateEnds {
   const { current, successor, retireAt = Infinity } = own?.authority ?? {}
-  // A bundle may hold an old CA beside its successor, which is no reason to warn.
+  // Only the latest expiry among the provided CAs counts, because a bundle may hold an expiring CA beside its replacement.
   const providedCas = provided.ca === provided.cert ? [] : certificatesIn(provided.ca ?? '').map(endOf)
   return omitUndefined({
     serving: own && endOf(own.cert),

@@ -15,11 +15,11 @@ import type { LoadedTls, TlsSource } from './tls-refresh.ts'
 export interface ListenerOptions {
   readonly listen: string
   readonly publicUrl?: string
-  /** Paths of PEM files. */
+  /** The path of the certificate's PEM file. `tlsKey` and `tlsCa` are paths of PEM files too. */
   readonly tlsCert?: string
   readonly tlsKey?: string
   readonly tlsCa?: string
-  /** `/metrics` requires a token. */
+  /** Whether `/metrics` requires a token. */
   readonly metricsAuth?: boolean
 }
 
@@ -47,7 +47,10 @@ export async function openFileTls(options: ListenerOptions, dir: string, context
   return { initial: await reload(), reload }
 }
 
-/** Keeps only the certificates of `certFile`: a combined PEM file also holds the key, which must never reach a kubeconfig. */
+/**
+ * Validates a provided certificate and key, and returns them. Only the certificates of `certFile` are kept, because a
+ * combined PEM file also holds the key, which must never reach a kubeconfig.
+ */
 export function loadKeyPair(certFile: UserFile, keyFile: UserFile, host: string, now: number): ServingTls {
   const cert = parseCertificates(certFile)
   const leaf = new X509Certificate(cert)

@@ -1,4 +1,4 @@
-/** The self-issued certificate of the HTTPS listener. Each replica has its own, from the CA that they share. */
+/** Issues the certificate of the HTTPS listener from Kobe's own CA. The replicas share the CA, but each has its own certificate. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ export interface SelfIssued extends ServingCertificate {
 
 type Previous = Pick<SelfIssued, 'cert' | 'key'> & Partial<Pick<SelfIssued, 'authority'>>
 
-/** Reuses the previous certificate while it matches the hosts and the CA, and is not due for renewal. */
+/** Returns a serving certificate for the hosts. `previous` is reused if it matches the hosts and the CA, and is not due for renewal. */
 export async function ensureSelfIssued(
   store: AuthorityStore,
   hosts: readonly string[],
@@ -37,7 +37,10 @@ export async function ensureSelfIssued(
   return { authority, ca: trustBundle(authority, now), cert, key }
 }
 
-/** The stored certificate is read only at startup, because replicas may share the directory under different names. */
+/**
+ * Returns a serving certificate, and stores a new one in `dir`. The stored certificate is read only at startup, when
+ * there is no `previous`, because replicas with different host names may share the directory and overwrite it.
+ */
 export async function ensureServingCertificate(
   dir: string,
   hosts: readonly string[],
@@ -76,7 +79,7 @@ export function isUsable({ ca, cert, key }: ServingCertificate, hosts: readonly 
       !isRenewalDue(endOf(cert), endOf(ca), now)
     )
   } catch {
-    // Missing or truncated: the caller reissues it.
+    // The certificate or key is missing or truncated, so the caller issues a new one.
     return false
   }
 }

@@ -20,11 +20,14 @@ export interface TlsSource {
   reload(): Promise<LoadedTls>
   /** Returns the delay until the next reload, or undefined for the default interval. */
   nextReloadMs?(): number | undefined
-  /** Called on the leader only, so that replicas with different settings do not undo each other's writes. */
+  /**
+   * Publishes the address and CA for clients. Only the leader calls it, so that replicas with different settings do not
+   * undo each other's writes.
+   */
   publish?(): Promise<void>
 }
 
-/** Reports each distinct warning at most once a day. */
+/** Creates a context whose `warn` reports each distinct message at most once a day. */
 export function createTlsContext(clock: TlsContext['clock'], report: (message: string) => void): TlsContext {
   const reportedAt = new Map<string, number>()
   return {
@@ -52,7 +55,7 @@ export function reloadFailure(error: unknown): string {
   return `Cannot reload the certificate, so the previous one is served: ${error instanceof Error ? error.message : error}${why}`
 }
 
-/** Runs until the signal aborts. */
+/** Reloads the certificate periodically and applies it to the operator, until the signal aborts. */
 export async function refreshTls(
   source: TlsSource,
   operator: Pick<RunningOperator, 'setTls' | 'isLeader' | 'followCertificates'>,

@@ -1,13 +1,13 @@
 /**
- * Kobe's CA as it is stored, under the same names in a directory and in a Secret.
+ * Parses and renders Kobe's stored CA. The entries have the same names in a directory and in a Secret.
  *
  * | entry | content |
  * |---|---|
- * | `ca.crt` | every CA that clients should trust; the one that signs is first, which is all that older versions read |
- * | `ca.key` | the key of the CA that signs |
- * | `next-ca.key` | the key of its successor |
+ * | `ca.crt` | every CA that clients should trust; the signing CA comes first, because older versions read only the first |
+ * | `ca.key` | the key of the signing CA |
+ * | `next-ca.key` | the key of the CA that will replace it |
  * | `retire-at` | when the replacement in progress ends |
- * | `rotate` | written by an administrator to ask for a replacement: how long both CAs are trusted |
+ * | `rotate` | an administrator's request for a replacement; its value is how long both CAs are trusted |
  */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
@@ -21,20 +21,20 @@ export const ENTRY_NAMES = ['next-ca.key', CA_FILE, 'ca.key', 'retire-at', 'rota
 export type Entries = { readonly [name in (typeof ENTRY_NAMES)[number]]?: string }
 
 export interface AuthorityStore {
-  /** The directory or the Secret, for messages. */
+  /** The name of the directory or Secret that stores the CA, for use in messages. */
   readonly place: string
   read(): Promise<StoredEntries>
 }
 
 export interface StoredEntries {
   readonly entries: Entries
-  /** Returns false, and writes nothing, if another replica has written since the read. */
+  /** Stores the entries. Returns false, and writes nothing, if another replica has written since they were read. */
   replace(next: Entries): Promise<boolean>
 }
 
 export interface Ca {
   readonly cert: string
-  /** The private key. The first release did not store it. */
+  /** The CA's private key. It is absent if the CA was created by Kobe's first release, which did not store it. */
   readonly key?: string
 }
 
@@ -51,7 +51,7 @@ export const endOf = (pem: string): number => new X509Certificate(pem).validToDa
 export const certificatesIn = (text: string): string[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => `${block}\n`)
 
-/** When the first CA of a bundle was created, if Kobe made it and put that time into its name. */
+/** Returns when the first CA of a PEM bundle was created, or undefined unless Kobe made it and put that time into its common name. */
 export function signingSince(bundle = ''): number | undefined {
   const [first] = certificatesIn(bundle)
   return first === undefined
@@ -59,7 +59,10 @@ export function signingSince(bundle = ''): number | undefined {
     : parseTimestamp(/^CN=kobe (\S+)$/.exec(new X509Certificate(first).subject)?.[1])
 }
 
-/** Pairs keys with certificates by their public key, so a write that was interrupted between two files is harmless. */
+/**
+ * Parses the stored entries. Keys are paired with certificates by public key, so a write that was interrupted between
+ * two files is harmless.
+ */
 export function parseAuthority(entries: Entries, place: string): Authority {
   try {
     const all = certificatesIn(entries[CA_FILE] ?? '')

@@ -1,4 +1,4 @@
-/** The CA in the state directory, which several replicas may share. */
+/** Stores the CA in the state directory, which several replicas may share. */
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -7,7 +7,7 @@ import { makeFolder } from '../../../client/make-folder.ts'
 import { writePrivate } from '../../../client/save-file.ts'
 import { type AuthorityStore, ENTRY_NAMES, type Entries } from './authority.ts'
 
-/** A write takes milliseconds, so an older lock was left by a crash. */
+/** The age at which a lock counts as left behind by a crash. A write takes only milliseconds. */
 const STALE_LOCK_MS = 5000
 
 export function directoryStore(dir: string): AuthorityStore {
@@ -20,14 +20,18 @@ export function directoryStore(dir: string): AuthorityStore {
   }
 }
 
-/** Undefined if the file is missing or empty. */
+/** Returns the text of a file in the directory, or undefined if the file is missing or empty. */
 export const readEntry = (dir: string, name: string): string | undefined =>
   (existsSync(join(dir, name)) && readFileSync(join(dir, name), 'utf8')) || undefined
 
 const readEntries = (dir: string): Entries =>
   Object.fromEntries(ENTRY_NAMES.map((name) => [name, readEntry(dir, name)]).filter(([, text]) => text !== undefined))
 
-/** IMPORTANT: a new key is stored as the successor's before `ca.crt` lists it, so a crash leaves no CA without its key. */
+/**
+ * Writes the entries and returns true, unless the stored ones differ from `expected`.
+ * IMPORTANT: a new key is written to `next-ca.key` before `ca.crt` lists its certificate, so that a crash leaves no CA
+ * without its key.
+ */
 function replace(dir: string, expected: Entries, next: Entries): boolean {
   if (!isDeepStrictEqual(readEntries(dir), expected)) return false
   const newKey = next['ca.key'] === expected['ca.key'] ? undefined : next['ca.key']

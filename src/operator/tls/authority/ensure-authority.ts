@@ -1,4 +1,7 @@
-/** Reads the CA, carries out what `planAuthority` decides, and reports it. Any replica may do so: writes are fenced. */
+/**
+ * Creates and replaces the stored CA as `planAuthority` decides. Any replica may do so, since a write fails if another
+ * replica wrote first.
+ */
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { assertNever } from '../../../base/assert-never.ts'
@@ -18,7 +21,7 @@ export type UsableAuthority = Authority & { readonly current: Ca }
 interface AuthorityUse {
   /** The CA in use. It is stored again if it was deleted and has not expired, because every kubeconfig trusts it. */
   readonly known?: Authority | undefined
-  /** Whether a certificate that this CA has already issued can be served. */
+  /** Reports whether the caller already has a usable certificate from this CA. If so, the CA can stay in use even without its key. */
   hasCertificateFrom?(caCert: string): boolean
 }
 
@@ -36,7 +39,7 @@ export async function ensureAuthority(
   }
 }
 
-/** Returns undefined if another replica wrote first. */
+/** Plans and stores the CA's changes once. Returns the CA, or undefined if another replica wrote first. */
 async function reconcile(
   store: AuthorityStore,
   context: TlsContext,
@@ -91,7 +94,7 @@ async function execute(step: AuthorityStep, authority: Authority, now: number): 
   }
 }
 
-/** The timestamp in the common name distinguishes two CAs in one bundle. */
+/** Creates a CA. The timestamp in its common name distinguishes two CAs in one bundle. */
 async function createCa(now: number): Promise<Ca> {
   const { createPki } = await import('../../../pki/index.ts')
   const { caCert, caKey } = await createPki({ commonName: `kobe ${formatTimestamp(now)}`, hosts: [] })

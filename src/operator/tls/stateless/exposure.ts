@@ -1,4 +1,4 @@
-/** The addresses and certificates of a stateless operator, derived from its Service and Secrets. */
+/** Derives the URLs and certificates of an operator that runs with `--stateless` from its Service and Secrets. */
 import { isIPv6 } from 'node:net'
 import { SECRETS, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -18,9 +18,9 @@ import { SERVICE } from './names.ts'
 import { secretStore } from './secret-store.ts'
 
 export interface StatelessFlags {
-  /** A `kubernetes.io/tls` Secret for the public URL. */
+  /** The name of a `kubernetes.io/tls` Secret with the certificate for the public URL. */
   readonly tlsSecret?: string
-  /** A load balancer serves a publicly trusted certificate for the public URL. */
+  /** Whether a load balancer terminates TLS for the public URL, with a publicly trusted certificate. */
   readonly tlsOffload: boolean
   /** Namespaces in which the address and CA are published, besides the operator's own. */
   readonly clientNamespaces: readonly string[]
@@ -34,16 +34,19 @@ export interface StatelessContext extends StatelessFlags, TlsContext {
 
 export interface Exposure {
   readonly own: SelfIssued
-  /** From `--tls-secret`. */
+  /** The certificate that the administrator provided with `--tls-secret`, if any. */
   readonly given: ServingTls | undefined
   readonly tls: LoadedTls & Required<Pick<ServingTls, 'internal' | 'publicUrl'>>
   readonly service: Service
   readonly serviceUrl: string
-  /** The Service is a LoadBalancer that has no address yet. */
+  /** Whether the Service is a LoadBalancer that has no address yet. */
   readonly addressPending: boolean
 }
 
-/** Each replica issues its own certificate, so two versions with different names never overwrite each other's. */
+/**
+ * Returns the operator's current URLs and certificates. Each replica issues its own serving certificate, so that two
+ * replicas with different host names, as during an upgrade, never overwrite each other's.
+ */
 export async function readExposure(context: StatelessContext, previous?: Exposure): Promise<Exposure> {
   const { client, namespace } = context
   const service = await getIfPresent(client, SERVICES, { namespace, name: SERVICE })
@@ -57,7 +60,7 @@ export async function readExposure(context: StatelessContext, previous?: Exposur
   const names = ['localhost', SERVICE, `${SERVICE}.${namespace}`, serviceHost, `${serviceHost}.cluster.local`]
   const hosts = names.filter((name) => name !== publicHost)
   const own = await ensureSelfIssued(secretStore(client, namespace), [...hosts, publicHost], context, previous?.own)
-  // A bad Secret must not keep Kobe's own certificate from being renewed.
+  // On a refresh, an invalid `--tls-secret` only causes a warning, so that Kobe's own certificate is still renewed.
   const given = await readGivenCertificate(context, publicHost).catch((error: unknown) => {
     if (previous === undefined) throw error
     context.warn(reloadFailure(error))

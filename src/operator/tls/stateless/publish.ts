@@ -1,6 +1,6 @@
 /**
- * Publishes the address, the CA and the first token for clients. The chart creates the admin Secret and the ConfigMaps without these
- * values. If one of those objects does not exist, the user has disabled it.
+ * Publishes the operator's address, its CA and the admin token for clients. The Helm chart creates the admin Secret and
+ * the ConfigMaps without these values. An object that does not exist was disabled by the user, and is skipped.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -26,7 +26,7 @@ export async function publishAdmin(context: StatelessContext, exposure: Exposure
   const rules = secretText(secret, 'rules.json')
   if (secret === undefined || rules === undefined) return
   await applyAdminPolicy(client, secret, JSON.parse(rules))
-  // During an upgrade, a leader with the old settings must not put the old address back.
+  // Publish only if this replica has the chart's current settings, so that an old leader cannot restore the old address during an upgrade.
   const settings: unknown = JSON.parse(secretText(secret, 'settings.json') ?? '{}')
   if (!isDeepStrictEqual(settings, { publicUrl, tlsSecret, tlsOffload })) return
   const { tls, serviceUrl, addressPending } = exposure
@@ -40,7 +40,10 @@ export async function publishAdmin(context: StatelessContext, exposure: Exposure
   await fill(client, SECRETS, secret, addressPending ? { ...data, 'config.json': null } : data)
 }
 
-/** Helm cannot create an object in the release that installs its CRD. The Secret owns the policy, so they are deleted together. */
+/**
+ * Applies the AccessPolicy for the admin token. The chart cannot, because Helm cannot create an object in the release
+ * that installs its CRD. The Secret owns the policy, so the two are deleted together.
+ */
 async function applyAdminPolicy(client: KubeClient, secret: Secret, rules: unknown): Promise<void> {
   const body = {
     apiVersion: apiVersionOf(ACCESS_POLICIES),
@@ -54,7 +57,7 @@ async function applyAdminPolicy(client: KubeClient, secret: Secret, rules: unkno
 export async function publishIngressCertificate(context: StatelessContext, { tls, service }: Exposure): Promise<void> {
   const { client, namespace, clock, publicUrl, tlsSecret, tlsOffload } = context
   if (publicUrl === undefined || tlsSecret !== undefined || tlsOffload) return
-  // During an upgrade, a leader with the old address must not put its certificate back.
+  // During an upgrade, a leader that still has the old public URL must not restore the certificate for that URL.
   if ((service.metadata.annotations?.[PUBLIC_URL_ANNOTATION] ?? publicUrl) !== publicUrl) return
   const ref = { namespace, name: INGRESS_SECRET }
   const secret = await getIfPresent(client, SECRETS, ref)

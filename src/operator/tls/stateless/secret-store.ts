@@ -1,4 +1,4 @@
-/** The CA that all replicas share through a Secret. */
+/** Stores the CA in a Secret that all replicas share. */
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { ConfigError } from '../../../config.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'

@@ -1,4 +1,4 @@
-/** The TLS source of `kobe operator --stateless`. */
+/** Loads, reloads and publishes the certificates of `kobe operator --stateless`. */
 import { SECRETS } from '../../../api/builtin/core.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
 import type { Log } from '../../../kube/log.ts'
@@ -8,10 +8,13 @@ import { publishAdmin, publishClientConfig, publishIngressCertificate } from './
 
 const SECRET_POLL_MS = 2000
 const ADDRESS_POLL_MS = 1000
-/** A load balancer's new address is published only when the other replicas have had time to issue a certificate for it. */
+/** The delay before a load balancer's new address is published. It gives the other replicas time to issue a certificate for the address. */
 const ADDRESS_SETTLE_MS = 3000
 
-/** Publishes before the replica is Ready, so that clients can connect when `helm install --wait` returns. */
+/**
+ * Loads the certificates and publishes the client settings before the replica is Ready, so that clients can connect as
+ * soon as `helm install --wait` returns.
+ */
 export async function openStatelessTls(context: StatelessContext, log: Log, signal: AbortSignal): Promise<TlsSource> {
   await waitForCertificate(context, log, signal)
   let exposure = await readExposure(context)
@@ -45,7 +48,7 @@ async function waitForCertificate(context: StatelessContext, log: Log, signal: A
 async function publish(context: StatelessContext, exposure: Exposure, log: Log): Promise<void> {
   await publishIngressCertificate(context, exposure)
   for (const namespace of new Set([context.namespace, ...context.clientNamespaces])) {
-    // A client's namespace may be deleted at any time, which must not keep the operator from starting.
+    // A failure is only logged, because a client's namespace may have been deleted, and that must not keep the operator from starting.
     await publishClientConfig(context.client, namespace, exposure).catch((error: unknown) =>
       log.warn({ namespace, err: error }, 'cannot publish the address and CA'),
     )
