@@ -1,12 +1,13 @@
 /**
- * The health of a control plane of kubeadm, k3s or RKE2, without credentials for etcd.
+ * Checks the health of a kubeadm, k3s or RKE2 control plane without credentials for etcd.
  *
- * The status of a static pod outlives its machine: for a while after a restart it still says Ready. So each API server is also
- * asked directly, through the pod proxy. With stacked etcd it talks only to the member on its own node, which makes its `/readyz`
- * a live check of that member. Members of etcd that have no Node are not seen.
+ * A static pod's status still says Ready for a while after its machine has restarted. So each API server is also asked
+ * for `/readyz` through the pod proxy. With stacked etcd, an API server talks only to the member on its own node, so
+ * this is a live check of that member too. Members of etcd that have no Node are not seen.
  *
- * k3s has no static pods, and RKE2 refuses anonymous requests, which those through the proxy are. Their API servers are asked at the
- * node's address, with the cluster's credentials. The leader of their etcd reports each member in the Node's condition `EtcdIsVoter`.
+ * k3s has no static pods, and RKE2 refuses requests through the proxy because they are anonymous. Their API servers are
+ * asked at the node's address, with the cluster's credentials. They report each etcd member in its Node's condition
+ * `EtcdIsVoter`.
  */
 
 import { isIPv6 } from 'node:net'
@@ -23,7 +24,7 @@ const ETCD_ROLE = 'node-role.kubernetes.io/etcd'
 const DEFAULT_PORT = '6443'
 const PROBE_TIMEOUT_MS = 4_000
 
-/** One member per control node; `machineId` is the name of the Node. */
+/** Returns the health of etcd, with one member for each control plane or etcd node. A member's `machineId` is the name of its Node. */
 export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =>
   withClusterApi(cluster, async (api) => {
     const etcdPods = staticPods(api, 'etcd')
@@ -31,7 +32,7 @@ export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =
     const members = hosts.map(async (node): Promise<EtcdMember> => {
       const { name } = node.metadata
       if (isK3sOrRke2(node)) return await embeddedMember(api, node, hosts)
-      // No etcd pod anywhere: etcd is external, and only what the API servers say of it is known.
+      // If the cluster has no etcd pod at all, etcd is external, and only the API server's readiness says anything about it.
       const isEtcdDown = etcdPods.size > 0 && !hasReadyCondition(etcdPods.get(name))
       const problem = isEtcdDown ? `${name} has no Ready etcd pod` : await apiServerProblem(api, node)
       return { name, machineId: name, voter: true, healthy: problem === undefined, message: problem ?? 'healthy' }
@@ -41,7 +42,10 @@ export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =
 
 const isK3sOrRke2 = ({ status }: Node): boolean => /[+-](k3s|rke2)/.test(status?.nodeInfo?.kubeletVersion ?? '')
 
-/** Where no node has the role etcd, the datastore is external, and only what the API servers say of it is known. */
+/**
+ * Returns the etcd member of a k3s or RKE2 node. If no node has the role etcd, the datastore is external, and only the
+ * API server is checked.
+ */
 async function embeddedMember(api: ClusterApi, node: Node, hosts: readonly Node[]): Promise<EtcdMember> {
   const { name } = node.metadata
   const condition = node.status?.conditions?.find(({ type }) => type === 'EtcdIsVoter')
@@ -127,7 +131,7 @@ async function probe(client: KubeClient, path: string): Promise<KubeError | unde
   }
 }
 
-/** By node name. */
+/** Returns the static pods of a control plane component, such as `etcd`, keyed by node name. */
 export function staticPods({ pods }: ClusterApi, component: string): ReadonlyMap<string | undefined, ClusterPod> {
   const matching = pods
     .list()

@@ -1,10 +1,11 @@
 /**
- * A provider runs the machines behind the nodes of a managed cluster. Controllers depend only on this file.
+ * Defines the interface of a provider, which runs the machines behind the nodes of a managed cluster. Controllers
+ * depend on this interface, never on a specific provider.
  *
- * Every call returns quickly with what is *observed now*. Stopping, starting and creating continue in the background, and the caller
- * repeats the call until the machine is in the desired state. All calls are idempotent and resumable: a provider keeps no state between
- * calls, so another process, or a restarted one, continues where the last call left off. Every provider, including the fake, passes the
- * suite in `test/contract/provider-contract.ts`.
+ * Every call returns quickly with the state that is observed now. Stopping, starting and creating continue in the
+ * background, and the caller repeats the call until the machine is in the desired state. All calls are idempotent and
+ * resumable: a provider relies on no state from earlier calls, so another process, or a restarted one, continues where
+ * the last call left off. Every provider, including the fake, passes the suite in `test/contract/provider-contract.ts`.
  */
 
 import type { Node } from '../api/builtin/node.ts'
@@ -42,7 +43,7 @@ export interface ClusterTarget {
   readonly groupTypes?: Readonly<Record<string, MachineType>>
   /** The cluster's own API, for providers that work through it. It is unset while the API is unreachable. */
   readonly api?: ClusterApi
-  /** The UID of the operation that holds the cluster. */
+  /** The UID of the NodeOperation that is currently running on the cluster, if any. */
   readonly operationUid?: string | undefined
   /** True while the ManagedCluster is being deleted. The provider must then create nothing in the cluster. */
   readonly isDeleted?: boolean
@@ -56,10 +57,13 @@ export interface ClusterApi {
   readonly clientAt?: ClientAt | undefined
 }
 
-/** A client with the cluster's credentials for one of its API servers, or undefined if that server could not be verified. */
+/**
+ * Returns a client with the cluster's credentials for one of its API servers, or undefined if that server's certificate
+ * could not be verified.
+ */
 export type ClientAt = (server: string) => (KubeClient & { close(): void }) | undefined
 
-/** Only Kobe's own pods and those of the control plane are sure to have their whole status. */
+/** A pod from the cache, with unneeded fields removed. Only Kobe's own pods and control plane pods are sure to have their whole status. */
 export type ClusterPod = TrimmedPod
 
 export const SETTING_NAMES = ['offering', 'rootDiskSizeGB', 'affinityGroups', 'image'] as const
@@ -80,7 +84,7 @@ export interface ScalingGroup extends ScalingGroupFacts {
 }
 
 export interface LaunchLimits {
-  /** Scaling groups only: a launch that this call causes must not use a machine that was created before. Epoch milliseconds. */
+  /** For scaling groups only: if this call causes a launch, it must not use a machine created before this time, in epoch milliseconds. */
   readonly createdSince?: number
 }
 
@@ -98,12 +102,12 @@ export interface WantedGroup {
 }
 
 export interface TerminateOptions extends LaunchLimits {
-  /** Scaling groups only: if the group's size is above this, it drops by one and the machine is not replaced. */
+  /** For scaling groups only: if the group's size is above this number, the size is lowered by one and the machine is not replaced. */
   readonly shrinkTo?: number
 }
 
 export interface RebootOptions {
-  /** Restart even while a package manager or an inhibitor of shutdown holds a lock. */
+  /** Whether to restart even while a package manager or a shutdown inhibitor holds a lock on the node. */
   readonly ignoreLocks?: boolean
 }
 
@@ -121,16 +125,16 @@ export interface ProviderCapabilities extends Capabilities {
 }
 
 export interface Footprint {
-  /** A description for a person who has to remove the footprint by hand. */
+  /** Describes what the provider has put into the cluster, for a person who has to remove it by hand. */
   readonly description: string
   remove(): Promise<void>
 }
 
-/** What a provider sets on machines so that nobody else takes them down. Unlike a footprint, it lies outside of the cluster. */
+/** The hooks that a provider sets on machines so that nobody else takes them down. Unlike a Footprint, they are outside of the cluster. */
 export interface Hooks extends Footprint {
   /**
-   * Sets the missing hooks, and lets go of machines that need not wait. Only the leader calls it, while the ManagedCluster has its
-   * finalizer. Returns what is waiting for Kobe, if anything.
+   * Sets missing hooks, and removes them from machines that need not wait for Kobe. Returns a message about the
+   * machines that are waiting, if any. Only the leader calls it, and only while the ManagedCluster has its finalizer.
    */
   keep(): Promise<string | undefined>
 }
@@ -164,7 +168,7 @@ export interface Provider {
    * changes nothing, not even the size of its group. The caller must delete the Node and remove the etcd member.
    */
   terminate(cluster: ClusterTarget, machineId: string, options?: TerminateOptions): Promise<Machine | undefined>
-  /** Implemented by providers with the capability `scalingGroups`. */
+  /** Lists the cluster's scaling groups. Implemented by providers with the capability `scalingGroups`. */
   listGroups?(cluster: ClusterTarget): Promise<readonly ScalingGroup[]>
   /**
    * Sets the launch settings, then the absolute size. It never terminates a machine, because the cloud would pick one that is not drained.
@@ -202,7 +206,7 @@ export interface Provider {
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
   /** Returns what the provider keeps in the cluster between operations, if anything. It is removed before the ManagedCluster is gone. */
   footprint?(cluster: ClusterTarget): Footprint | undefined
-  /** The ManagedCluster is not gone before these are removed, however long that takes. */
+  /** Returns the provider's hooks on machines, if any. A deleted ManagedCluster stays until they are removed, however long that takes. */
   hooks?(cluster: ClusterTarget): Hooks | undefined
   /** Returns what the cloud would refuse or undo if the machines of these groups were replaced or removed. It changes nothing. */
   obstacles?(cluster: ClusterTarget, groups: readonly WantedGroup[]): Promise<readonly ProviderObstacle[]>
@@ -215,11 +219,11 @@ export interface Provider {
 }
 
 export type ProviderErrorCode =
-  /** No such machine. */
+  /** The machine does not exist. */
   | 'NotFound'
   /** There is currently no capacity for the machine in this location. */
   | 'InsufficientCapacity'
-  /** Too many requests: wait `retryAfterMs`. */
+  /** The cloud is limiting the rate of requests. Wait for `retryAfterMs` before the next call. */
   | 'Throttled'
   /** The machine's current state does not allow the call, or someone else changed the machine. Read it again. */
   | 'Conflict'

@@ -14,7 +14,10 @@ export interface ProviderDeps {
 
 type Cluster = Pick<ClusterTarget, 'namespace' | 'name'>
 
-/** The getter throws for a missing key without a fallback. */
+/**
+ * Reads a Secret, and returns a function that gives the value of a key. That function throws if the key is missing and
+ * there is no fallback.
+ */
 export async function readSecretKeys(
   client: KubeClient,
   cluster: Cluster,
@@ -34,7 +37,10 @@ export async function readSecretKeys(
   }
 }
 
-/** @throws ProviderError */
+/**
+ * Returns the value of one key of a Secret.
+ * @throws ProviderError if the Secret cannot be read or lacks the key
+ */
 export const readSecret = async (
   client: KubeClient,
   cluster: Cluster,

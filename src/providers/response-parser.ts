@@ -1,11 +1,11 @@
-/** Parses what outside services answer to providers. */
+/** Parses and validates the responses that providers get from outside services. */
 import type { Static, TSchema } from '@sinclair/typebox'
 import { applyDefaults } from '../api/defaults.ts'
 import { createValidator } from '../api/parse.ts'
 import { once } from '../base/once.ts'
 import type { ProviderError } from './provider.ts'
 
-/** Unknown fields are ignored, and null counts as absent. */
+/** Returns a function that validates a response body against the schema. Unknown fields are ignored, and null counts as absent. */
 export function responseParser<S extends TSchema>(
   schema: S,
   invalid: (problem: string) => ProviderError,
@@ -22,7 +22,7 @@ export function responseParser<S extends TSchema>(
   }
 }
 
-/** For outside text, which ends up in statuses and on terminals. */
+/** Makes text from an outside service safe for statuses and terminals: one line of at most 300 characters, without control characters. */
 export const oneLine = (text: string): string =>
   text
     .replace(/[\p{Cc}\s]+/gu, ' ')

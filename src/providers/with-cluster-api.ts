@@ -1,7 +1,10 @@
 import { isKubeError, type KubeError } from '../kube/errors.ts'
 import { type ClusterApi, type ClusterTarget, ProviderError } from './provider.ts'
 
-/** Runs `call` against the cluster's own API. @throws ProviderError for every failure of that API */
+/**
+ * Runs `call` against the managed cluster's own API server.
+ * @throws ProviderError for every failure of that API
+ */
 export async function withClusterApi<T>(
   { api, name }: ClusterTarget,
   call: (api: ClusterApi) => Promise<T>,

@@ -1,4 +1,7 @@
-/** Instances of EC2 Auto Scaling groups, one per node group. They are only ever replaced. */
+/**
+ * The provider for EC2 Auto Scaling groups, with one group for each node group. It replaces instances, and never
+ * restarts or changes them.
+ */
 
 import { isRecord } from '../../base/is-record.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
@@ -51,9 +54,9 @@ const unsupported = () =>
 
 export function createAwsProvider({ client, clock }: ProviderDeps): Provider {
   const connect = createSessions(client)
-  // Two terminations that both read the size before either has lowered it would shrink the group too far.
+  // A cluster's writes run one at a time. Two terminations that both read the size before either lowers it would shrink the group too far.
   const writes = createKeyedQueue()
-  // A target lives for one reconcile, whose probes all share one listing of the instances.
+  // Caches the instance list for each ClusterTarget. A target exists for one reconcile, so all probes of that reconcile share one list.
   const listings = new WeakMap<ClusterTarget, Promise<ListedInstance[]>>()
   const list = (cluster: ClusterTarget) => {
     const listing = connect(cluster).then((session) => listInstances(session, cluster))
@@ -112,7 +115,10 @@ async function listInstances(session: AwsSession, cluster: ClusterTarget): Promi
   )
 }
 
-/** AWS takes any instance ID of the account, so only one that is in a group of this cluster is sent. */
+/**
+ * Terminates an instance if it is in one of this cluster's groups. The check is needed because AWS would terminate any
+ * instance of the account.
+ */
 async function terminate(
   session: AwsSession,
   cluster: ClusterTarget,

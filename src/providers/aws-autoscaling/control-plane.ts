@@ -1,4 +1,7 @@
-/** Reaches etcd and the API servers at the private addresses that EC2 reports. A Node's own addresses are set by its kubelet. */
+/**
+ * Reaches etcd and the API servers at the private addresses that EC2 reports. A Node's addresses are not trusted, as
+ * its kubelet sets them.
+ */
 import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import type { AwsSettings } from '../../api/v1alpha1/aws-settings.ts'
@@ -15,9 +18,12 @@ export interface ListedInstance {
 }
 
 export interface ControlPlane {
-  /** The oldest first: a new instance with wrong user data may have founded an etcd cluster of its own. */
+  /** The hosts of etcd members, oldest first, because a new instance with wrong user data may have started a separate etcd cluster. */
   readonly etcdHosts: readonly EtcdHost<DirectEtcd>[]
-  /** @throws ProviderError */
+  /**
+   * Reports whether the API server on the machine is ready.
+   * @throws ProviderError if the API server cannot be asked
+   */
   serves(machineId: string): Promise<boolean>
 }
 
@@ -26,7 +32,10 @@ function addressOf({ machine, details }: ListedInstance): string {
   throw new ProviderError('Transient', `EC2 reports no private IPv4 address for ${machine.id}`)
 }
 
-/** `instances` come from a listing, which has validated the settings. */
+/**
+ * Returns access to the cluster's etcd members and API servers. The settings are not validated here, because listing
+ * `instances` did that.
+ */
 export async function controlPlaneOf(
   client: KubeClient,
   cluster: ClusterTarget,
@@ -56,7 +65,10 @@ export async function controlPlaneOf(
   }
 }
 
-/** EC2 forgets the address of a terminated instance. Its Node still tells whose member was left behind. */
+/**
+ * Returns the control plane Nodes whose instance is gone. EC2 forgets a terminated instance's address, so only the
+ * Node's name can identify the etcd member that it left behind.
+ */
 function formerHosts(cluster: ClusterTarget, instances: readonly ListedInstance[]): EtcdHost<DirectEtcd>[] {
   return [...nodesByInstanceId(cluster)].flatMap(([id, node]) => {
     const { name } = node.metadata

@@ -1,4 +1,4 @@
-/** Reads from AWS. Each read covers all groups of the cluster, so the number of requests does not grow with groups or instances. */
+/** Reads Auto Scaling groups and instances from AWS. Each read covers all groups of the cluster, to keep the number of requests low. */
 import type { AutoScalingGroup, Instance } from '@aws-sdk/client-auto-scaling'
 import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
 import { ProviderError } from '../provider.ts'
@@ -10,10 +10,10 @@ export interface Group {
   /** The name of the Auto Scaling group. */
   readonly name: string
   readonly size: number
-  /** Excludes the instances that have left the group or are in its warm pool. */
+  /** The group's instances, without those that have left it or are in its warm pool. */
   readonly instances: readonly Instance[]
   readonly templateId: string
-  /** A number, `$Latest` or `$Default`. */
+  /** The version of the launch template: a number, `$Latest` or `$Default`. */
   readonly templateVersion: string
   readonly asg: AutoScalingGroup
 }
@@ -28,7 +28,11 @@ export async function allPages<Page extends { NextToken?: string | undefined }>(
   return pages
 }
 
-/** @throws ProviderError Refused if one is missing: its machines must not be taken for gone */
+/**
+ * Returns the cluster's Auto Scaling groups.
+ * @throws ProviderError with the code Refused if a group is missing, so that its machines are not mistaken for
+ * terminated
+ */
 export async function describeGroups({ autoScaling, groupNames }: AwsSession): Promise<Group[]> {
   const pages = await allPages('autoscaling:DescribeAutoScalingGroups', (NextToken) =>
     autoScaling.describeAutoScalingGroups({ AutoScalingGroupNames: Object.values(groupNames), NextToken }),
@@ -62,7 +66,7 @@ function toGroup(nodeGroup: string, name: string, asg: AutoScalingGroup): Group 
   return { nodeGroup, name, size, instances, templateId, templateVersion, asg }
 }
 
-/** By instance ID. EC2 is eventually consistent: a new instance may be missing. */
+/** Returns the EC2 instances of the cluster's groups, keyed by ID. EC2 is eventually consistent, so a new instance may be missing. */
 export async function describeInstances({
   ec2,
   groupNames,

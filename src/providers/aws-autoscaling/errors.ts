@@ -2,7 +2,7 @@ import { isRecord } from '../../base/is-record.ts'
 import { ProviderError, type ProviderErrorCode } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 
-/** AWS sends no Retry-After. */
+/** How long to wait after AWS has throttled a request. The delay is fixed because AWS sends no Retry-After header. */
 const THROTTLED_MS = 5_000
 
 const CODES: Readonly<Record<string, ProviderErrorCode>> = {
@@ -11,12 +11,15 @@ const CODES: Readonly<Record<string, ProviderErrorCode>> = {
   RequestLimitExceeded: 'Throttled',
   ScalingActivityInProgressFault: 'Conflict',
   ResourceContentionFault: 'Conflict',
-  // Temporary credentials are renewed, and the SDK corrects its clock for the next request.
+  // A retry can fix these two errors, because the SDK renews temporary credentials and corrects its clock for the next request.
   ExpiredToken: 'Transient',
   RequestExpired: 'Transient',
 }
 
-/** Sends one request. `action` is its name in IAM policies. @throws ProviderError */
+/**
+ * Sends one request to AWS. `action` is the request's name in IAM policies, and appears in error messages.
+ * @throws ProviderError if the request fails
+ */
 export async function callAws<T>(action: string, send: () => Promise<T>): Promise<T> {
   try {
     return await send()
@@ -27,7 +30,7 @@ export async function callAws<T>(action: string, send: () => Promise<T>): Promis
       throw new ProviderError('Transient', `the operator has no AWS credentials (${oneLine(cause.message)}): ${fix}`)
     }
     const code = CODES[cause.name] ?? codeOfStatus(cause)
-    // Only the first line, and no `cause`: a signature error goes on to quote the request, session token included.
+    // Keep only the first line and omit `cause`, because a signature error quotes the whole request, including the session token.
     const message = `${action}: ${cause.name}: ${oneLine(cause.message.split('\n', 1).join())}`
     throw new ProviderError(code, message, code === 'Throttled' ? { retryAfterMs: THROTTLED_MS } : {})
   }

@@ -12,7 +12,7 @@ import { firstLaunchOf, imageOf, isActive, isTerminating } from './machine.ts'
 import { versionObstacle } from './obstacles.ts'
 import type { AwsSession } from './session.ts'
 
-/** A group keeps its activities for weeks; an old failure says nothing about the launch that is due now. */
+/** A failed launch is reported only if it is this recent. AWS keeps scaling activities for weeks, and an old failure is irrelevant. */
 const RECENT_FAILURE_MS = 120_000
 const LAUNCH_SUSPENDED = 'has its Launch process suspended: resume it'
 
@@ -42,7 +42,7 @@ async function launchFailure({ autoScaling }: AwsSession, group: Group, now: num
   if (latest?.StatusCode !== 'Failed' && latest?.StatusCode !== 'Cancelled') return undefined
   if (now - Number(latest.EndTime ?? latest.StartTime) > RECENT_FAILURE_MS) return undefined
   const reason = oneLine(latest.StatusMessage ?? latest.StatusCode).replace(/\.$/, '')
-  // Activities carry no error code, only this text.
+  // The message is matched because a scaling activity has no error code.
   const code = /capacity/i.test(reason) ? 'InsufficientCapacity' : 'Refused'
   return { code, message: `Auto Scaling group ${group.name} cannot launch: ${reason}` }
 }
@@ -106,8 +106,10 @@ export async function terminateInstance(
 }
 
 /**
- * A group draws on its warm pool first, whatever version and age those instances have. Outdated ones are terminated, which only EC2 can do.
- * @throws ProviderError Conflict until the pool has dropped them
+ * Checks that the group can launch, and terminates the outdated instances in its warm pool. A group takes instances
+ * from the warm pool first, whatever their version and age. They are terminated through EC2, because Auto Scaling has
+ * no call for that.
+ * @throws ProviderError with the code Conflict until the warm pool has dropped them
  */
 async function prepareLaunch(session: AwsSession, group: Group, createdSince: number | undefined): Promise<void> {
   if (isSuspended(group, 'Launch')) throw refusal(group.name, LAUNCH_SUSPENDED)

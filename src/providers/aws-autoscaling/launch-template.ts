@@ -1,4 +1,4 @@
-/** The setting `image` is a version of the group's launch template. */
+/** Reads and changes launch template versions. For this provider, the setting `image` is a version of the group's launch template. */
 import type { LaunchTemplateVersion } from '@aws-sdk/client-ec2'
 import { type MachineSettings, SETTING_NAMES, type SettingsProblem } from '../provider.ts'
 import { allPages, type Group } from './describe.ts'
@@ -7,7 +7,10 @@ import type { AwsSession } from './session.ts'
 
 const templateIds = (groups: readonly Group[]): string[] => [...new Set(groups.map(({ templateId }) => templateId))]
 
-/** Turns `$Latest` and `$Default` into numbers, which is what instances report. */
+/**
+ * Returns the groups with `$Latest` and `$Default` resolved to version numbers, so that they can be compared with what
+ * instances report.
+ */
 export async function resolveVersions({ ec2 }: AwsSession, groups: readonly Group[]): Promise<readonly Group[]> {
   const LaunchTemplateIds = templateIds(groups.filter(({ templateVersion }) => templateVersion.startsWith('$')))
   if (LaunchTemplateIds.length === 0) return groups
@@ -24,7 +27,7 @@ export async function resolveVersions({ ec2 }: AwsSession, groups: readonly Grou
   })
 }
 
-/** An image is accepted if the template of at least one of `groups` has that version. */
+/** Returns the problems with the settings. Only `image` may be set, and at least one group's launch template must have that version. */
 export async function settingsProblems(
   session: AwsSession,
   groups: readonly Group[],
@@ -49,7 +52,10 @@ async function imageProblem(session: AwsSession, groups: readonly Group[], image
 
 export const isVersion = (image: string): boolean => /^[1-9]\d{0,8}$/.test(image)
 
-/** Undefined if there is no such version. With `ResolveAlias`, a Systems Manager parameter in ImageId is replaced by its value. */
+/**
+ * Returns a launch template version, or undefined if it does not exist. With `ResolveAlias`, a Systems Manager
+ * parameter in ImageId is replaced by its value.
+ */
 export async function describeVersion(
   { ec2 }: AwsSession,
   LaunchTemplateId: string,

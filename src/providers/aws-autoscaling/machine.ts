@@ -1,4 +1,4 @@
-/** Instances as machines. */
+/** Converts the instances of an Auto Scaling group to Kobe's machines. */
 import type { Instance } from '@aws-sdk/client-auto-scaling'
 import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
 import type { Node } from '../../api/builtin/node.ts'
@@ -23,18 +23,24 @@ const ACTIVITIES: Readonly<Record<string, string>> = {
 
 export const isTerminating = ({ LifecycleState }: Instance): boolean => LifecycleState?.includes('Terminat') === true
 
-/** Whether it counts towards the desired capacity of its group. */
+/** Reports whether the instance counts towards the desired capacity of its group. */
 export const isActive = (instance: Instance): boolean =>
   !isTerminating(instance) && !/Standby|Detaching/.test(instance.LifecycleState ?? '')
 
-/** The version of the group's launch template. An instance from anything else gets a value that equals no version. */
+/**
+ * Returns the instance's version of the group's launch template. An instance of another template, or of none, gets a
+ * text that equals no version.
+ */
 export function imageOf({ LaunchTemplate }: Instance, { templateId }: Group): string {
   if (LaunchTemplate?.Version === undefined) return 'no launch template'
   const { LaunchTemplateId, Version } = LaunchTemplate
   return LaunchTemplateId === templateId ? Version : `${LaunchTemplateId}:${Version}`
 }
 
-/** Node names derive from IP addresses, which are reused; only the provider ID is safe to pair by. */
+/**
+ * Returns the Nodes keyed by the instance ID in their provider ID. Node names are unsafe to match, as they derive from
+ * reused IP addresses.
+ */
 export const nodesByInstanceId = ({ api }: ClusterTarget): ReadonlyMap<string | undefined, Node> =>
   new Map(api?.nodes.list().map((node) => [node.spec?.providerID?.match(/^aws:.*\/(i-\w+)$/)?.[1], node]))
 
@@ -64,13 +70,19 @@ export function machineMapper(
   }
 }
 
-/** A new instance has no Node yet, and kubeadm labels the Node only after etcd has started, so the type of the node group counts too. */
+/**
+ * Returns a machine's type from its Node and its node group. The group counts too, because a new instance has no Node
+ * yet, and kubeadm adds the control plane label only after etcd has started.
+ */
 function typeOf(node: Node | undefined, ofGroup: MachineType = 'worker'): MachineType {
   if (node === undefined) return ofGroup
   return isControlNode(node) || ofGroup !== 'worker' ? 'control' : 'worker'
 }
 
-/** LaunchTime is renewed by every start, also by that of a warm instance. The primary network interface is attached only once. */
+/**
+ * Returns when the instance was first launched, which is when its primary network interface was attached. LaunchTime is
+ * only a fallback, because every start resets it, including a start from the warm pool.
+ */
 export function firstLaunchOf(details: Ec2Instance | undefined): number | undefined {
   const primary = details?.NetworkInterfaces?.find(
     ({ Attachment }) => Attachment?.DeviceIndex === 0 && !Attachment.NetworkCardIndex,
@@ -78,7 +90,7 @@ export function firstLaunchOf(details: Ec2Instance | undefined): number | undefi
   return (primary?.Attachment?.AttachTime ?? details?.LaunchTime)?.getTime()
 }
 
-/** A group takes minutes to notice an instance that was stopped or terminated through EC2. */
+/** Returns an instance's state. EC2's state is checked too, because a group takes minutes to notice a stop or termination through EC2. */
 function stateOf(instance: Instance, details: Ec2Instance | undefined): MachineState {
   if (isTerminating(instance)) return 'Terminating'
   if (instance.LifecycleState?.startsWith('Pending')) return 'Creating'

@@ -1,4 +1,4 @@
-/** Finds what AWS would refuse or undo, before any node is drained. */
+/** Finds the reasons why AWS would refuse or undo the replacement of an instance, so that they are reported before any node is drained. */
 import { plural } from '../../base/plural.ts'
 import { isProviderError, type ProviderObstacle, type WantedGroup } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
@@ -21,7 +21,7 @@ const LAUNCHING = { when: 'Launching' } as const
 
 export async function listObstacles(session: AwsSession, wanted: readonly WantedGroup[]): Promise<ProviderObstacle[]> {
   const obstacles: (ProviderObstacle | undefined)[] = []
-  // One group at a time, because up to 50 requests at once would be throttled.
+  // Check one group at a time. A cluster may have up to 50 groups, and AWS would throttle that many concurrent requests.
   for (const group of await resolveVersions(session, await describeGroups(session))) {
     const { image = group.templateVersion } = wanted.find(({ name }) => name === group.nodeGroup)?.settings ?? {}
     obstacles.push(rebalancing(group), suspendedLaunch(group), ...inactiveInstances(group))
@@ -54,7 +54,7 @@ const inactiveInstances = (group: Group): ProviderObstacle[] =>
       ),
     )
 
-/** Why Kobe must not bring the group and its instances to this version of the launch template. */
+/** Returns the reason, if there is one, why Kobe must not move the group and its instances to this version of the launch template. */
 export function versionObstacle(group: Group, version: string): ProviderObstacle | undefined {
   const { Tags = [], MixedInstancesPolicy } = group.asg
   const isChange = version !== group.templateVersion
@@ -71,7 +71,11 @@ export function versionObstacle(group: Group, version: string): ProviderObstacle
   return obstacle(group, problem, 'remove ImageId from the overrides of its mixed instances policy', LAUNCHING)
 }
 
-/** A version that names a Systems Manager parameter needs another permission, and stays the same when the parameter moves. */
+/**
+ * Checks that the launch template version exists. If it takes its AMI from a Systems Manager parameter, also checks
+ * that Kobe may read the parameter, and whether the parameter has changed since the instances were launched, which does
+ * not change the version.
+ */
 async function imageObstacle(
   session: AwsSession,
   group: Group,
@@ -90,7 +94,7 @@ async function imageObstacle(
   } catch (error) {
     if (!isProviderError(error, 'Refused')) throw error
     const problem = `takes the AMI of version ${version} from parameter ${parameter}, which Kobe cannot read (${error.message})`
-    // The group itself launches with its service-linked role. Only a change of the version is checked against Kobe's rights.
+    // This blocks only a change of the version, which AWS checks against Kobe's permissions. Launches use the group's service-linked role.
     const blocks = version !== group.templateVersion
     return obstacle(group, problem, 'check that it exists, and allow ssm:GetParameters on it', { ...LAUNCHING, blocks })
   }

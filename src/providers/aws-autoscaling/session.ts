@@ -1,4 +1,4 @@
-/** The SDK clients of a cluster. The SDK is loaded on first use, because it would slow down every start of the operator. */
+/** Creates the AWS SDK clients for a cluster. The SDK is loaded on first use, because it would slow down every start of the operator. */
 import type { AutoScaling, AutoScalingClientConfig } from '@aws-sdk/client-auto-scaling'
 import type { EC2, EC2ClientConfig } from '@aws-sdk/client-ec2'
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
@@ -14,7 +14,10 @@ export interface AwsSession {
   readonly groupNames: AwsSettings['groupNames']
 }
 
-/** Clients are reused for their connections and role credentials, until the settings or the Secret change. */
+/**
+ * Returns a function that gives a cluster's SDK clients. They are reused, with their connections and role credentials,
+ * until the cluster's settings or Secret change.
+ */
 export function createSessions(client: KubeClient): (cluster: ClusterTarget) => Promise<AwsSession> {
   const sessions = new Map<string, { readonly key: string; readonly session: AwsSession }>()
   return async (cluster) => {
@@ -32,7 +35,7 @@ export function createSessions(client: KubeClient): (cluster: ClusterTarget) => 
     const cached = sessions.get(`${namespace}/${name}`)
     if (cached?.key === key) return cached.session
     const options = omitUndefined<AutoScalingClientConfig & EC2ClientConfig>({
-      // The operator retries with backoff, after a fresh read. A blind retry by the SDK would skip the checks before a write.
+      // The SDK must not retry, because that would skip the checks before a write. The operator retries with backoff, after a fresh read.
       maxAttempts: 1,
       requestHandler: awsRequestHandler('compute'),
       region,

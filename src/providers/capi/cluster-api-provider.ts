@@ -1,4 +1,4 @@
-/** Machines of Cluster API, with one MachineDeployment per node group. Its objects are in the host cluster. */
+/** The provider for Cluster API, with one MachineDeployment for each node group. Cluster API's objects must be in Kobe's host cluster. */
 
 import type { CapiMachine } from '../../api/cluster-api.ts'
 import { isDeleting } from '../../api/resource.ts'
@@ -41,7 +41,7 @@ const CAPABILITIES: ProviderCapabilities = {
   upgrade: false,
 }
 
-/** Cluster API's controllers write to the same objects all the time, so a fenced write often needs another read. */
+/** How often a call is tried after conflicts. They are common, because Cluster API's controllers constantly write to the same objects. */
 const WRITE_ATTEMPTS = 5
 
 const unsupported = () =>
@@ -50,7 +50,8 @@ const unsupported = () =>
 type Call<T> = (session: Session) => Promise<T>
 
 export function createClusterApiProvider(deps: ProviderDeps): Provider {
-  // Two terminations must not both read the size before either has lowered it, and no hook may be set after the last was removed.
+  // A cluster's writes run one at a time. Otherwise two terminations could both read the size before either lowers it,
+  // or a hook could be added to a Machine after all hooks were removed.
   const queue = createKeyedQueue()
   const read = <T>(cluster: ClusterTarget, call: Call<T>) => withSession(deps, cluster, call)
   const write = <T>(cluster: ClusterTarget, call: Call<T>, withoutClusterApi?: () => T) =>
@@ -92,7 +93,10 @@ export function createClusterApiProvider(deps: ProviderDeps): Provider {
   }
 }
 
-/** @throws ProviderError for every failure of the host's API */
+/**
+ * Runs `call` against Cluster API in the host cluster, and repeats it after a conflict.
+ * @throws ProviderError for every failure of the host's API
+ */
 async function withSession<T>(
   { client, clock }: ProviderDeps,
   cluster: ClusterTarget,

@@ -42,7 +42,10 @@ export function toScalingGroup(context: Context, group: Group): ScalingGroup {
   })
 }
 
-/** During a rolling update, Cluster API keeps `maxSurge` Machines above the size, until it has made one for each outdated Machine. */
+/**
+ * Returns how many Machines Cluster API itself keeps above the group's size during a rolling update: `maxSurge`, but at
+ * most one for each outdated Machine.
+ */
 function ownSurgeOf(context: Context, group: Group): number | undefined {
   const { rollout, strategy = rollout?.strategy } = group.deployment.spec
   const outdated = launched(context, group).filter((machine) => whyOutdated(group, machine, context.now) !== undefined)
@@ -67,7 +70,10 @@ function whyPaused({ cluster, deployment }: Group): string | undefined {
     : undefined
 }
 
-/** While the topology is not reconciled, such as during an upgrade of the control plane, a size in it may not reach the MachineDeployment. */
+/**
+ * Returns a message if the Cluster's topology sets the group's size but is not reconciled, as during an upgrade of the
+ * control plane. A new size may then not reach the MachineDeployment.
+ */
 function whyTopologyWaits(group: Group): string | undefined {
   const complaint = isSizedByTopology(group) ? complaintOf(group.cluster, 'TopologyReconciled') : undefined
   return complaint && `the topology of Cluster ${group.cluster.metadata.name} is not reconciled: ${complaint}`
@@ -91,7 +97,8 @@ export async function updateGroup(session: Session, name: string, { size, settin
   const { image = templateOf(group.deployment) } = settings
   if (size !== undefined && size < group.size) await dropFailedLaunches(session, group, size)
   if (image === templateOf(group.deployment)) return await resize(session, group, size ?? group.size)
-  // IMPORTANT: without the hooks, Cluster API would drain the first Machine as soon as its replacement is available.
+  // IMPORTANT: set the pre-drain hooks first. Without them, Cluster API would drain the first Machine as soon as its
+  // replacement is available.
   await keepHooks(session, inventory)
   const { resourceVersion } = group.deployment.metadata
   const spec = { replicas: size, template: { spec: { infrastructureRef: { name: image } } } }
@@ -101,7 +108,10 @@ export async function updateGroup(session: Session, name: string, { size, settin
   })
 }
 
-/** Makes sure that a smaller size costs only Machines that never ran. */
+/**
+ * Annotates the Machines that failed to launch for deletion first, so that lowering the size removes only those. Throws
+ * if more Machines have launched than `size` allows.
+ */
 async function dropFailedLaunches(session: Session, group: Group, size: number): Promise<void> {
   const { length } = launched(session, group)
   if (length > size)
@@ -113,7 +123,10 @@ async function dropFailedLaunches(session: Session, group: Group, size: number):
     await annotate(session, machine, { [DELETE_FIRST]: session.owner })
 }
 
-/** Under a ClusterClass, a size in the MachineDeployment would be set back to that of the topology. */
+/**
+ * Sets the group's size. If a ClusterClass topology defines the size, it is changed there, because Cluster API would
+ * revert a change to the MachineDeployment.
+ */
 async function resize(session: Session, group: Group, replicas: number): Promise<void> {
   if (replicas === group.size) return
   const { client, kinds } = session
@@ -132,8 +145,9 @@ async function resize(session: Session, group: Group, replicas: number): Promise
 }
 
 /**
- * Marks the Machine, lowers the sizes, deletes it, and takes the hook off last. The sizes follow from the Machines that stay, so a
- * repeated call lowers nothing twice, and never makes Cluster API pick another Machine.
+ * Terminates a Machine: annotates it for deletion, lowers the replica counts, deletes it and finally removes its
+ * pre-drain hook. The counts are computed from the Machines that stay, so a repeated call lowers nothing twice and
+ * never makes Cluster API pick another Machine.
  */
 export async function terminateMachine(
   session: Session,
@@ -145,24 +159,26 @@ export async function terminateMachine(
   const isChosen = (one: CapiMachine): boolean => annotationOf(one, DELETE_FIRST) === owner
   if (isTerminating(session, group, machine) && !(isChosen(machine) && annotationOf(machine, HOOK))) return
   requireUnpaused(group)
-  // Kobe has drained the node. What it left there on purpose must not block a second drain.
+  // Make Cluster API skip its own drain. Kobe has drained the node, and pods that it left there on purpose would block a second drain.
   await annotate(session, machine, { [DELETE_FIRST]: owner, [SKIP_DRAIN]: annotationOf(machine, SKIP_DRAIN) ?? owner })
   const staying = group.machines.filter((one) => one !== machine && !isDeleting(one) && !isChosen(one))
   const size = Math.min(group.size, Math.max(shrinkTo, staying.length))
   const isRolling = group.machines.some((one) => whyOutdated(group, one, now) !== undefined)
-  // Otherwise an old MachineSet would make the Machine again, or a smaller size would be taken from another MachineSet.
+  // During a rolling update, shrink the Machine's own MachineSet too. Otherwise an old MachineSet would recreate the
+  // Machine, or Cluster API would shrink another MachineSet instead.
   const shrinksSet = isRolling && (size < group.size || whyOutdated(group, machine, now) !== undefined)
   const set = shrinksSet ? setOf(group, machine) : undefined
   await shrinkSet(session, set, staying)
   await resize(session, group, size)
   await settleSet(session, set, staying)
-  // A shrinking MachineSet deletes it. If it were gone before the new size arrives there, it would be replaced.
+  // If the group is only shrinking, let the MachineSet delete the Machine. Deleting it before the MachineSet has the
+  // new size would replace it.
   if (isRolling || !isShrinking({ ...group, size }))
     await ignoreNotFound(client.delete(kinds.machines, refOf(machine), { uid: machine.metadata.uid }))
   await annotate(session, machine, { [HOOK]: null })
 }
 
-/** Returns whether the MachineSet was too large. */
+/** Lowers the MachineSet's replicas to the number of its Machines that stay. Returns whether it had to. */
 async function shrinkSet(
   session: Session,
   set: MachineSet | undefined,
@@ -177,8 +193,9 @@ async function shrinkSet(
 }
 
 /**
- * The MachineDeployment controller applies a MachineSet from its cache without a precondition, which can bring back the earlier size.
- * This waits until the manager has seen the smaller size. A manager that does not answer overwrites nothing, so the wait then ends.
+ * Waits until Cluster API has observed the MachineSet's smaller size, and lowers the size again if it was reverted.
+ * That can happen because the MachineDeployment controller applies a MachineSet from its cache without a precondition.
+ * The wait is limited, since a controller that does not respond overwrites nothing either.
  */
 async function settleSet(
   session: Session,

@@ -1,7 +1,8 @@
 /**
- * Cluster API starts a rollout as soon as a template changes. A pre-drain hook on every Machine of the groups stops it before the first
- * cordon: the deleted Machine keeps running until a rotation has drained and terminated it. Machines that are deleted for any other
- * reason, by a person, an autoscaler or a MachineHealthCheck, are let go.
+ * The annotation of Kobe's pre-drain hook. Cluster API starts a rollout as soon as a template changes, and this hook on
+ * every Machine of the node groups stops it before the first cordon. The deleted Machine is then "held": it keeps
+ * running until a rotation has drained and terminated it. Kobe removes the hook from a Machine that is deleted for any
+ * other reason, such as by a person, an autoscaler or a MachineHealthCheck.
  */
 
 import { type CapiMachine, capiCondition } from '../../api/cluster-api.ts'
@@ -20,7 +21,7 @@ import {
 import { whyOutdated } from './templates.ts'
 
 export const HOOK = 'pre-drain.delete.hook.machine.cluster.x-k8s.io/kobe'
-/** A MachineSet that shrinks deletes such a Machine first. */
+/** The annotation that makes a shrinking MachineSet delete this Machine before the others. */
 export const DELETE_FIRST = 'cluster.x-k8s.io/delete-machine'
 export const SKIP_DRAIN = 'machine.cluster.x-k8s.io/exclude-node-draining'
 
@@ -31,24 +32,24 @@ type Changes = Record<string, string | null>
 
 export const annotationOf = ({ metadata }: CapiMachine, key: string): string | undefined => metadata.annotations?.[key]
 
-/** Whether the Machine is deleted, but stays in service until Kobe terminates it. */
+/** Reports whether Cluster API has deleted the Machine, but Kobe's hook keeps it in service until Kobe terminates it. */
 export function isHeld({ now }: Context, group: Group | undefined, machine: CapiMachine): boolean {
   if (group === undefined || isDeleting(group.deployment) || isDeleting(group.cluster)) return false
   if (!isDeleting(machine) || annotationOf(machine, HOOK) === undefined) return false
   if (machine.status?.nodeRef === undefined || annotationOf(machine, DELETE_FIRST) !== undefined) return false
-  // Holding a Machine that a MachineHealthCheck has given up would keep Cluster API from repairing the group.
+  // Never hold a Machine that has failed its MachineHealthCheck, because Cluster API could then not repair the group.
   if (capiCondition(machine, 'HealthCheckSucceeded')?.status === 'False') return false
-  // A deletion cannot be undone, so the Machine stays held when the template is changed back.
+  // A deletion cannot be undone, so a Machine that is annotated as held stays held even if the template is changed back.
   return (
     annotationOf(machine, Annotation.heldForRotation) !== undefined || whyOutdated(group, machine, now) !== undefined
   )
 }
 
-/** Whether Cluster API has yet to delete Machines to reach the size of the group. */
+/** Reports whether Cluster API still has to delete Machines to reach the group's size. */
 export const isShrinking = ({ machines, size }: Group): boolean =>
   machines.filter((machine) => !isDeleting(machine)).length > size
 
-/** The annotations of ours that the Machine should have. Those of a termination that did not happen are taken back. */
+/** Returns which of Kobe's annotations the Machine should have. Those left by a termination that did not go through are not among them. */
 function wantedOn(context: Context, group: Group | undefined, machine: CapiMachine): string[] {
   if (isHeld(context, group, machine)) return [HOOK, Annotation.heldForRotation]
   const isChosen = annotationOf(machine, DELETE_FIRST) === context.owner
@@ -57,7 +58,10 @@ function wantedOn(context: Context, group: Group | undefined, machine: CapiMachi
   return group === undefined ? [] : [HOOK]
 }
 
-/** Annotations with another value belong to somebody else, such as a second registration, and stay. */
+/**
+ * Returns the patch that gives the Machine the wanted annotations. An annotation with another value belongs to somebody
+ * else, such as a second ManagedCluster, and is left alone.
+ */
 function annotationChanges(context: Context, group: Group | undefined, machine: CapiMachine): Changes {
   const wanted = wantedOn(context, group, machine)
   const changes: Changes = {}
@@ -74,7 +78,7 @@ export async function annotate(session: Session, machine: CapiMachine, annotatio
   await ignoreNotFound(patchObject(session, session.kinds.machines, machine, { metadata: { annotations } }))
 }
 
-/** Returns the Machines that are held. */
+/** Updates Kobe's annotations on all Machines. Returns the deleted Machines that the pre-drain hook keeps in service. */
 export async function keepHooks(session: Session, inventory: Inventory): Promise<CapiMachine[]> {
   for (const machine of inventory.machines)
     await annotate(session, machine, annotationChanges(session, groupWith(inventory, machine), machine))

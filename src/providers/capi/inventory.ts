@@ -18,7 +18,7 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import { listInPages } from '../../kube/list-in-pages.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
 
-/** On a MachineDeployment under a ClusterClass: its name in the Cluster's topology. */
+/** The label that holds a MachineDeployment's name in the Cluster's topology. It is set only under a ClusterClass. */
 const TOPOLOGY_NAME_LABEL = 'topology.cluster.x-k8s.io/deployment-name'
 
 export interface Session {
@@ -32,17 +32,17 @@ export interface Session {
   readonly now: number
 }
 
-/** What the decisions need of a session. */
+/** The part of a Session that functions without I/O need. */
 export type Context = Pick<Session, 'owner' | 'now'>
 
 export interface Group {
-  /** Name of the node group. */
+  /** The name of Kobe's node group. */
   readonly name: string
   readonly cluster: CapiCluster
   readonly deployment: MachineDeployment
-  /** Its position in the Cluster's topology. Undefined without a ClusterClass. */
+  /** The MachineDeployment's index in the Cluster's topology, or undefined if the Cluster has no ClusterClass. */
   readonly topologyIndex: number | undefined
-  /** What the topology asks for, if it sets a size. Otherwise the MachineDeployment's own. */
+  /** The desired number of Machines: the replicas in the Cluster's topology if it sets them, otherwise the MachineDeployment's. */
   readonly size: number
   readonly sets: readonly MachineSet[]
   readonly machines: readonly CapiMachine[]
@@ -50,9 +50,9 @@ export interface Group {
 
 export interface Inventory {
   readonly groups: readonly Group[]
-  /** All Machines of the Cluster, also those outside of the groups. */
+  /** All Machines of the Cluster, including those outside of the node groups. */
   readonly machines: readonly CapiMachine[]
-  /** Says which node group has no MachineDeployment, or that the Cluster is missing. */
+  /** Why the inventory is unusable, such as a missing Cluster or a node group without a MachineDeployment. */
   readonly problem: string | undefined
 }
 
@@ -61,14 +61,14 @@ export const refused = (message: string): ProviderError => new ProviderError('Re
 const settingsOf = ({ config }: Pick<ClusterTarget, 'config'>) =>
   parseClusterApiSettings(config['clusterApi'], (_field, message) => refused(message))
 
-/** Returns undefined if the host cluster has no Cluster API. */
+/** Prepares access to a cluster's Cluster API objects, or returns undefined if Cluster API is not installed in the host cluster. */
 export async function openSession(
   client: KubeClient,
   target: ClusterTarget,
   clock: Clock,
 ): Promise<Session | undefined> {
   const { config } = target
-  // Hooks must come off even if the other settings have become invalid.
+  // Only the Cluster's namespace and name are required here, so that hooks can be removed even if the other settings are invalid.
   const place = clusterPlaceOf(config['clusterApi']) ?? settingsOf(target)
   const kinds = await discoverClusterApi(client)
   return kinds && { client, clock, kinds, place, config, owner: `${target.namespace}/${target.name}`, now: clock.now() }
@@ -141,7 +141,10 @@ function groupOf(
   }
 }
 
-/** @throws ProviderError Refused if the Cluster or one of the MachineDeployments is missing */
+/**
+ * Returns the Cluster's Machines and node groups.
+ * @throws ProviderError with the code Refused if the Cluster or one of the MachineDeployments is missing or unusable
+ */
 export async function requireInventory(session: Session): Promise<Inventory> {
   const inventory = await readInventory(session)
   if (inventory.problem !== undefined) throw refused(inventory.problem)
@@ -154,7 +157,7 @@ export const groupWith = ({ groups }: Inventory, machine: CapiMachine): Group | 
 export const setOf = ({ sets }: Group, machine: CapiMachine): MachineSet | undefined =>
   sets.find((set) => isControlledBy(machine, set))
 
-/** A merge patch that never reaches another object of the same name. */
+/** Sends a merge patch that includes the object's UID, so that it fails on another object of the same name. */
 export async function patchObject(
   { client }: Session,
   type: ResourceType,

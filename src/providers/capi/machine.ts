@@ -1,4 +1,4 @@
-/** Machines of Cluster API as Kobe's machines. */
+/** Converts Cluster API's Machines to Kobe's machines. */
 
 import type { Node } from '../../api/builtin/node.ts'
 import { type CapiMachine, capiCondition } from '../../api/cluster-api.ts'
@@ -15,7 +15,7 @@ import { templateOf, whyOutdated } from './templates.ts'
 export const isControlMachine = ({ metadata }: CapiMachine): boolean =>
   metadata.labels?.['cluster.x-k8s.io/control-plane'] !== undefined
 
-/** The message of a condition that is not True. */
+/** Returns the message of a condition, or undefined if the condition is True or absent. */
 export function complaintOf(object: Parameters<typeof capiCondition>[0], type: string): string | undefined {
   const condition = capiCondition(object, type)
   if (condition === undefined || condition.status === 'True') return undefined
@@ -23,8 +23,8 @@ export function complaintOf(object: Parameters<typeof capiCondition>[0], type: s
 }
 
 /**
- * The cloud's answer if it had no room for the Machine. Such a Machine counts as a failed launch of its group, not as a machine.
- * Infrastructure providers share no reason for this, so only the text tells.
+ * Returns the cloud's message if it had no capacity for the Machine. Such a Machine counts as a failed launch of its
+ * group, not as a machine. The text is matched because infrastructure providers have no common reason for this.
  */
 export function lackOfCapacity(machine: CapiMachine): string | undefined {
   if (machine.spec.providerID || isDeleting(machine)) return undefined
@@ -35,7 +35,11 @@ export function lackOfCapacity(machine: CapiMachine): string | undefined {
 export const isTerminating = (context: Context, group: Group | undefined, machine: CapiMachine): boolean =>
   isDeleting(machine) && !isHeld(context, group, machine)
 
-/** A Machine that Cluster API wants to replace never has the image of its group, also if another part of the template has changed. */
+/**
+ * Returns the Machine's image, which is the name of its infrastructure template. If Cluster API wants to replace the
+ * Machine for another reason, that reason is appended, so that the image differs from the group's and Kobe sees the
+ * Machine as outdated.
+ */
 function imageOf(context: Context, group: Group, machine: CapiMachine): string {
   const template = templateOf(setOf(group, machine) ?? group.deployment)
   if (template !== templateOf(group.deployment)) return template
@@ -63,7 +67,10 @@ function stateOf(
     : failed
 }
 
-/** `node` is paired by provider ID, because another cluster's Nodes may have the same names. */
+/**
+ * Converts a Machine of Cluster API. The caller must find `node` by provider ID, because another cluster's Nodes may
+ * have the same names.
+ */
 export function toMachine(context: Context, group: Group | undefined, machine: CapiMachine, node?: Node): Machine {
   const { metadata, spec } = machine
   const isControl = isControlMachine(machine)
@@ -85,7 +92,10 @@ export function toMachine(context: Context, group: Group | undefined, machine: C
   })
 }
 
-/** kubeadm's control plane provider reports on each component. For others, the Machine's readiness is all that is known. */
+/**
+ * Returns what is wrong with a control plane component, if anything, from the condition `type`. Only kubeadm's control
+ * plane provider reports on each component, so for other providers the Machine's Ready condition is used.
+ */
 export function componentProblem(machine: CapiMachine, type: string): string | undefined {
   const known = [type, 'Ready'].find((one) => capiCondition(machine, one) !== undefined)
   return known === undefined ? 'Cluster API has not reported on it yet' : complaintOf(machine, known)

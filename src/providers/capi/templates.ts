@@ -1,4 +1,4 @@
-/** The `image` of a node group is the name of the infrastructure machine template of its MachineDeployment. */
+/** Returns the name of the infrastructure machine template, which serves as the `image` of a node group. */
 import { type CapiMachine, CLUSTER_NAME_LABEL, type MachineSet, type ProviderReference } from '../../api/cluster-api.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { isObjectName } from '../../api/v1alpha1/cluster-api-settings.ts'
@@ -11,7 +11,7 @@ export const templateOf = ({ spec }: Pick<MachineSet, 'spec'>): string => spec.t
 
 const identify = (ref: ProviderReference | undefined): string | undefined => ref && `${ref.kind}/${ref.name}`
 
-/** The fields whose change makes Cluster API replace the Machines. It changes all others in place. */
+/** Returns the template fields whose change makes Cluster API replace the Machines. It changes all other fields in place. */
 function rolloutFields({ spec }: Pick<MachineSet, 'spec'>): Record<string, string | undefined> {
   const { version, bootstrap, infrastructureRef, failureDomain } = spec.template.spec
   return {
@@ -23,8 +23,8 @@ function rolloutFields({ spec }: Pick<MachineSet, 'spec'>): Record<string, strin
 }
 
 /**
- * Why Cluster API wants to replace the Machine; undefined if it is up to date. It is judged from the specs, because conditions lag behind
- * a change of the template.
+ * Returns why Cluster API wants to replace the Machine, or undefined if it is up to date. This compares the specs,
+ * because the conditions lag behind a change of the template.
  */
 export function whyOutdated(group: Group, machine: CapiMachine, now: number): string | undefined {
   const set = setOf(group, machine)
@@ -38,7 +38,7 @@ export function whyOutdated(group: Group, machine: CapiMachine, now: number): st
   return createdAt < after && after <= now ? 'from before the requested rollout' : undefined
 }
 
-/** The caller does not say which group the settings are for, so a template passes if one of the groups can take it. */
+/** Returns the problems with the settings. The caller does not name a node group, so a template is accepted if any group can use it. */
 export async function settingsProblems(
   session: Session,
   groups: readonly Group[],
@@ -65,7 +65,7 @@ async function templateProblem(session: Session, group: Group, name: string): Pr
   if (!isObjectName(name)) return `the image must be the name of a ${ref.kind}`
   const type = await discoverReferencedKind(session.client, ref)
   const template = type && (await getIfPresent(session.client, type, { namespace, name }))
-  // Whoever may set an image must not get another cluster's template, with its cloud role and network, through the operator's rights.
+  // Accept only this Cluster's templates. A user who may set an image must not gain another cluster's cloud role and network that way.
   const isOwn =
     template !== undefined &&
     (template.metadata.labels?.[CLUSTER_NAME_LABEL] === clusterName || isControlledBy(template, cluster))

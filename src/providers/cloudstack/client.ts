@@ -1,4 +1,4 @@
-/** A signed client for the CloudStack API. Every request is a POST, which keeps keys and signatures out of access logs. */
+/** A client for the CloudStack API that signs its requests. Every request is a POST, which keeps keys and signatures out of access logs. */
 import { parseDuration } from '../../api/duration.ts'
 import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
@@ -12,14 +12,14 @@ import { type ProviderDeps, readSecret, readSecretKeys } from '../read-secret.ts
 import { CloudStackError } from './errors.ts'
 import { invalidResponse, type Listing } from './responses.ts'
 
-/** Names in lower case, except for the keys of a map. Undefined values are left out. */
+/** The parameters of a command. Names must be in lower case, except for the keys of a map. Undefined values are not sent. */
 export type Params = Readonly<Record<string, string | number | boolean | undefined>>
 
-/** CloudStack can be set to refuse anything more than 15 minutes ahead; this leaves room for clock skew. */
+/** How long a signed request is valid. CloudStack can be set to refuse more than 15 minutes, so 10 leaves room for clock skew. */
 const EXPIRES_IN_MS = 600_000
 const MAX_RESPONSE_BYTES = 64 * 2 ** 20
 
-/** Made for each provider call, so that rotated keys apply at once. All methods throw ProviderError. */
+/** A CloudStack client. Each provider call creates a new one, so that rotated keys apply at once. All methods throw ProviderError. */
 export class CloudStackClient {
   readonly deps: ProviderDeps
   readonly target: ClusterTarget
@@ -37,7 +37,7 @@ export class CloudStackClient {
     return { listall: true, projectid: this.settings.projectId }
   }
 
-  /** The content of the envelope, whose key is not always derived from the command. */
+  /** Runs a command and returns the object inside its `...response` envelope, whose key does not always match the command's name. */
   async call(command: string, params: Params): Promise<Record<string, unknown>> {
     const { status, text } = await this.#post(command, params)
     const json = parseJson(text)
@@ -48,7 +48,7 @@ export class CloudStackClient {
     return body
   }
 
-  /** All pages. The server's limit is configurable, so the first page sets the size. */
+  /** Returns the items of all pages. The server's page limit is configurable, so the first page's length is used as the page size. */
   async list<T>({ command, key, parse }: Listing<T>, params: Params = {}): Promise<T[]> {
     const first = await this.call(command, params)
     const items = parse(first[key] ?? [])
@@ -61,7 +61,10 @@ export class CloudStackClient {
     return items
   }
 
-  /** For catalogues, such as zones and offerings, which are consulted for each VM. This client reads each only once. */
+  /**
+   * Lists like `list`, but caches the result in this client. Use it for catalogs, such as zones and offerings, that are
+   * needed for each VM.
+   */
   listOnce<T>(listing: Listing<T>, params: Params = {}): Promise<readonly T[]> {
     const key = JSON.stringify([listing.command, params])
     const items = this.#listings.get(key) ?? this.list(listing, params)

@@ -1,4 +1,4 @@
-/** The VMs of a Kubernetes cluster in Apache CloudStack, driven through the VM API. */
+/** Creates the provider for a Kubernetes cluster in Apache CloudStack. It controls the cluster's VMs through CloudStack's VM API. */
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { once } from '../../base/once.ts'
@@ -28,7 +28,7 @@ export function createCloudStackProvider(deps: ProviderDeps): Provider {
     const { vm, machine } = await readInstance(cloud, jobs, id)
     return { machine, done: await runUpgradeStep(cloud, vm, step, version) }
   }
-  // A target lives for one reconcile, whose questions all share one reading of the VMs. The probes themselves are live.
+  // Caches the VM list for each ClusterTarget. A target exists for one reconcile, so its calls share one list. Probes are not cached.
   const snapshots = new WeakMap<ClusterTarget, ReturnType<typeof readSnapshot>>()
   const refresh = (target: ClusterTarget) => {
     const snapshot = readSnapshot(deps, jobs, target)
@@ -52,7 +52,8 @@ export function createCloudStackProvider(deps: ProviderDeps): Provider {
       return await listObstacles(snapshot.cloud, snapshot, groups)
     },
     async etcdHealth(target) {
-      // Without members no quorum check passes, while the API server's own check of etcd still judges the cluster's health.
+      // Report no members if etcd cannot be probed. Every quorum check then fails, but the API server's own etcd check
+      // still shows the cluster's health.
       if (cannotProbe(target)) return { members: [] }
       const { probes, instances } = await shared(target)
       const { etcd } = await probes()
@@ -85,7 +86,7 @@ export function createCloudStackProvider(deps: ProviderDeps): Provider {
   }
 }
 
-/** Must not throw: an invalid block is reported when the machines are listed. */
+/** Returns what the provider can do with these settings. It must not throw, so invalid settings are reported when machines are listed. */
 function capabilities(config: ClusterTarget['config']): ProviderCapabilities {
   const { newMachines, ssh, etcdSecretRef } = isRecord(config['cloudstack']) ? config['cloudstack'] : {}
   return omitUndefined<ProviderCapabilities>({
@@ -108,7 +109,10 @@ async function readSnapshot(deps: ProviderDeps, jobs: Jobs, target: ClusterTarge
   return { cloud, cluster, instances, probes: once(() => probesFor(cloud, controlPlane)) }
 }
 
-/** CloudStack's record of the offering goes stale and may be overridden per type. Copying it then would change other nodes. */
+/**
+ * Returns the cluster's service offering, but only if all VMs have it. CloudStack's record of it goes stale and may be
+ * overridden for a node type, and adopting it then would change nodes unintentionally.
+ */
 function clusterSettings({
   cluster: { serviceofferingid: offering },
   instances,

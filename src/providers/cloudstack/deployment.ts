@@ -9,7 +9,7 @@ import { NETWORKS, OFFERINGS, type Offering, TEMPLATES, ZONES } from './response
 
 const GIB = 2 ** 30
 
-/** A refusal that also says what to change. */
+/** The error for a deployment that CloudStack would refuse. It names the problem and how to fix it. */
 export class Impossible extends ProviderError {
   readonly problem: string
   readonly fix: string
@@ -32,7 +32,7 @@ interface Zone {
   readonly networktype?: string
 }
 
-/** Made for one provider call. It reads everything once, so checking all VMs of a cluster costs as much as checking one. */
+/** Computes the parameters for deploying VMs during one provider call. Lookups are cached, so checking all VMs costs as much as one. */
 export class Deployments {
   readonly #cloud: CloudStackClient
   readonly #inventory: Inventory
@@ -43,11 +43,15 @@ export class Deployments {
     this.#inventory = inventory
   }
 
-  /** `wantedDiskGB` is the size that the group asks for, as opposed to one that is inherited. @throws Impossible */
+  /**
+   * Returns the parameters of deployVirtualMachine. `wantedDiskGB` is the disk size that the node group asks for, not
+   * an inherited one.
+   * @throws Impossible if CloudStack would refuse the request
+   */
   async params(request: MachineRequest, wantedDiskGB?: number): Promise<Params> {
     const { cluster, instances } = this.#inventory
     const { templateId, keyPair } = requireNewMachines(this.#cloud)
-    // What the request leaves open is copied from the existing VMs, the most similar first.
+    // Settings that the request omits are copied from the most similar existing VM: one of the same type, and preferably the same group.
     const distance = ({ type, group }: Machine): number =>
       Number(type !== request.type) * 2 + Number(group !== request.group)
     const others = instances.map(({ machine }) => machine).sort((a, b) => distance(a) - distance(b))
@@ -94,7 +98,10 @@ export class Deployments {
     throw new Impossible(problem, 'choose another with `kobe cluster set --offering`')
   }
 
-  /** Each filter shows other templates that the account may use. Only an administrator may use the last. */
+  /**
+   * Finds a template that the account may use. Each `templatefilter` lists different templates, and only an
+   * administrator may use `all`.
+   */
   async #template(id: string, zone: Zone): Promise<{ readonly name: string; readonly size?: number }> {
     for (const templatefilter of ['executable', 'sharedexecutable', 'all']) {
       const params = { ...this.#cloud.scope, templatefilter, id, zoneid: zone.id }
@@ -105,7 +112,7 @@ export class Deployments {
     throw new Impossible(`zone ${zone.name} has no template ${id}`, 'copy it there, or choose another with --image')
   }
 
-  /** Without networks, CloudStack would take the account's default one, which need not be the cluster's. */
+  /** Returns the IDs of the new VM's networks. They must be named, because the account's default network need not be the cluster's. */
   async #networks(zone: Zone, models: readonly Pick<Machine, 'providerData'>[]): Promise<string | undefined> {
     if (zone.networktype === 'Basic') return undefined
     const { networkIds } = requireNewMachines(this.#cloud)
@@ -136,7 +143,7 @@ export class Deployments {
     const values = { type, group, version: kubernetesVersion ?? control?.status?.nodeInfo?.kubeletVersion }
     const text = template.replace(/\{\{kobe\.(type|group|version)\}\}/g, (placeholder, field: keyof typeof values) => {
       const value = values[field] ?? ''
-      // User data is a script, and a kubelet can report any version.
+      // Allow only harmless characters, because user data runs as a script, and a kubelet can report any text as its version.
       if (/^[\w.+-]+$/.test(value)) return value
       throw new Impossible(`there is no usable value for ${placeholder} in the user data`, fix)
     })
@@ -144,7 +151,7 @@ export class Deployments {
   }
 }
 
-/** A custom offering takes exactly the values that it leaves open. */
+/** Returns the CPU and memory parameters for a custom offering. CloudStack requires exactly those that the offering does not fix. */
 function customSize(offering: Offering, inherited: Readonly<Record<string, string>>): Params {
   if (!offering.iscustomized) return {}
   const fixed = { cpuNumber: offering.cpunumber, cpuSpeed: offering.cpuspeed, memory: offering.memory }
@@ -157,7 +164,10 @@ function customSize(offering: Offering, inherited: Readonly<Record<string, strin
   return Object.fromEntries(open.map((key) => [`details[0].${key}`, inherited[key]]))
 }
 
-/** The root disk size of an offering overrules that of the request. */
+/**
+ * Throws if the offering fixes a root disk size that is too small for the template or for `wantedGB`. It would override
+ * the requested size.
+ */
 function requireRoom({ name, rootdisksize }: Offering, template: { name: string; size?: number }, wantedGB = 0): void {
   if (!rootdisksize) return
   const fixes = `service offering ${name} fixes the root disk at ${rootdisksize} GB`
@@ -167,7 +177,10 @@ function requireRoom({ name, rootdisksize }: Offering, template: { name: string;
     throw new Impossible(`${fixes}, not ${wantedGB} GB`, 'lower rootDiskSizeGB, or choose another offering')
 }
 
-/** CloudStack refuses a size below that of the template, which may be fractional. A disk offering of custom size needs one. */
+/**
+ * Returns the `rootdisksize` parameter, or undefined to omit it. CloudStack refuses a size below the template's, which
+ * may be a fraction of a GB, and requires a size for a disk offering of custom size.
+ */
 function rootDiskSize({ rootdisksize, diskofferingid }: Offering, templateBytes = 0, sizeGB = 0): number | undefined {
   if (rootdisksize) return undefined
   if (sizeGB * GIB > templateBytes) return sizeGB

@@ -1,4 +1,4 @@
-/** Maps CloudStack's error codes to the provider's. */
+/** Maps CloudStack's error codes to the codes of ProviderError. */
 import { isRecord } from '../../base/is-record.ts'
 import { ProviderError, type ProviderErrorCode } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
@@ -7,7 +7,7 @@ export const PARAM_ERROR = 431
 export const INTERNAL_ERROR = 530
 export const ACCOUNT_ERROR = 531
 const UNAUTHORIZED = 401
-/** The answers to a command that the account's role does not allow. */
+/** The error codes with which CloudStack answers a command that the account's role does not allow. */
 export const NOT_ALLOWED = [UNAUTHORIZED, 432] as const
 const THROTTLE_MS = 5_000
 
@@ -26,7 +26,7 @@ const BY_ERROR_CODE: Readonly<Record<number, ProviderErrorCode>> = {
   536: 'Conflict',
 }
 
-/** `cserrorcode` names the Java exception, which says more than the catch-all 530. */
+/** Provider error codes by `cserrorcode`, which identifies the Java exception and so says more than the catch-all error code 530. */
 const BY_EXCEPTION: Readonly<Record<number, ProviderErrorCode>> = {
   4300: 'Conflict',
   4325: 'InsufficientCapacity',
@@ -52,7 +52,10 @@ export class CloudStackError extends ProviderError {
   }
 }
 
-/** For `catch`: CloudStack has no code for "not found", and reports it with a different one for each command. */
+/**
+ * Returns a `catch` handler that turns these error codes into undefined. CloudStack has no code for "not found", and
+ * uses a different one for each command.
+ */
 export const absentOn =
   (...errorCodes: readonly number[]) =>
   (error: unknown): undefined => {

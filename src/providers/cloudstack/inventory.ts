@@ -32,7 +32,7 @@ export async function readCluster(cloud: CloudStackClient): Promise<KubernetesCl
       'Refused',
       `CloudStack has no Kubernetes cluster ${clusterId}: check clusterId and projectId`,
     )
-  // Otherwise this would only come out after a node has been drained.
+  // Refuse these settings now. Otherwise CloudStack would refuse the change only after a node has been drained.
   if (isCloudManaged(cluster) && (newMachines ?? ssh?.upgradeCommand) !== undefined) {
     const message = `${cluster.name} is CloudManaged, so only CloudStack may scale and upgrade it: remove newMachines and ssh.upgradeCommand`
     throw new ProviderError('Refused', message)
@@ -40,7 +40,7 @@ export async function readCluster(cloud: CloudStackClient): Promise<KubernetesCl
   return cluster
 }
 
-/** All members of the cluster, or only the given one. */
+/** Returns the cluster's VMs with their volumes and jobs, or just the VM whose ID is `only`. */
 export async function readInstances(
   cloud: CloudStackClient,
   jobs: Jobs,
@@ -48,9 +48,9 @@ export async function readInstances(
   only?: string,
 ): Promise<Instance[]> {
   const ids = cluster.virtualmachines.filter((vm) => exists(vm) && (only ?? vm.id) === vm.id).map(({ id }) => id)
-  // An empty filter would list every VM of the account.
+  // Return early, because an empty ID filter would list every VM of the account.
   if (ids.length === 0) return []
-  // IMPORTANT: jobs first. A VM read before its job ended would look as if the job had done nothing.
+  // IMPORTANT: poll the jobs before reading the VMs. A VM that was read before its job ended would look as if the job had done nothing.
   const polled = new Map<string, Job | undefined>()
   for (const id of ids) polled.set(id, await jobs.poll(cloud, id))
   const [vms, volumes] = await Promise.all([
@@ -69,7 +69,11 @@ export async function readInstances(
   return instances
 }
 
-/** Only members of the cluster are found, so no other VM of the account is ever touched. @throws NotFound */
+/**
+ * Returns one VM of the cluster. Only the cluster's VMs are searched, so that no other VM of the account is ever
+ * changed.
+ * @throws ProviderError with the code NotFound if the cluster has no such VM
+ */
 export async function readInstance(cloud: CloudStackClient, jobs: Jobs, id: string): Promise<Instance> {
   const cluster = await readCluster(cloud)
   const [instance] = await readInstances(cloud, jobs, cluster, id)
@@ -89,7 +93,11 @@ async function readVms(cloud: CloudStackClient, ids: readonly string[]): Promise
   })
 }
 
-/** A VM does not reliably report the type of its groups. Those the account cannot list are kept, like dedication groups. */
+/**
+ * Returns the IDs of the affinity groups that are not dedication groups. They are listed because a VM does not reliably
+ * report its groups' types. A group that the account cannot list is treated as a dedication group, which Kobe never
+ * removes from a VM.
+ */
 async function ordinaryGroups(cloud: CloudStackClient, vms: readonly Vm[]): Promise<ReadonlySet<string>> {
   const needed = vms.some(({ affinitygroup }) => affinitygroup.length > 0)
   const groups = needed ? await cloud.list(AFFINITY_GROUPS, cloud.scope) : []

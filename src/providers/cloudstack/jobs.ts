@@ -1,6 +1,7 @@
 /**
- * The last async job of each VM. CloudStack lists a pending job on its VM or volume, so a new process resumes it by ID instead of
- * submitting it again. A job only tells that a VM is busy or why a request failed: success is read from the VM.
+ * Tracks the last asynchronous job of each VM. CloudStack lists a pending job on its VM or volume, so a new process
+ * resumes the job instead of submitting it again. A job shows only that a VM is busy or why a request failed. Success
+ * is read from the VM's state.
  */
 import { backoffMs } from '../../base/backoff.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
@@ -13,7 +14,7 @@ export interface Job {
   readonly id: string
   /** The API command, or for a resumed job the name of its Java class, such as `StopVMCmd`. */
   readonly command: string
-  /** Absent while it is pending. */
+  /** Why the job failed. It is absent while the job is pending. */
   readonly failure?: ProviderError
 }
 
@@ -27,7 +28,10 @@ const STATES: readonly (readonly [RegExp, MachineState])[] = [
   [/^(destroy|expunge)/i, 'Terminating'],
 ]
 
-/** A VM keeps its old state while the job waits in CloudStack's queue. */
+/**
+ * Returns the machine state that a job implies, such as Stopping. CloudStack keeps reporting the VM's old state while
+ * the job is queued.
+ */
 export const stateDuring = ({ command }: Job): MachineState | undefined =>
   STATES.find(([pattern]) => pattern.test(command))?.[1]
 
@@ -35,9 +39,12 @@ export const pendingJobId = (object?: { readonly jobid?: string; readonly jobsta
   object?.jobstatus === PENDING ? object.jobid : undefined
 
 export class Jobs {
-  /** IDs of the VMs that this process is destroying, until they have left their cluster. */
+  /** The IDs of the VMs that this process is destroying. An ID stays here until the VM is removed from its cluster. */
   readonly terminating = new Set<string>()
-  /** By cluster ID. CloudStack fails a request to unlink or expunge a VM that a concurrent call has expunged. */
+  /**
+   * Runs one removal of VMs at a time for each cluster ID. CloudStack fails to unlink or expunge a VM that a concurrent
+   * call has expunged.
+   */
   readonly removals = createKeyedQueue()
   readonly #byVm = new Map<string, Job>()
   readonly #submitting = new Map<string, Promise<Job>>()
@@ -47,7 +54,7 @@ export class Jobs {
     return this.track(vmId, { id: parseSubmitted(await cloud.call(command, params)).jobid, command })
   }
 
-  /** For a job on a whole cluster, which the calls for all of its VMs ask for at the same time. */
+  /** Submits a job for a whole cluster. The calls for all of its VMs may ask for it at the same time, and then share one submission. */
   submitOnce(cloud: CloudStackClient, command: string, id: string): Promise<Job> {
     const job =
       this.#submitting.get(id) ?? this.submit(cloud, id, command, { id }).finally(() => this.#submitting.delete(id))
@@ -71,7 +78,7 @@ export class Jobs {
     return this.track(vmId, { id, command: (await query(cloud, id))?.cmd?.split('.').at(-1) ?? 'unknown' })
   }
 
-  /** The VM's job if it is pending or has failed. One that CloudStack has lost counts as over. */
+  /** Returns the VM's job if it is pending or has failed. A job that CloudStack no longer knows counts as finished. */
   async poll(cloud: CloudStackClient, vmId: string): Promise<Job | undefined> {
     const job = this.#byVm.get(vmId)
     if (job === undefined || job.failure !== undefined) return job
@@ -79,16 +86,21 @@ export class Jobs {
     if (result?.jobstatus === PENDING || this.#byVm.get(vmId) !== job) return this.#byVm.get(vmId)
     this.forget(vmId)
     if (result?.jobstatus !== FAILED) return undefined
-    // The VM stays in service, and whoever destroys it later may want to recover it.
+    // If a destroy job failed, the VM stays in service. Kobe must not expunge it later, as whoever destroys it then may
+    // want to recover it.
     this.terminating.delete(vmId)
-    // Most failed jobs report 530, also for lack of capacity. Retrying a change or a start would keep the VM down until the
-    // deadline, whereas a refusal restores its settings. A stop may have half happened, so it is retried.
+    // Most failed jobs report the generic code 530, even for lack of capacity. A failed change or start counts as
+    // Refused, which restores the VM's settings, whereas retries would keep the VM down until the deadline. A stop may
+    // be half done, so it is retried.
     const fallback = stateDuring(job) === 'Stopping' ? 'Transient' : 'Refused'
     const failure = new CloudStackError(job.command, result.jobresultcode ?? INTERNAL_ERROR, result.body, fallback)
     return this.track(vmId, { ...job, failure })
   }
 
-  /** Whether the VM's job ended by `deadline` (monotonic). @throws its failure */
+  /**
+   * Waits for the VM's job, and returns whether it ended before `deadline`, a time of the monotonic clock.
+   * @throws ProviderError if the job has failed
+   */
   async finish(cloud: CloudStackClient, vmId: string, deadline: number): Promise<boolean> {
     const { clock } = cloud.deps
     for (let polls = 1; ; polls += 1) {
@@ -100,7 +112,7 @@ export class Jobs {
   }
 }
 
-/** How long a provider call waits for jobs. Slower ones are picked up by the next call. */
+/** Returns the monotonic time until which a provider call waits for jobs. The next call picks up a job that takes longer. */
 export const jobDeadline = ({ deps }: CloudStackClient): number => deps.clock.monotonic() + 10_000
 
 async function query(cloud: CloudStackClient, jobid: string) {

@@ -3,13 +3,13 @@ import { createHmac } from 'node:crypto'
 
 export interface HostKey {
   readonly type: string
-  /** Base64. */
+  /** The public key, in base64. */
   readonly key: string
 }
 
 export const knownHostName = (host: string, port: number): string => (port === 22 ? host : `[${host}]:${port}`)
 
-/** The keys listed under any of the names, less those marked `@revoked`. */
+/** Returns the keys that are listed under any of the names, except those marked `@revoked`. */
 export function hostKeys(knownHosts: string, names: readonly string[]): HostKey[] {
   const lines = knownHosts.split('\n').map((line) => line.trim().split(/\s+/))
   const revoked = new Set(lines.filter(([marker]) => marker === '@revoked').map((words) => words[3]))

@@ -22,7 +22,7 @@ export interface VmFacts {
 
 const TYPE_TAG = 'kobe-node-type'
 
-/** Any other state, such as Unknown, is waited for. */
+/** Machine states by CloudStack's VM state. Any other state, such as Unknown, is reported as Starting, so that Kobe waits. */
 const STATES: Readonly<Record<string, MachineState>> = {
   Running: 'Running',
   Migrating: 'Running',
@@ -32,21 +32,24 @@ const STATES: Readonly<Record<string, MachineState>> = {
   Error: 'Error',
 }
 
-/** The instance group marks the VMs that Kobe deploys. Unlike a tag, it is set by the request that creates the VM. */
+/** Returns the instance group name that identifies a VM as deployed by Kobe. Unlike a tag, it is set by the request that creates the VM. */
 export const instanceGroup = ({ id }: KubernetesCluster, { type, group }: MachineRequest): string =>
   `kobe/${id}/${type}/${group}`
 
 const parseInstanceGroup = ({ group = '' }: Vm) => /^kobe\/[^/]+\/(?<type>\w+)\/(?<group>.+)$/.exec(group)?.groups ?? {}
 
-/** A host name for another try, because a destroyed VM keeps its own until it is expunged. The display name stays as requested. */
+/**
+ * Returns an alternative host name for retrying a deployment, because a destroyed VM keeps its host name until it is
+ * expunged. The new VM's display name stays as requested.
+ */
 export const otherHostName = (name: string, now: number): string =>
   `${name.slice(0, 57)}-r${now.toString(36).slice(-4)}`
 
-/** The name that the VM was requested by. */
+/** Returns the name that was requested for the VM. That is its display name if Kobe had to deploy it under an alternative host name. */
 export const machineName = (vm: Vm): string =>
   (parseInstanceGroup(vm)['group'] && /-r\w{4}$/.test(vm.name) && vm.displayname) || vm.name
 
-/** What a successor copies besides the settings. The sizes have the names that a custom offering expects. */
+/** Returns the networks and sizes that a replacement VM copies. The sizes have the parameter names that a custom offering expects. */
 function providerDataOf({ nic, cpunumber, cpuspeed, memory }: Vm): Record<string, string> {
   const defaultFirst = nic.toSorted((a, b) => Number(b.isdefault ?? false) - Number(a.isdefault ?? false))
   const networks = defaultFirst.flatMap(({ networkid }) => networkid ?? []).join()
@@ -87,7 +90,10 @@ export function machineMapper({ api }: ClusterTarget, cluster: KubernetesCluster
   }
 }
 
-/** CloudStack does not report which VMs are control nodes. The label wins: a worker is stopped without a quorum check. */
+/**
+ * Returns a VM's machine type, which CloudStack does not report. The Node's control plane label takes precedence over
+ * tags and names, because a VM that is mistaken for a worker would be stopped without a check of etcd's quorum.
+ */
 function typeOf(vm: Vm, node: Node | undefined): MachineType {
   if (node !== undefined && isControlNode(node)) return 'control'
   const declared = vm.tags.find(({ key }) => key === TYPE_TAG)?.value ?? parseInstanceGroup(vm)['type']
@@ -104,7 +110,7 @@ export function statusOf(vm: Vm, job: Job | undefined): Pick<Machine, 'state' | 
   const during = stateDuring(job)
   if (job.failure === undefined)
     return { state: during ?? state, activity: `CloudStack job ${job.id} (${job.command}) is pending` }
-  // A restart of the management server fails jobs that went through.
+  // Ignore the job's failure if the VM runs as intended. A restart of CloudStack's management server fails even jobs that succeeded.
   const isGoingDown = during === 'Stopping' || during === 'Terminating'
   if (state === 'Running' && !isGoingDown) return { state }
   const { code, message } = job.failure

@@ -1,4 +1,4 @@
-/** The two ways to reach etcd and the API server on a VM: directly with a client certificate, or with curl over SSH. */
+/** Probes etcd and the API server on a VM, either directly with a client certificate or with curl over SSH. */
 
 import { Type } from '@sinclair/typebox'
 import { isRecord } from '../../base/is-record.ts'
@@ -13,7 +13,10 @@ import { addressOf, remoteShell, requireSsh } from './ssh.ts'
 
 const CURL = `curl --silent --show-error --noproxy '*' --max-time ${PROBE_TIMEOUT_SECONDS}`
 
-/** kubeadm's etcd wants a client certificate; the external etcd that CloudStack sets up has no TLS. */
+/**
+ * The shell script that calls etcd on a VM. It uses kubeadm's client certificate if the certificate folder exists, and
+ * otherwise plain HTTP, because the external etcd that CloudStack sets up has no TLS.
+ */
 const ETCD_SCRIPT = `dir=$1 address=$2; shift 2
 [ -d "$dir" ] || exec ${CURL} "$@" "http://$address"
 exec sudo -n ${CURL} --cacert "$dir/ca.crt" --cert "$dir/healthcheck-client.crt" --key "$dir/healthcheck-client.key" "$@" "https://$address"`
@@ -34,7 +37,7 @@ const parseMembers = responseParser(
   invalid,
 )
 
-/** curl cannot speak gRPC, so this is an answer of etcd's JSON gateway. */
+/** Parses the member list from etcd's JSON gateway, which is used because curl cannot speak gRPC. */
 function membersIn(text: string, vm: Vm): ListedMember[] {
   const body = parseJson(text)
   if (isRecord(body) && body['code'] === undefined) return parseMembers(body).members

@@ -16,7 +16,7 @@ import {
 } from './responses.ts'
 import { withJob } from './restart.ts'
 
-/** Works out the replacement of each VM, with the settings of each group of its type. */
+/** Returns what would make CloudStack refuse to replace the VMs. Each VM is checked with the settings of every node group of its type. */
 export async function listObstacles(
   cloud: CloudStackClient,
   inventory: Inventory,
@@ -61,7 +61,7 @@ async function whyImpossible(
   }
 }
 
-/** By default, only administrators may expunge. */
+/** Throws if Kobe is set to expunge VMs but the account may not. By default, CloudStack lets only administrators expunge. */
 async function requireExpunge(cloud: CloudStackClient): Promise<void> {
   if (!requireNewMachines(cloud).expunge) return
   const { capability } = parseCapabilities(await cloud.call('listCapabilities', {}))
@@ -100,7 +100,10 @@ async function vmsNamed(cloud: CloudStackClient, cluster: KubernetesCluster, nam
   return similar.filter((vm) => exists(vm) && machineName(vm) === name)
 }
 
-/** An ordinary user cannot see the destroyed VM that may hold the host name, so any invalid request is tried with another one. */
+/**
+ * Deploys a VM and returns its ID. An invalid request is retried once under another host name, because a destroyed VM,
+ * which an ordinary user cannot see, may still hold the requested name.
+ */
 async function deploy(
   cloud: CloudStackClient,
   jobs: Jobs,
@@ -121,8 +124,9 @@ async function deploy(
 }
 
 /**
- * IMPORTANT: destroy, then unlink, then expunge. A VM that left the cluster first would never be found again after a crash, and would
- * go on costing money. An expunged VM cannot be unlinked, and counts towards the cluster's size for ever.
+ * Destroys a VM, removes it from the cluster and expunges it.
+ * IMPORTANT: keep that order. A VM that left the cluster first would never be found again after a crash, and would go
+ * on costing money. An expunged VM cannot be removed from the cluster, and would count towards its size forever.
  */
 export async function terminate(cloud: CloudStackClient, jobs: Jobs, id: string): Promise<Machine | undefined> {
   requireNewMachines(cloud)
@@ -131,7 +135,7 @@ export async function terminate(cloud: CloudStackClient, jobs: Jobs, id: string)
   await requireExpunge(cloud)
   const [instance] = await readInstances(cloud, jobs, cluster, id)
   if (instance?.machine.state === 'Terminating') return instance.machine
-  // A concurrent call may see the VM destroyed before CloudStack has answered this one.
+  // Record the ID before submitting the job, because a concurrent call may see the VM destroyed before CloudStack has answered.
   jobs.terminating.add(id)
   if (instance !== undefined) {
     const job = await jobs.submit(cloud, id, 'destroyVirtualMachine', { id }).catch((error: unknown) => {
@@ -148,8 +152,9 @@ export async function terminate(cloud: CloudStackClient, jobs: Jobs, id: string)
 }
 
 /**
- * Unlinks and expunges the VMs whose destruction has ended. A slow job ends after `terminate` has returned, so listings call this too.
- * Destroyed VMs that an earlier process left are unlinked with them, but not expunged: somebody else may have destroyed them.
+ * Removes destroyed VMs from the cluster and expunges them. Listing machines calls this too, because a slow job can end
+ * after `terminate` has returned. VMs that this process did not destroy are removed along with them, but not expunged,
+ * because somebody else may have destroyed them.
  */
 export async function finishTerminations(
   cloud: CloudStackClient,
@@ -165,10 +170,10 @@ const destroyedIds = ({ virtualmachines }: KubernetesCluster): string[] =>
   virtualmachines.filter((vm) => !exists(vm)).map(({ id }) => id)
 
 async function removeDestroyed(cloud: CloudStackClient, jobs: Jobs): Promise<void> {
-  // The caller's copy may still list VMs that the previous call removed.
+  // Read the cluster again, because the caller's copy may still list VMs that the previous call removed.
   const cluster = await readCluster(cloud)
   const destroyed = destroyedIds(cluster)
-  // Each is tried once, so that a refusal cannot keep the machines from being listed.
+  // Each VM is forgotten before its removal is tried, so that a refusal happens only once and cannot break every later listing.
   const own = destroyed.filter((id) => jobs.terminating.delete(id))
   if (own.length === 0) return
   for (const id of destroyed) {
@@ -176,7 +181,7 @@ async function removeDestroyed(cloud: CloudStackClient, jobs: Jobs): Promise<voi
     await cloud
       .call('removeVirtualMachinesFromKubernetesCluster', { id: cluster.id, virtualmachineids: id })
       .catch(absentOn(PARAM_ERROR))
-    // The job is not followed: if it fails, CloudStack expunges the VM by itself after `expunge.delay`.
+    // Kobe does not wait for the expunge job. If it fails, CloudStack expunges the VM by itself after its `expunge.delay`.
     if (own.includes(id) && cloud.settings.newMachines?.expunge) await cloud.call('expungeVirtualMachine', { id })
   }
 }

@@ -1,4 +1,7 @@
-/** The fields of CloudStack's responses that Kobe reads. CloudStack omits empty lists. */
+/**
+ * Defines schemas for the fields of CloudStack's responses that Kobe reads. Lists default to empty, because CloudStack
+ * omits empty lists.
+ */
 import { type Static, type TProperties, type TSchema, Type } from '@sinclair/typebox'
 import { ProviderError } from '../provider.ts'
 import { responseParser } from '../response-parser.ts'
@@ -11,7 +14,7 @@ const listOf = <P extends TProperties>(fields: P) => Type.Array(Type.Object(fiel
 const Named = { id: Text, name: Text }
 const Job = { jobid: text, jobstatus: number }
 
-/** Transient, because the request may have had its effect. */
+/** Returns the error for a response that cannot be parsed. It is Transient, not Refused, because the request may have taken effect. */
 export const invalidResponse = (problem: string): ProviderError =>
   new ProviderError('Transient', `invalid response from CloudStack: ${problem}`)
 
@@ -33,7 +36,7 @@ const listing = <S extends TSchema>(command: string, key: string, item: S): List
 const ClusterSchema = Type.Object({
   ...Named,
   state: Text,
-  // Releases before 4.19 have only one type.
+  // CloudStack before 4.19 does not report the type, because all of its clusters are CloudManaged.
   clustertype: Type.String({ default: 'CloudManaged' }),
   zoneid: text,
   networkid: text,
@@ -72,7 +75,7 @@ const VolumeSchema = Type.Object({
   virtualmachineid: text,
   size: number,
   diskofferingid: text,
-  // Set instead if the volume has the disk offering that is built into a service offering.
+  // CloudStack sets this instead of `diskofferingid` if the volume has the disk offering that is built into a service offering.
   serviceofferingid: text,
 })
 export type Volume = Static<typeof VolumeSchema>

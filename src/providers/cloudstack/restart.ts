@@ -7,7 +7,7 @@ import { type Job, type Jobs, jobDeadline } from './jobs.ts'
 import { statusOf } from './machine.ts'
 import { queuedJob, requireNoRival } from './rival-operation.ts'
 
-/** Never forced: CloudStack would report the VM as stopped although its host may still run it. */
+/** Stops a VM. The stop is never forced, because CloudStack would then report the VM as stopped although its host may still run it. */
 export async function stop(cloud: CloudStackClient, jobs: Jobs, id: string): Promise<Machine> {
   const instance = await readInstance(cloud, jobs, id)
   const { machine, cluster } = instance
@@ -24,7 +24,7 @@ export async function start(cloud: CloudStackClient, jobs: Jobs, id: string): Pr
   requireIdle(instance, 'Stopped')
   if (!isCloudManaged(cluster) || !['Stopped', 'Starting'].includes(cluster.state))
     return withJob(instance, await jobs.submit(cloud, id, 'startVirtualMachine', { id }))
-  // CloudStack keeps calling a cluster Stopped if its VMs are started one by one.
+  // Start the whole cluster, because CloudStack keeps reporting a managed cluster as Stopped if its VMs are started one by one.
   if (cluster.state === 'Starting' || (await queuedJob(cloud, cluster)) !== undefined) return machine
   return withJob(instance, jobs.track(id, await jobs.submitOnce(cloud, 'startKubernetesCluster', cluster.id)))
 }
@@ -35,7 +35,10 @@ interface Change {
   params(instance: Instance, wanted: MachineSettings): Params
 }
 
-/** The offering goes first, because in some zones it resizes the disk or allows resizing it. */
+/**
+ * The settings that can be changed on a stopped VM, in order. The offering is first, because in some zones it resizes
+ * the disk or allows that.
+ */
 const CHANGES: readonly Change[] = [
   {
     field: 'offering',
@@ -70,7 +73,7 @@ export async function applySettings(
   requirePossible(instance.machine, wanted)
   for (const { field, command, params } of CHANGES) {
     if (outOfDate(instance.machine, { [field]: wanted[field] }).length === 0) continue
-    // This is not an error, because repeated errors would make the rollout abandon a slow resize.
+    // If an earlier job is still running, return without an error, because repeated errors would make the rollout abandon a slow resize.
     if (instance.machine.state === 'Stopped' && isBusy(instance)) break
     requireIdle(instance, 'Stopped')
     await jobs.submit(cloud, id, command, params(instance, wanted))

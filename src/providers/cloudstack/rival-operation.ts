@@ -1,4 +1,7 @@
-/** Kobe cannot lock CloudStack out of a cluster, so it gives way to CloudStack's own operations. */
+/**
+ * Detects CloudStack's own operations on a cluster, such as scaling or upgrading. Kobe cannot lock them out, so it does
+ * not act during one.
+ */
 import { ProviderError } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'
 import { absentOn, NOT_ALLOWED } from './errors.ts'
@@ -6,13 +9,19 @@ import { isCloudManaged } from './inventory.ts'
 import { pendingJobId } from './jobs.ts'
 import { ASYNC_JOBS, CLUSTERS, type KubernetesCluster } from './responses.ts'
 
-/** Alert and Recovering are what any stopped VM causes. */
+/** The cluster states in which CloudStack runs no operation. Alert and Recovering count, because any stopped VM causes them. */
 const IDLE_STATES = ['Running', 'Alert', 'Recovering', 'Stopped']
 const FINAL_STATES = ['Error', 'Destroyed']
-/** An older job has left the queue. If it were for this cluster, the cluster's state would show it. */
+/**
+ * How long a job may be assumed to be queued. An older job has started, and the cluster's state would show it if it
+ * were for this cluster.
+ */
 const QUEUED_MS = 300_000
 
-/** @throws ProviderError `code` while an operation runs, and Conflict while one may be queued */
+/**
+ * Checks that CloudStack is not working on the cluster itself.
+ * @throws ProviderError with `code` while such an operation runs, and with the code Conflict while one may be queued
+ */
 export async function requireNoRival(
   cloud: CloudStackClient,
   cluster: KubernetesCluster,
@@ -26,9 +35,9 @@ export async function requireNoRival(
 }
 
 /**
- * The ID of a pending job that may be for this cluster. A cluster's listing never names its job, and most releases do not name the
- * cluster of a job. So each busy cluster accounts for one such job, and any further job may be for this one. If the account's role
- * does not allow listing jobs, only the state of the cluster is known.
+ * Returns the ID of a pending job that may be for this cluster. A cluster's listing never names its job, and most
+ * CloudStack releases do not name a job's cluster. So each busy cluster is assumed to explain one such job, and any
+ * further job may be for this cluster. Returns undefined if the account's role does not allow listing jobs.
  */
 export async function queuedJob(cloud: CloudStackClient, { id }: KubernetesCluster): Promise<string | undefined> {
   const listed = await cloud

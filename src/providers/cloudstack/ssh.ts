@@ -9,7 +9,10 @@ import type { CloudStackClient } from './client.ts'
 import { type HostKey, hostKeys, knownHostName } from './known-hosts.ts'
 import { FORWARDING_RULES, type Vm } from './responses.ts'
 
-/** Resolves with the output of the script, which gets `args` as `$1`, `$2`, ... @throws ProviderError */
+/**
+ * Runs a script on a VM and resolves with its output. The script receives `args` as `$1`, `$2` and so on.
+ * @throws ProviderError if the connection or the script fails
+ */
 export type RemoteShell = (vm: Vm, script: string, args: readonly string[]) => Promise<string>
 
 const TIMEOUT_MS = 15_000
@@ -37,7 +40,7 @@ export function requireSsh({ settings: { ssh } }: CloudStackClient) {
   return ssh
 }
 
-/** A shell for the given VMs. */
+/** Returns a function that runs scripts on these VMs. It connects through a VM's port forwarding rule if there is one. */
 export async function remoteShell(cloud: CloudStackClient, vms: readonly Vm[]): Promise<RemoteShell> {
   const ssh = requireSsh(cloud)
   const secret = await cloud.secretKeys(ssh.secretRef.name)
@@ -47,7 +50,7 @@ export async function remoteShell(cloud: CloudStackClient, vms: readonly Vm[]): 
   )
   const rules = lists.flat().filter((rule) => /^tcp$/i.test(rule.protocol) && Number(rule.privateport) === ssh.port)
   return async (vm, script, args) => {
-    // By VM ID: once a cluster has been scaled, the public ports no longer follow the order of its VMs.
+    // Find the rule by the VM's ID. After a cluster has been scaled, its public ports do not follow the order of its VMs.
     const rule = rules.find(({ virtualmachineid }) => virtualmachineid === vm.id)
     const [host, port] = rule === undefined ? [addressOf(vm), ssh.port] : [rule.ipaddress, Number(rule.publicport)]
     const name = knownHostName(host, port)
@@ -64,7 +67,7 @@ export async function remoteShell(cloud: CloudStackClient, vms: readonly Vm[]): 
 
 async function run(title: string, config: ConnectConfig, keys: readonly HostKey[], command: string): Promise<string> {
   const client = new (await import('ssh2')).default.Client()
-  // A host has several keys, and must present one of a type that is listed.
+  // A host has keys of several types. Offer only the types that known_hosts lists for it, so that it presents a key that can be verified.
   const serverHostKey = ALGORITHMS.filter((name) =>
     keys.some(({ type }) => type === name.replace(/^rsa-.*/, 'ssh-rsa')),
   )

@@ -1,22 +1,28 @@
-/** Why CloudStack would refuse to give an existing VM another offering or a larger root disk. */
+/** Finds the reasons why CloudStack would refuse to give an existing VM another offering or a larger root disk. */
 import type { MachineSettings } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'
 import { absentOn, NOT_ALLOWED, PARAM_ERROR } from './errors.ts'
 import type { Instance } from './inventory.ts'
 import { CONFIGURATIONS, DISK_OFFERINGS, type Offering } from './responses.ts'
 
-/** By default a root volume keeps its disk offering, and with it its size, when its VM gets another service offering. */
+/**
+ * The CloudStack setting that lets a root volume follow its VM's new service offering. By default the volume keeps its
+ * disk offering and size.
+ */
 const DISK_FOLLOWS = 'allow.diskoffering.change.during.scale.vm'
 
 export const diskOf = ({ machine }: Instance): number => machine.settings.rootDiskSizeGB ?? 0
 
-/** `offerings` includes the inactive ones. Each function returns a message that names no VM, so that equal ones can be merged. */
+/**
+ * Returns the checks for a VM's offering and root disk. `offerings` must include the inactive ones. Where possible, a
+ * check's message names no VM, so that equal messages can be merged.
+ */
 export function storageChecks(cloud: CloudStackClient, offerings: readonly Offering[], wanted: MachineSettings) {
   const byId = (id: string | undefined) => offerings.find((one) => one.id === id)
   const nextOffering = ({ vm }: Instance) =>
     vm.serviceofferingid === wanted.offering ? undefined : byId(wanted.offering)
 
-  /** Only an administrator can read the setting. For anybody else, its default is assumed. */
+  /** Reports whether the VM's zone has the `DISK_FOLLOWS` setting on. Only an administrator can read it, so for others it counts as off. */
   async function diskFollows({ vm }: Instance): Promise<boolean> {
     const params = { name: DISK_FOLLOWS, zoneid: vm.zoneid }
     const [setting] = (await cloud.listOnce(CONFIGURATIONS, params).catch(absentOn(...NOT_ALLOWED))) ?? []
@@ -76,7 +82,7 @@ function storageMismatch(from: Offering, to: Offering): string | undefined {
   const missing = tagsOf(from).find((tag) => !tagsOf(to).includes(tag))
   if (missing !== undefined) return `the storage tag ${missing} would be lost`
   if (!from.diskofferingstrictness !== !to.diskofferingstrictness) return 'only one of them has a strict disk offering'
-  // An offering that names no disk offering has one of its own.
+  // A service offering that names no disk offering has a built-in one, which it shares with no other offering.
   const isSameDisk = from.diskofferingid !== undefined && from.diskofferingid === to.diskofferingid
   return from.diskofferingstrictness && !isSameDisk ? 'their strict disk offerings differ' : undefined
 }

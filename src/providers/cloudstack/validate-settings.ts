@@ -1,4 +1,4 @@
-/** Finds what CloudStack would refuse, before any node is drained. */
+/** Checks machine settings for anything that CloudStack would refuse, so that it is reported before any node is drained. */
 import type { MachineSettings, MachineType, SettingsProblem } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'
 import { absentOn, INTERNAL_ERROR, PARAM_ERROR } from './errors.ts'
@@ -44,13 +44,19 @@ export async function validateSettings(
   return problems
 }
 
-/** Settings are IDs: names are not unique, and renaming an offering would make every node out of date. */
+/**
+ * Returns the problem for an unknown ID, and suggests the ID if a name was given. Settings must be IDs, because names
+ * are not unique, and renaming an offering would make every node outdated.
+ */
 function unknownId(kind: string, given: string, known: readonly { id: string; name: string }[]): Problem {
   const meant = known.find(({ id, name }) => name === given || id === given.toLowerCase())
   return invalid(`there is no ${kind} with the ID ${given}${meant ? `; the ID of ${meant.name} is ${meant.id}` : ''}`)
 }
 
-/** The VMs of a type may belong to several groups, so each problem names the VMs that have it. */
+/**
+ * Runs a check on each VM, and merges equal messages. Each problem lists its VMs, because the VMs of a type may be in
+ * several node groups.
+ */
 async function ofEach(
   instances: readonly Instance[],
   check: (instance: Instance) => Promise<string | undefined>,
@@ -63,7 +69,7 @@ async function ofEach(
 
 async function offeringProblem({ cloud, wanted, offerings, instances, cluster }: Subject): Promise<Problem> {
   const { offering: id = '' } = wanted
-  // VMs may stay on an offering that is inactive or no longer listed.
+  // An offering that all VMs already have is accepted, even if it is inactive or CloudStack does not list it any more.
   if (instances.length > 0 && instances.every(({ vm }) => vm.serviceofferingid === id)) return undefined
   const offering = offerings.find((one) => one.id === id)
   if (offering === undefined) return unknownId('service offering', id, offerings)
@@ -77,7 +83,8 @@ async function offeringProblem({ cloud, wanted, offerings, instances, cluster }:
 
 async function diskProblem({ cloud, wanted, offerings, instances }: Subject): Promise<Problem> {
   const { rootDiskSizeGB: size = 0 } = wanted
-  // Larger disks may belong to another group of this type; the planner checks each group's own.
+  // Refuse only if all disks are larger. A larger disk may belong to another node group of this type, and the planner
+  // checks each group itself.
   if (instances.length > 0 && instances.every((instance) => diskOf(instance) > size))
     return unchangeable(`the root disks are larger than ${size} GB; disks never shrink`)
   return await ofEach(instances, storageChecks(cloud, offerings, wanted).rootDisk)
@@ -91,7 +98,7 @@ async function affinityProblem({ cloud, cluster, wanted: { affinityGroups = [] }
     if (isDedication(group)) return invalid(`${group.name} is a dedication group, which is always kept: leave it out`)
   }
   if (!isCloudManaged(cluster)) return undefined
-  // The release that added this command refuses updateVMAffinityGroup for the VMs of a CloudManaged cluster.
+  // A CloudStack release that has this command refuses updateVMAffinityGroup for the VMs of a CloudManaged cluster.
   const name = 'updateKubernetesClusterAffinityGroups'
   const found = await cloud.call('listApis', { name }).catch(absentOn(PARAM_ERROR, INTERNAL_ERROR))
   if (found?.['api'] === undefined) return undefined

@@ -1,6 +1,7 @@
 /**
- * The provider of `kobe node maintain` and `kobe node retire`: it "restarts" a node by running the user's command once.
- * IMPORTANT: it is in no operator's catalog, and gets the command as a function. No object can name a program.
+ * The provider of `kobe node maintain` and `kobe node retire`. It "restarts" a node by running the user's command once.
+ * IMPORTANT: this provider is not in the operator's catalog, and receives the command as a function, so that no
+ * Kubernetes object can make Kobe run a program.
  */
 
 import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
@@ -35,24 +36,28 @@ export interface CommandProviderOptions {
   readonly store: {
     record: RunRecord
     readonly createdAt?: string | undefined
-    /** Resolves once the cluster has the record. It rejects unless this process still holds the lock then. */
+    /** Stores the record in the cluster. It rejects if this process does not hold the run's lock when the write has finished. */
     save(): Promise<void>
   }
-  /** By node name. */
+  /** The reason why a node is left out of the run, keyed by node name. */
   readonly leftOut: ReadonlyMap<string, string>
-  /** When the last command may start, in epoch milliseconds. */
+  /** The time after which no further command may start, in epoch milliseconds. */
   readonly until?: number | undefined
   /** The nodes that the user has named with `--retry`. */
   readonly retried?: readonly string[]
-  /** It must not reject. */
+  /** Runs the user's command for a node. The promise must not reject. */
   readonly run: (node: Node) => Promise<CommandOutcome>
   readonly clock: Clock
 }
 
 export interface CommandProvider extends Provider {
-  /** Whether a command is about to start or has yet to end. */
+  /** Reports whether a command is about to start or is still running. */
   isBusy(): boolean
-  /** Records which of the waiting nodes have renewed their Lease, or have vanished, and which retired ones are replaced. @throws KubeError */
+  /**
+   * Updates the run's record: which nodes have renewed their Lease or vanished since their command, and which retired
+   * nodes are replaced.
+   * @throws KubeError if a Lease cannot be read
+   */
   pollLeases(api: ClusterApi): Promise<void>
 }
 
@@ -67,9 +72,15 @@ const namedMachine = (name: string): Omit<Machine, 'state'> => ({
 export function createCommandProvider(options: CommandProviderOptions): CommandProvider {
   const { store, leftOut, until, retried = [], run, clock } = options
   const running = new Map<string, Promise<void>>()
-  /** A command may delete its Node and register it again. Meanwhile, the node must not count as gone. */
+  /**
+   * Each Node as it was when its command started. A command may delete its Node and register it again, and it must not
+   * count as gone meanwhile.
+   */
   const started = new Map<string, Node>()
-  /** Clocks differ, so a Lease is compared only with its own earlier versions. */
+  /**
+   * The versions of each node's Lease seen so far. A renewal is detected by comparing them, because the node's clock
+   * may differ from ours.
+   */
   const seenLeases = new Map<string, CoordinationLease[]>()
   const timestamp = (): string => new Date(clock.now()).toISOString()
   const set = (name: string, command: CommandRecord | undefined): void => {
@@ -95,7 +106,7 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
         const node = nodes.get(name)
         const hasNode = node !== undefined && isSubjectOf(command, node) && nodes.delete(name)
         const stage = retiredStageOf(record, command, present)
-        // Its replacement may have the same name.
+        // A retired machine gets its own ID, because its replacement may have the same name.
         return { ...namedMachine(name), id: `retired/${name}`, ...(hasNode && { nodeName: name }), ...stage }
       })
     return [...[...nodes.values()].map((node) => machineOf(api, node)), ...retired]

@@ -1,13 +1,13 @@
-/** Reaches etcd with a client certificate, and the API server beside it, at the address of a machine. */
+/** Probes etcd, with a client certificate, and the API server on the same machine, by connecting directly to the machine's address. */
 
 import { type EtcdAccess, EtcdError, type ListedMember, listMembers } from '../../net/etcd.ts'
 import { RequestError, type RequestOptions, request } from '../../net/request.ts'
 import { ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 
-/** The etcd on one machine. Its methods throw ProviderError. */
+/** Access to the etcd member on one machine. Its methods throw ProviderError. */
 export interface EtcdProbe {
-  /** The body of `/health`, whatever the status. */
+  /** Returns the body of etcd's `/health`, whatever the HTTP status is. */
   health(): Promise<string>
   members(): Promise<readonly ListedMember[]>
 }
@@ -18,13 +18,16 @@ export interface DirectEtcd extends EtcdProbe {
 
 export interface Probes<Host, Etcd = EtcdProbe> {
   etcd(host: Host): Etcd
-  /** Like the kubelet's probe, it sends no credentials and does not verify the certificate. */
+  /**
+   * Returns the body of the API server's `/readyz`. Like the kubelet's probe, it sends no credentials and does not
+   * verify the certificate.
+   */
   readyz(host: Host): Promise<string>
 }
 
 export const PROBE_TIMEOUT_SECONDS = 4
 
-/** `secret` returns the keys of the Secret with the certificate. */
+/** Creates the probes. `secret` returns the value of a key in the Secret that has etcd's CA and client certificate. */
 export function directProbes<Host>(
   secret: (key: string) => string,
   { etcdPort, apiServerPort }: { readonly etcdPort: number; readonly apiServerPort: number },
@@ -45,7 +48,7 @@ export function directProbes<Host>(
   }
 }
 
-/** The gRPC codes 7 and 16 are PermissionDenied and Unauthenticated. */
+/** Converts a failed etcd call. The gRPC codes 7 (PermissionDenied) and 16 (Unauthenticated) are Refused, and all others Transient. */
 export const etcdFailure = (message: string, code: unknown): ProviderError =>
   new ProviderError(code === 7 || code === 16 ? 'Refused' : 'Transient', `etcd on ${oneLine(message)}`)
 

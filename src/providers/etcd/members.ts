@@ -7,7 +7,7 @@ import type { DirectEtcd, EtcdProbe } from './direct-probes.ts'
 
 export interface EtcdHost<Etcd = EtcdProbe> {
   readonly machine: Pick<Machine, 'id' | 'name' | 'state'>
-  /** Its host names and addresses. Its member has one of them as its name, or in a peer URL. */
+  /** The machine's host names and addresses. An etcd member is on this machine if one of them is its name or is in one of its peer URLs. */
   readonly aliases: readonly (string | undefined)[]
   readonly etcd: Etcd
 }
@@ -18,7 +18,7 @@ interface Located<Host> {
   readonly host?: Host
 }
 
-/** etcd runs on the machines of type `etcd` if there are any, and otherwise on the control nodes. */
+/** Returns the machines that run etcd: those of type `etcd` if there are any, and otherwise the control plane machines. */
 export function hostingEtcd<T extends { readonly machine: Machine }>(all: readonly T[]): T[] {
   const type = all.some(({ machine }) => machine.type === 'etcd') ? 'etcd' : 'control'
   return all.filter(({ machine }) => machine.type === type)
@@ -28,7 +28,10 @@ export const etcdHealth = async (hosts: readonly EtcdHost[]): Promise<EtcdHealth
   members: (await locateMembers(hosts)).map(({ member }) => member),
 })
 
-/** The caller has checked the quorum. etcd checks it too, and refuses until its members have been connected for five seconds. */
+/**
+ * Removes a machine's etcd member. The caller must check the quorum first. etcd checks it too, and refuses until its
+ * members have been connected for five seconds.
+ */
 export async function removeEtcdMember(
   hosts: readonly EtcdHost<DirectEtcd>[],
   machineId: string,
@@ -38,19 +41,20 @@ export async function removeEtcdMember(
   const leaving =
     all.find(({ member }) => member.machineId === machineId) ??
     all.find(({ member, host }) => host === undefined && member.name === nodeName)
-  // The hosts come oldest first, so the last is the least likely to be replaced next.
+  // Choose the newest healthy voter as the next leader. `hosts` is sorted oldest first, so the last is the least likely
+  // to be replaced next.
   const voters = all.filter((one) => one !== leaving && one.member.voter && one.member.healthy)
   const heir = hosts.flatMap((host) => voters.filter((voter) => voter.host === host)).at(-1)
   if (heir?.host === undefined) throw new ProviderError('Conflict', 'no other member of etcd is healthy')
   if (leaving === undefined) return
   const leader = await heir.host.etcd.call(findLeader)
-  // Without a handover, writes would fail until the others have elected a leader.
+  // If the leaving member is the leader, transfer leadership first. Otherwise writes would fail until the others have elected a leader.
   if (leader === leaving.id && leaving.member.healthy && leaving.host !== undefined)
     await leaving.host.etcd.call((access) => moveLeader(access, heir.id))
   await heir.host.etcd.call((access) => removeMember(access, leaving.id))
 }
 
-/** Asks each host for its own health, and the first healthy one for the member list. */
+/** Returns etcd's members with their hosts. It asks each host for its own health, and the first healthy host for the member list. */
 async function locateMembers<Host extends EtcdHost>(hosts: readonly Host[]): Promise<Located<Host>[]> {
   const probed = await Promise.all(hosts.map(async (host) => ({ id: '', host, member: await probe(host) })))
   const source = probed.find(({ member }) => member.healthy)
@@ -67,7 +71,7 @@ async function locateMembers<Host extends EtcdHost>(hosts: readonly Host[]): Pro
       const message = 'it is on none of the machines'
       return { id, member: { name: oneLine(name || peerURLs.join()), voter, healthy: false, message } }
     }
-    // A stale member of the same name must not count the machine's health twice.
+    // Match each host only once, so that a stale member with the same name does not count as healthy too.
     unmatched.delete(found)
     return { id, host: found.host, member: { ...found.member, voter } }
   })
@@ -79,7 +83,10 @@ async function probe(host: EtcdHost): Promise<EtcdMember> {
   return { name, machineId: id, voter: true, healthy: problem === undefined, message: problem ?? 'healthy' }
 }
 
-/** `/health` covers alarms, the presence of a leader and a quorum read. */
+/**
+ * Returns why the host's etcd is unhealthy, or undefined. etcd's `/health` checks for alarms, for a leader and that a
+ * quorum read works.
+ */
 async function problemOf({ machine, etcd }: EtcdHost): Promise<string | undefined> {
   if (machine.state !== 'Running') return `its machine is ${machine.state}`
   try {

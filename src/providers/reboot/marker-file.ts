@@ -1,8 +1,8 @@
 /**
- * The DaemonSet that watches the marker file on every node.
+ * Manages the DaemonSet that watches each node for the marker file, whose presence means that the node needs a restart.
  *
- * When the file appears or goes, the container exits once and says so in its termination message. That needs no credentials on
- * the nodes and, unlike a failing readiness probe, leaves no pod unready for weeks.
+ * When the file appears or disappears, the container exits once and reports that in its termination message. This needs
+ * no credentials on the nodes and, unlike a failing readiness probe, does not leave a pod unready for weeks.
  */
 import { hash } from 'node:crypto'
 import { posix } from 'node:path'
@@ -20,7 +20,11 @@ import { withClusterApi } from '../with-cluster-api.ts'
 const COMPONENT = 'restart-marker'
 const HASH_ANNOTATION = `${GROUP}/template-hash`
 
-/** `/state/reported` is read once: if the container is killed, its last message is gone and the next one must report again. */
+/**
+ * The script that exits when the marker file's state differs from the last report. It deletes `/state/reported` after
+ * reading it, because a killed container loses its last termination message, and the next container must then report
+ * again.
+ */
 const SCRIPT = `
 [ -x /marker ] || { echo "user 65534 may not search the directory of the marker file" >/dev/termination-log; exit 1; }
 read -r boot </boot-id
@@ -74,7 +78,7 @@ export async function observeMarkers(
     const byNode = new Map(current.map((pod) => [pod.spec?.nodeName, pod]))
     return (node) => restartRequest(node, byNode.get(node.metadata.name), markerFile)
   } catch (error) {
-    // Restarts that do not depend on the marker still work.
+    // Report the marker as unknown instead of failing, so that restarts that do not depend on the marker still work.
     if (!isKubeError(error, 'Forbidden', 'Invalid', 'NotFound')) throw error
     return () => ({ restartUnknown: `DaemonSet ${namespace}/${name} cannot be written: ${error.message}` })
   }
@@ -100,7 +104,7 @@ async function removeUnwanted({ client }: ClusterApi, pods: readonly ClusterPod[
   await deleteExact(client, DAEMON_SETS, { name: owner.name, namespace }, owner.uid)
 }
 
-/** Returns the hash that its up-to-date pods carry. */
+/** Applies the DaemonSet if it has changed, and returns the template hash with which its up-to-date pods are annotated. */
 async function applyDaemonSet({ client }: ClusterApi, wanted: ReturnType<typeof renderDaemonSet>): Promise<string> {
   const templateHash = wanted.metadata.annotations[HASH_ANNOTATION]
   const present = await getIfPresent(client, DAEMON_SETS, wanted.metadata)

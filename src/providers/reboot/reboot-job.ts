@@ -1,8 +1,9 @@
 /**
- * The Job that restarts one boot of one node, and what its state means.
+ * Renders the Job that restarts a node once, and derives the machine's state from that Job.
  *
- * A restart kills the pod that asked for it, so a failed Job proves nothing. A restart counts as failed only when the script says
- * so, or when the node is still Ready well after the last moment at which the script would have acted.
+ * A restart kills the pod that requested it, so a failed Job does not mean a failed restart. A restart counts as failed
+ * only if the script reports that, or if the node is still Ready well after the last moment at which the script would
+ * have acted.
  */
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -29,16 +30,22 @@ export const REBOOT_COMPONENT = 'node-reboot'
 const START_BY_ANNOTATION = `${GROUP}/start-by`
 const DOWN_BY_ANNOTATION = `${GROUP}/down-by`
 
-/** Exit code of the script when the node certainly stays up. */
+/** The exit code with which the script reports that it has certainly not restarted the node. */
 export const NOT_RESTARTED = 64
-/** A node that went down stays Ready for 50 s by default; the rest is for clock skew. */
+/**
+ * The grace period before a node that is still Ready counts as not restarted. A node that went down stays Ready for 50
+ * s by default, and the rest allows for clock skew.
+ */
 const READY_LAG_MS = 90_000
 
 /**
- * A pod may start late: after the restart, or after the rollout gave up and uncordoned the node. Hence the two checks.
- * The boot ID is read with the image's `cat`, which a node may lack. A node that is a container has its own, so its view comes first.
- * A lock may have been taken since the operation looked for it.
- * A status above 128 is a signal, as the shutdown sends it.
+ * The script that restarts the node.
+ * - It checks the boot ID and the deadline, because its pod may start late: after the restart, or after the rollout
+ *   gave up and uncordoned the node.
+ * - It reads the boot ID with the image's `cat`, which the node may lack. It tries the node's own /proc first, because
+ *   a node that is a container has its own boot ID.
+ * - It waits for package manager and shutdown locks, which may have been taken since the operation checked for them.
+ * - It accepts an exit status above 128, which means that the shutdown killed the command with a signal.
  */
 const SCRIPT = `${HOLDERS_FUNCTION}
 fail() { echo "$*" | tee /dev/termination-log; exit ${NOT_RESTARTED}; }
@@ -55,7 +62,7 @@ status=$?
 [ $status -eq 0 ] || [ $status -gt 128 ] || fail "$1 exited with $status: $output"
 `
 
-/** The same for every attempt on one boot. */
+/** Returns the name of the Job for the node's current boot ID. Every attempt to restart that boot gets the same name. */
 export const rebootJobName = ({ metadata: { name }, status }: Node): string =>
   jobName('reboot', name, `${name}/${status?.nodeInfo?.bootID}`)
 
@@ -63,7 +70,7 @@ export function renderRebootJob(settings: RebootSettings, node: Node, now: numbe
   const timeoutMs = parseDuration(settings.timeout) ?? 0
   const startBy = now + timeoutMs
   const labels = componentLabels(REBOOT_COMPONENT)
-  // From systemd 257 on, inhibitors apply to root too. Older versions know this option as well.
+  // From systemd 257 on, shutdown inhibitors also block root, unless this option is given. Older versions accept the option too.
   const more = options.ignoreLocks && settings.command[0]?.endsWith('systemctl') ? ['--ignore-inhibitors'] : []
   const container = {
     name: 'reboot',
@@ -109,7 +116,7 @@ export function renderRebootJob(settings: RebootSettings, node: Node, now: numbe
 
 type RebootState = Pick<Machine, 'state' | 'activity' | 'failure'>
 
-/** `job` is the one for the boot that the node reports. */
+/** Derives a machine's state from its reboot Job. `job` must be the Job for the boot ID that the node currently reports. */
 export function rebootState(node: Node, job: Job, pods: readonly ClusterPod[], now: number): RebootState {
   const { namespace, name, annotations } = job.metadata
   const title = `Job ${namespace}/${name}`
@@ -117,7 +124,7 @@ export function rebootState(node: Node, job: Job, pods: readonly ClusterPod[], n
   const { running, terminated } = pod?.status?.containerStatuses?.[0]?.state ?? {}
   if (terminated?.exitCode === NOT_RESTARTED || terminated?.reason === 'StartError')
     return failed(`${terminated.message?.trim()} (${title})`)
-  // A pod that was deleted may have run.
+  // If the pod has been deleted, the Job's counters show whether it may have run.
   const mayHaveRun =
     pod === undefined ? Boolean(job.status?.succeeded || job.status?.failed) : (running ?? terminated) !== undefined
   const activity = mayHaveRun

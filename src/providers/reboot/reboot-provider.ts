@@ -75,7 +75,7 @@ export function createRebootProvider({ clock }: { readonly clock: Clock }): Prov
   }
 }
 
-/** The API server has validated the block, which may be left out as a whole. */
+/** Returns `provider.reboot` with its defaults. The block may be absent, and the API server has already validated it. */
 const settingsOf = ({ config }: Pick<ClusterTarget, 'config'>) =>
   applyDefaults(toStructural(RebootSettingsSchema), config['reboot'] ?? {}) as RebootSettings
 
@@ -97,7 +97,7 @@ async function listMachines(api: ClusterApi, cluster: ClusterTarget, now: number
     const machine = { ...machineOf(node), ...upgrades.get(node.metadata.name), ...restartRequest?.(node) }
     return job === undefined ? machine : { ...machine, ...rebootState(node, job, pods, now) }
   })
-  // Killed by the restart they caused, they would set off alerts for failed Jobs.
+  // Delete the Jobs of earlier boots. The restart that they caused killed them, so they would trigger alerts for failed Jobs.
   await Promise.all(ofEarlierBoots.map((job) => deleteJob(api.client, job)))
   return machines
 }

@@ -1,8 +1,9 @@
 /**
- * The Jobs that upgrade a node: one for each node and target, and one for the cluster-wide step.
+ * Manages the Jobs that upgrade a node: one for each node and target version, and one for the cluster-wide step.
  *
- * A Job that fails by itself has failed, whatever version its node reports. But an upgrade may kill the pod that runs it, so after
- * any other end the node's version decides: the Job has failed if the node is still Ready with the old one after `provider.reboot.timeout`.
+ * If a Job's command fails, the upgrade has failed, even if the node reports the target version. But an upgrade may
+ * also kill the pod that runs it, so after any other end the node's version decides: the upgrade has failed if the node
+ * is still Ready with the old version after `provider.reboot.timeout`.
  */
 import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -26,9 +27,12 @@ const FROM = `${GROUP}/upgrade-from`
 const TO = `${GROUP}/upgrade-to`
 const REQUESTER = `${GROUP}/operation-uid`
 const BOOT = `${GROUP}/boot-id`
-/** The UID of the failed Job that this one repeats. */
+/** The annotation with the UID of the failed Job that this Job retries. */
 const REPEATS = `${GROUP}/repeats`
-/** A failed Job is the only evidence that a node with the new version is not done, so it has to last until somebody resumes. */
+/**
+ * How long a finished Job is kept. A failed Job must last until somebody resumes the upgrade, because it is the only
+ * evidence that a node which reports the new version is not done.
+ */
 const KEPT_SECONDS = 30 * 86_400
 
 export interface UpgradeContext {
@@ -42,12 +46,12 @@ interface Attempt {
   readonly job: Job
   readonly state: 'Active' | 'Done' | 'Failed'
   readonly message: string
-  /** It is of no more use. */
+  /** Whether the Job is not needed any more and can be deleted. */
   readonly isObsolete?: boolean
   readonly isRepeated?: boolean
 }
 
-/** The older of a node's kubelet and API server: a package manager may have upgraded the kubelet alone. */
+/** A node's version: the older of its kubelet's and its API server's, because a package manager may have upgraded only the kubelet. */
 interface NodeVersion {
   readonly node: Node
   readonly version: string | undefined
@@ -65,10 +69,13 @@ function readVersions(api: ClusterApi): (node: Node) => NodeVersion {
   }
 }
 
-/** The log of a Job that succeeded stays this long. */
+/** How long a Job that succeeded is kept, so that its log can be read. */
 const LOG_KEPT_MS = 900_000
 
-/** A Job whose node stays down for long is timed out by its controller, and never reports an exit code. */
+/**
+ * Reports whether the Job failed by itself, and not because the upgrade killed it or restarted its node. A Job whose
+ * node stays down for long is timed out by the Job controller and has no exit code, which does not count.
+ */
 function failedByItself({ node }: NodeVersion, job: Job, { state, wasKilled, exitCode }: JobProgress): boolean {
   const { bootID } = node.status?.nodeInfo ?? {}
   const hasRestarted = (job.metadata.annotations?.[BOOT] || bootID) !== bootID
@@ -82,7 +89,7 @@ function attemptOf(context: UpgradeContext, on: NodeVersion, job: Job, progress:
   if (!isOver(progress)) return { job, state: 'Active', message }
   const order = compareToTarget(on.version, target)
   if (order <= 0 && failedByItself(on, job, progress)) return { job, state: 'Failed', message }
-  // A Job that its own upgrade killed would set off alerts for nothing.
+  // The node has the target version. If its own upgrade killed the Job, delete the Job at once, or it would trigger false alerts.
   if (order >= 0)
     return { job, state: 'Done', message, isObsolete: state === 'Failed' || context.now > endedAt + LOG_KEPT_MS }
   if (step === 'Cluster') return { job, state: state === 'Succeeded' ? 'Done' : 'Failed', message }
@@ -117,15 +124,16 @@ const annotationOf = (attempt: Attempt | undefined, key: string) => attempt?.job
 
 const isOpenFailure = ({ state, isRepeated }: Attempt): boolean => state === 'Failed' && !isRepeated
 
-/** The failure of an earlier operation is worth another try; that of this one is final. */
+/** Reports whether the attempt failed during the current operation. Such a failure is final, whereas an earlier operation's is retried. */
 const isFinalFailure = ({ cluster }: UpgradeContext, attempt: Attempt): boolean =>
   isOpenFailure(attempt) && annotationOf(attempt, REQUESTER) === (cluster.operationUid ?? '')
 
 type UpgradeState = Pick<Machine, 'kubernetesVersion' | 'activity' | 'failure'>
 
 /**
- * By node name. A machine keeps its old version while a Job is at work, so that it is not uncordoned under that Job, and after a Job
- * has failed, so that a resumed upgrade does not skip it.
+ * Returns the upgrade state of each node, keyed by node name. A node is reported with its old version while a Job is
+ * running, so that it is not uncordoned too early, and after a Job has failed, so that a resumed upgrade does not skip
+ * it.
  */
 export async function observeUpgrades(context: UpgradeContext): Promise<ReadonlyMap<string, UpgradeState>> {
   const states = new Map<string, UpgradeState>()
@@ -149,7 +157,7 @@ export async function observeUpgrades(context: UpgradeContext): Promise<Readonly
 
 type UpgradeStep = 'Cluster' | 'Node'
 
-/** Starts the step unless it is done or a Job is at work on the node. Returns whether it is done. */
+/** Starts the upgrade step unless it is done or an upgrade Job is running on the node. Returns whether the step is done. */
 export async function requestUpgrade(
   context: UpgradeContext,
   node: Node,
@@ -166,13 +174,14 @@ export async function requestUpgrade(
   )
   if (earlier === undefined ? sameVersion(on.version, version) : earlier.state === 'Done') return true
   if (earlier !== undefined && isFinalFailure(context, earlier)) throw new ProviderError('Refused', earlier.message)
-  // IMPORTANT: the new Job comes first. Without any, a node that reports the target would count as done.
+  // IMPORTANT: create the new Job before deleting the failed one. With no Job at all, a node that reports the target
+  // version counts as done.
   await createJob(context.api.client, renderUpgradeJob(context, on, { settings, version, step, earlier }))
   if (earlier !== undefined) await deleteJob(context.api.client, earlier.job)
   return false
 }
 
-/** Undefined if the settings have no such step. */
+/** Returns the settings of the step's Job, or undefined for the cluster-wide step if `clusterArgs` is not set. */
 function jobSettings(settings: RebootSettings, version: string, step: UpgradeStep): JobSettings | undefined {
   const { upgrade } = settings
   if (upgrade === undefined) throw new ProviderError('Refused', 'provider.reboot.upgrade is not set')

@@ -1,14 +1,17 @@
 /**
- * The cloud under simulated nodes: carries out, in its own time, what the records of one ConfigMap ask for.
+ * Runs the simulated cloud behind simulated nodes. It completes, after a delay, the requests that are recorded in one
+ * ConfigMap:
  *
- *   Stopping     its Node loses power, the simulated kubelet falls silent     -> Stopped
- *   Starting     its Node gets power; the kubelet boots with a new boot ID    -> Running
- *   Creating     a Node is made                                              -> Running
- *   Terminating  its Node is deleted                                         -> gone
- *   upgrading    its Node reports the new kubelet version
+ * | machine | what happens to its Node | result |
+ * |---|---|---|
+ * | Stopping | it loses power, and the simulated kubelet stops reporting | Stopped |
+ * | Starting | it gets power, and the kubelet boots with a new boot ID | Running |
+ * | Creating | it is created | Running |
+ * | Terminating | it is deleted | gone |
+ * | upgrading | it reports the new kubelet version | Running |
  *
- * The Node is changed before the record: a crash in between repeats a change that is made already. Machines without a Node,
- * such as those of an external etcd, only have their record. All state is in the ConfigMap and the Nodes.
+ * The Node is changed before the record, so a crash in between only repeats a change. Machines without a Node, such as
+ * those of an external etcd, have only their record. All state is in the ConfigMap and the Nodes.
  */
 
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
@@ -24,9 +27,9 @@ import { launchMissing } from './record-groups.ts'
 import { type CloudScript, scriptOf } from './script.ts'
 
 interface SimulatedCloudOptions {
-  /** Of the API server that holds the ConfigMap. */
+  /** The client of the API server that holds the ConfigMap. */
   readonly client: KubeClient
-  /** Of the API server that holds the Nodes. Default: the same. */
+  /** The client of the API server that holds the Nodes. Default: `client`. */
   readonly nodeClient?: KubeClient
   readonly configMap: Required<ObjectRef>
   readonly clock: Clock
@@ -34,7 +37,7 @@ interface SimulatedCloudOptions {
 }
 
 export interface SimulatedCloud {
-  /** Machines stay as they are, and go on with the next start. */
+  /** Stops the cloud. Machines keep their state, and pending requests continue when the cloud is started again. */
   stop(): Promise<void>
 }
 
@@ -80,7 +83,7 @@ interface Pass {
 
 type Changes = Map<string, { readonly from: MachineRecord; readonly to: MachineRecord | undefined }>
 
-/** Returns the requeue delay; undefined if only a change of the ConfigMap matters. */
+/** Advances every machine whose request is due. Returns the delay until the next one is due, or undefined if none is pending. */
 async function pass(on: Pass, configMap: ConfigMap): Promise<number | undefined> {
   const script = scriptOf(configMap)
   const changes: Changes = new Map()
@@ -125,7 +128,7 @@ async function carryOut(power: NodePower, script: CloudScript, { name, record, t
   return await power.on(record.node, { neverReady: isListed(script.neverReturns, name, to), machine: to })
 }
 
-/** Only where the record is still the one that was carried out: a request that came in between is for the next pass. */
+/** Stores the changes, but skips a machine whose record has changed since it was read. The next reconcile handles that newer request. */
 async function write(client: KubeClient, ref: ObjectRef, changes: Changes): Promise<void> {
   await updateMachineMap(client, ref, (configMap) => {
     const records = recordsOf(configMap)

@@ -1,13 +1,14 @@
 /**
- * The life of a machine that does not exist, for the fake and the simulated provider. Pure: the record is what a cloud keeps,
- * requests change it at once, and `advance` is what the cloud does in its own time.
+ * The state machine of a simulated machine, as pure functions that the fake and the simulated provider share. A request
+ * changes the machine's record at once, and `advance` completes the request after a delay.
  *
  *   (request) -> Creating -> Running -> Stopping -> Stopped -> Starting -> Running
  *                   |                                              |
- *                   +-> Error (no room)                            +-> Stopped with a failure (no room)
+ *                   +-> Error (no capacity)                        +-> Stopped with a failure (no capacity)
  *   any state -> Terminating -> gone
  *
- * A running machine has two more jobs: its etcd member is promoted from learner to voter, and it is upgraded.
+ * Two more things take time on a running machine: the promotion of its etcd member from learner to voter, and an
+ * upgrade.
  */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -28,25 +29,25 @@ export interface MachineRecord {
   readonly node?: string
   readonly zone?: string
   readonly state: MachineState
-  /** When it came into this state. Epoch milliseconds. */
+  /** When the machine entered its current state, in epoch milliseconds. */
   readonly since: number
   readonly createdAt?: number
   readonly settings: MachineSettings
   readonly dedicationGroups?: readonly string[]
-  /** The offering `large` has twice the cores and memory. */
+  /** The base number of cores. With the offering `large`, the machine reports twice this number and twice `memoryMiB`. */
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly version?: string
   readonly upgradingTo?: string
-  /** By default, a machine that hosts etcd is a voter. */
+  /** The state of the machine's etcd member. If it is absent, a machine that hosts etcd is a voter. */
   readonly etcd?: 'learner' | 'removed'
   readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
 }
 
 export interface LifeTimes {
-  /** From a request to stop until it is off. Milliseconds. */
+  /** The time from a stop request until the machine is off. */
   readonly stopMs: number
-  /** From a request to start until the machine runs; its kubelet takes longer. Milliseconds. */
+  /** The time from a start request until the machine runs. Its kubelet takes longer to become Ready. */
   readonly startMs: number
   readonly createMs: number
   /** How long a new etcd member is a learner. Default: `startMs`. */
@@ -55,14 +56,14 @@ export interface LifeTimes {
 
 /** The scripted faults and the machines that they affect. */
 export interface LifeTroubles {
-  /** The job of this machine never ends. */
+  /** Reports whether the machine's pending request, such as a stop, never completes. */
   isStuck(name: string): boolean
-  /** There is no room for it with what it has now. */
+  /** Reports whether the cloud has no capacity to start or create the machine with its current settings. */
   hasNoRoom(name: string, record: MachineRecord): boolean
   failsUpgrade?(name: string): boolean
 }
 
-/** Faults select machines by name, offering, image or zone. */
+/** Reports whether a fault's list selects the machine, by its name, offering, image or zone. */
 export const isListed = (list: ReadonlySet<string>, name: string, { settings, zone }: MachineRecord): boolean =>
   [name, settings.offering, settings.image, zone].some((key) => key !== undefined && list.has(key))
 
@@ -87,27 +88,36 @@ export function machineFrom(name: string, record: MachineRecord): Machine {
   })
 }
 
-/** Without the failure of the attempt before. */
+/** Returns the record in a new state, without the failure of the previous attempt. */
 function into(record: MachineRecord, state: MachineState, now: number): MachineRecord {
   const { failure: _before, ...rest } = record
   return { ...rest, state, since: now }
 }
 
-/** Returns the same record if nothing changes. @throws ProviderError Conflict while the machine is being created or terminated */
+/**
+ * Records a request to stop the machine. Returns the same record if it is already stopped or stopping.
+ * @throws ProviderError with the code Conflict if the machine is Creating, Terminating or in Error
+ */
 export function requestStop(record: MachineRecord, now: number): MachineRecord {
   if (record.state === 'Stopped' || record.state === 'Stopping') return record
   refuseWhile(record, ['Creating', 'Terminating', 'Error'], 'stopped')
   return into(record, 'Stopping', now)
 }
 
-/** A failed start is repeated. @throws ProviderError Conflict */
+/**
+ * Records a request to start the machine, which also retries a failed start.
+ * @throws ProviderError with the code Conflict if the machine is neither stopped nor already running or starting
+ */
 export function requestStart(record: MachineRecord, now: number): MachineRecord {
   if (record.state === 'Running' || record.state === 'Starting') return record
   refuseWhile(record, ['Creating', 'Terminating', 'Error', 'Stopping'], 'started')
   return into(record, 'Starting', now)
 }
 
-/** @throws ProviderError Conflict when it is not stopped, Refused for a disk that would shrink */
+/**
+ * Returns the record with the new settings.
+ * @throws ProviderError with the code Conflict if the machine is not stopped, or Refused if its disk would shrink
+ */
 export function requestSettings(record: MachineRecord, settings: MachineSettings): MachineRecord {
   const { rootDiskSizeGB: now = 0 } = record.settings
   if ((settings.rootDiskSizeGB ?? now) < now) {
@@ -132,7 +142,10 @@ export function requestTermination(record: MachineRecord, now: number): MachineR
   return record.state === 'Terminating' ? record : into(record, 'Terminating', now)
 }
 
-/** @throws ProviderError Conflict while it does not run */
+/**
+ * Records a request to upgrade the machine.
+ * @throws ProviderError with the code Conflict if the machine is not running
+ */
 export function requestVersion(record: MachineRecord, version: string, now: number): MachineRecord {
   if (record.version === version || record.upgradingTo === version) return record
   if (record.state !== 'Running') {
@@ -170,7 +183,7 @@ const NO_ROOM = { code: 'InsufficientCapacity', message: 'there is no room for a
 export const launchFailure = ({ zone }: MachineRecord): NonNullable<Machine['failure']> =>
   zone === undefined ? NO_ROOM : { ...NO_ROOM, message: `zone ${zone} has no capacity for a new machine` }
 
-/** When the job of the machine ends by itself; undefined when it has none. Epoch milliseconds. */
+/** Returns when the machine's pending change completes, in epoch milliseconds, or undefined if it has none. */
 export function dueAt(record: MachineRecord, times: LifeTimes): number | undefined {
   switch (record.state) {
     case 'Stopping':
@@ -188,7 +201,7 @@ export function dueAt(record: MachineRecord, times: LifeTimes): number | undefin
   }
 }
 
-/** The record after the jobs that have ended by now: the same one when none has, undefined when the machine is gone. */
+/** Completes the machine's pending change if it is due. Returns the same record if nothing is due, and undefined if the machine is gone. */
 export function advance(
   name: string,
   record: MachineRecord,

@@ -1,14 +1,17 @@
-/** The ConfigMap that holds the machines of one simulated cluster: one key per machine, its record as JSON. */
+/**
+ * Reads and writes the ConfigMap with the machines of one simulated cluster. Each key is a machine's name, and its
+ * value the record as JSON.
+ */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { CloudChange, CloudState, ClusterRecord, Records } from './cloud-state.ts'
 import type { MachineRecord } from './machine-life.ts'
 
-/** Holds the ClusterRecord as JSON. */
+/** The annotation of the ConfigMap that holds the ClusterRecord as JSON. */
 export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'
 
-/** Writers conflict on one object, but there are rarely more than two: the cloud and the provider of one operator. */
+/** How often a write is tried after conflicts. There are rarely more than two writers: the cloud and one operator's provider. */
 const MAX_ATTEMPTS = 20
 
 export function recordsOf({ data }: ConfigMap): Records {
@@ -28,8 +31,8 @@ export const stateOf = (configMap: ConfigMap): CloudState => ({
 })
 
 /**
- * Applies `change` to the current records and writes the result if it differs. Returns the updated map.
- * @throws KubeError NotFound, Conflict when others keep writing
+ * Applies `change` to the current records and writes the result if it differs. Returns the updated ConfigMap.
+ * @throws KubeError with the code NotFound if the ConfigMap is missing, or Conflict if other writers keep changing it
  */
 export async function updateMachineMap(
   client: KubeClient,
@@ -54,7 +57,7 @@ export async function updateMachineMap(
   }
 }
 
-/** A merge patch of the keys that differ; undefined when none does. */
+/** Returns a merge patch for the keys that differ, or undefined if none does. */
 function changedData(
   { data = {} }: ConfigMap,
   changes: CloudChange['records'] = new Map(),

@@ -1,4 +1,4 @@
-/** Power of simulated Nodes, by the annotations that the simulated kubelet obeys. */
+/** Powers simulated Nodes on and off, through the annotations that the simulated kubelet obeys. */
 
 import { NODES } from '../../api/builtin/node.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -8,12 +8,12 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import type { MachineRecord } from './machine-life.ts'
 
-/** Requested, but not done yet. */
+/** The result of a power-off that has been requested but has not finished. */
 export const NOT_YET = 'not yet'
 
 export interface NodePower {
   off(node: string): Promise<typeof NOT_YET | undefined>
-  /** Makes the Node when there is none. */
+  /** Powers the Node on, and creates it if it does not exist. */
   on(node: string, how: { readonly neverReady: boolean; readonly machine: MachineRecord }): Promise<void>
   upgrade(node: string, kubeletVersion: string): Promise<void>
   remove(node: string): Promise<void>
@@ -30,7 +30,7 @@ export function createNodePower(client: KubeClient): NodePower {
           await annotate(node, { [NODE_ANNOTATIONS.power]: 'off' })
           return NOT_YET
         }
-        // Power back on before the kubelet saw that it was off would be no reboot.
+        // Wait until the simulated kubelet confirms the stop. If power came back before it noticed, the node would not reboot.
         return annotationOf(present, NODE_ANNOTATIONS.machine) === 'stopped' ? undefined : NOT_YET
       }),
     async on(node, { neverReady, machine }) {
@@ -52,7 +52,7 @@ export function createNodePower(client: KubeClient): NodePower {
 
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane'
 
-/** Control nodes take no ordinary pods. */
+/** Returns the spec of a machine's Node. A control plane node is tainted, so that ordinary pods are not scheduled on it. */
 export function nodeSpecOf(name: string, { type, zone, version }: MachineRecord): NodeSpec {
   const spec = omitUndefined<NodeSpec>({ name, zone, kubeletVersion: version })
   if (type !== 'control') return spec

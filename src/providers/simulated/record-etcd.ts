@@ -1,10 +1,13 @@
-/** etcd membership in the fake and the simulated cloud. Pure. */
+/** Models etcd membership for the fake and the simulated provider, as pure functions. */
 
 import { type EtcdMember, ProviderError } from '../provider.ts'
 import type { CloudChange, CloudState, ClusterRecord, Records } from './cloud-state.ts'
 import type { MachineRecord } from './machine-life.ts'
 
-/** The machines of an external etcd, or else the control machines, that have joined and not left. */
+/**
+ * Returns the machines that have joined etcd and not left it: those of an external etcd if there is one, or else
+ * control plane machines.
+ */
 function hosts(records: Records): readonly (readonly [string, MachineRecord])[] {
   const hostType = [...records.values()].some(({ type }) => type === 'etcd') ? 'etcd' : 'control'
   return [...records].filter(
@@ -30,13 +33,16 @@ export function etcdMembers({ records, cluster }: CloudState, down: ReadonlySet<
   ]
 }
 
-/** As in a real etcd, terminating a machine does not remove its member. */
+/** Records that a terminated machine's etcd member stays behind. As in a real etcd, terminating a machine does not remove its member. */
 export function loseMember(state: CloudState, machineId: string): ClusterRecord {
   const member = etcdMembers(state).find((one) => one.machineId === machineId && one.voter)
   return member === undefined ? {} : { lostMembers: { ...state.cluster.lostMembers, [member.name]: machineId } }
 }
 
-/** @throws ProviderError Refused for the last voter */
+/**
+ * Returns the change that removes a machine's etcd member.
+ * @throws ProviderError with the code Refused if it is the last voting member
+ */
 export function removeMember(state: CloudState, machineId: string): CloudChange {
   const members = etcdMembers(state)
   const member = members.find((one) => one.machineId === machineId)

@@ -1,4 +1,7 @@
-/** Scaling groups in the fake and the simulated cloud. Pure. A group is derived from its machines until its first change. */
+/**
+ * Models scaling groups for the fake and the simulated provider, as pure functions. A group is stored only once it has
+ * been changed, and until then it is derived from its machines.
+ */
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type GroupUpdate, ProviderError, type ScalingGroup, type TerminateOptions } from '../provider.ts'
 import {
@@ -27,7 +30,7 @@ function groupsOf({ records, cluster }: CloudState): ReadonlyMap<string, GroupRe
   return groups
 }
 
-/** In the zone with the fewest machines; undefined if the group is complete. */
+/** Returns the next machine that the group would launch, in its zone with the fewest machines, or undefined if it has reached its size. */
 function nextLaunch(
   state: CloudState,
   name: string,
@@ -71,7 +74,7 @@ export function leaveGroup(
   return { groups: { ...state.cluster.groups, [name]: { ...group, size } } }
 }
 
-/** What groups do by themselves: launch machines until they have their size. */
+/** Launches machines until each group has its size or runs out of capacity, as a real scaling group does by itself. */
 export function launchMissing(state: CloudState, capacity: Capacity, now: number): CloudChange {
   if (state.cluster.groups === undefined) return {}
   const records = new Map(state.records)

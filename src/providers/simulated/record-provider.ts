@@ -1,6 +1,6 @@
 /**
- * A provider over machine records, wherever they are kept. The fake keeps them in memory, the simulated one in a ConfigMap;
- * what a call means is the same for both.
+ * Implements a provider on top of stored machine records. The tests' fake provider keeps the records in memory and the
+ * simulated provider keeps them in a ConfigMap, so both behave the same.
  */
 import { isRecord } from '../../base/is-record.ts'
 import {
@@ -30,22 +30,25 @@ import {
 import { etcdMembers, loseMember, removeMember } from './record-etcd.ts'
 import { leaveGroup, listGroups, updateGroup } from './record-groups.ts'
 
-/** What a cloud knows of itself beside its machines. */
+/** The cloud's stored state, together with its settings and injected faults. */
 export interface CloudFacts extends CloudState {
   readonly troubles: Pick<LifeTroubles, 'hasNoRoom'>
   /** Offerings whose disks have a fixed size. */
   readonly fixedDiskOfferings: ReadonlySet<string>
-  /** Of the cluster as a whole. */
+  /** The settings that the whole cluster was created with. */
   readonly clusterSettings?: MachineSettings
-  /** Names of machines whose etcd member does not answer, or whose API server does not. */
+  /** The names of the machines whose etcd member does not answer. `apiDown` is the same for their API server. */
   readonly etcdDown: ReadonlySet<string>
   readonly apiDown: ReadonlySet<string>
 }
 
 export interface RecordStore {
-  /** @throws ProviderError Throttled, Transient */
+  /**
+   * Returns the cloud's current state.
+   * @throws ProviderError with the code Throttled or Transient if the cloud does not answer
+   */
   read(cluster: ClusterTarget): Promise<CloudFacts>
-  /** Applies `change` to what is there now and keeps the result. */
+  /** Applies `change` to the current state, and stores and returns the result. */
   update(cluster: ClusterTarget, change: (state: CloudState, now: number) => CloudChange): Promise<CloudFacts>
 }
 
@@ -123,7 +126,7 @@ function controlPlaneCalls(
     },
     async serves(cluster, id) {
       const { records, apiDown } = await store.read(cluster)
-      // With stacked etcd an API server talks only to its local member, and only a voter answers.
+      // With stacked etcd, an API server talks only to its local member, so it serves only if that member is a voter.
       return [...records].some(
         ([name, one]) => one.id === id && one.state === 'Running' && one.etcd === undefined && !apiDown.has(name),
       )
@@ -181,7 +184,10 @@ function machinesOf(records: Records): readonly Machine[] {
   return [...records].map(([name, record]) => machineFrom(name, record))
 }
 
-/** @throws ProviderError Refused for what only a new machine can have */
+/**
+ * Returns the settings if an existing machine can take them.
+ * @throws ProviderError with the code Refused if they include an image, which only a new machine can get
+ */
 function changeable(settings: MachineSettings): MachineSettings {
   const { image, ...rest } = settings
   if (image !== undefined) throw new ProviderError('Refused', 'the image of a machine is chosen when it is made')

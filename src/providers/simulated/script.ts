@@ -1,7 +1,4 @@
-/**
- * Annotations on the ConfigMap of a simulated cloud that inject faults: see docs/reference/simulated-nodes.md. An invalid
- * value is ignored.
- */
+/** Reads the annotations that inject faults into a simulated cloud (docs/reference/simulated-nodes.md). Invalid values are ignored. */
 
 import type { KubeObject } from '../../api/resource.ts'
 import { durationMs } from '../../base/go-duration.ts'
@@ -14,45 +11,45 @@ import { isListed, type LifeTimes, type LifeTroubles, type MachineRecord } from 
 const PREFIX = 'sim.kobe.kunobi.ninja'
 
 export const CLOUD_ANNOTATIONS = {
-  /** From a request until the machine is off. Duration, default 300ms. */
+  /** The time from a stop request until the machine is off. Default: 300ms. */
   stopTime: `${PREFIX}/stop-time`,
-  /** From a request until the machine has power. Duration, default 300ms; its boot comes on top. */
+  /** The time from a start request until the machine has power, after which it still has to boot. Default: 300ms. */
   startTime: `${PREFIX}/start-time`,
-  /** From a request until a new machine has power. Duration, default 1s. */
+  /** The time from a create request until the new machine has power. Default: 1s. */
   createTime: `${PREFIX}/create-time`,
-  /** How long a new etcd member is a learner. Duration, default 300ms. */
+  /** The time for which a new etcd member is a learner. Default: 300ms. */
   learnerTime: `${PREFIX}/learner-time`,
-  /** Names: their upgrade fails. */
+  /** The names of machines whose upgrade fails. */
   failUpgrade: `${PREFIX}/fail-upgrade`,
-  /** Names, separated by commas: their jobs never end. */
+  /** The names of machines, separated by commas, that never finish stopping, starting or any other change. */
   stuck: `${PREFIX}/stuck`,
-  /** Names, offerings, images or zones: starting or creating one finds no room. */
+  /** Machine names, offerings, images or zones. Starting or creating a matching machine fails for lack of capacity. */
   noRoom: `${PREFIX}/no-room`,
-  /** Names, offerings, images or zones: they have power, and their Node never becomes Ready. */
+  /** Machine names, offerings, images or zones. A matching machine gets power, but its Node never becomes Ready. */
   neverReturns: `${PREFIX}/never-returns`,
   /** Offerings whose disks cannot be resized. */
   fixedDisks: `${PREFIX}/fixed-disks`,
   /** The offering that the cluster was created with. Groups without their own settings use it. */
   clusterOffering: `${PREFIX}/cluster-offering`,
-  /** Names: their etcd member does not answer. */
+  /** The names of machines whose etcd member does not answer. */
   etcdDown: `${PREFIX}/etcd-down`,
-  /** Names: their API server does not answer. */
+  /** The names of machines whose API server does not answer. */
   apiDown: `${PREFIX}/api-down`,
-  /** `true`: every call is answered with "too many requests". */
+  /** If `true`, every call to the cloud is answered with "too many requests". */
   throttled: `${PREFIX}/throttled`,
-  /** `true`: every call fails at once, as if the connection were refused. */
+  /** If `true`, every call to the cloud fails at once, as if the connection were refused. */
   unavailable: `${PREFIX}/unavailable`,
-  /** Duration: every call takes effect at once and is answered this much later. `never`: no call has an effect or an answer. */
+  /** The time by which every answer is delayed. The call still takes effect at once. With `never`, no call has an effect or an answer. */
   answerTime: `${PREFIX}/answer-time`,
-  /** Names or offerings: a change of these machines, or to these offerings, is refused. */
+  /** Machine names or offerings. The cloud refuses to change these machines, or to change a machine to these offerings. */
   refuseChange: `${PREFIX}/refuse-change`,
-  /** Names or offerings: stopping them is refused. */
+  /** Machine names or offerings. The cloud refuses to stop a matching machine. */
   refuseStop: `${PREFIX}/refuse-stop`,
-  /** Names or offerings: starting them is refused. */
+  /** Machine names or offerings. The cloud refuses to start a matching machine. */
   refuseStart: `${PREFIX}/refuse-start`,
-  /** Like `no-room`, but the call itself fails. */
+  /** Like `no-room`, except that the call itself fails, instead of the machine reporting a failure later. */
   noRoomAtOnce: `${PREFIX}/no-room-at-once`,
-  /** Names: they exist, but are missing from the list of machines. */
+  /** The names of machines that exist, but that the cloud leaves out of its list of machines. */
   unlisted: `${PREFIX}/unlisted`,
 } as const
 
@@ -65,10 +62,10 @@ export interface CloudScript extends LifeTroubles {
   readonly apiDown: ReadonlySet<string>
   readonly throttled: boolean
   readonly unavailable: boolean
-  /** Infinite: never. */
+  /** The delay before each call is answered. It is infinite if calls are never answered. */
   readonly answerMs: number
   readonly unlisted: ReadonlySet<string>
-  /** The error for a request that would take a machine from one record to the other. */
+  /** Returns the injected error, if any, for a request that would change a machine's record from `from` to `to`. */
   refusal(name: string, from: MachineRecord | undefined, to: MachineRecord): ProviderError | undefined
 }
 

@@ -1,6 +1,6 @@
 /**
- * Machines that exist only in a ConfigMap. The provider records requests and `cloud.ts` executes them asynchronously, so they
- * survive an operator restart.
+ * The provider for machines that exist only in a ConfigMap. It records requests there and `cloud.ts` executes them
+ * asynchronously, so they survive an operator restart.
  */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createKeyedQueue } from '../../base/keyed-queue.ts'
@@ -14,7 +14,7 @@ import { type CloudFacts, createRecordProvider, type RecordStore } from './recor
 import { scriptOf } from './script.ts'
 
 interface SimulatedProviderOptions {
-  /** Of the API server that holds the ManagedClusters. */
+  /** The client of the API server that holds the ManagedClusters and the machines' ConfigMap. */
   readonly client: KubeClient
   readonly clock: Clock
 }
@@ -23,7 +23,7 @@ const DEFAULT_NAME = 'machines'
 const THROTTLED_MS = 1_000
 
 export function createSimulatedProvider({ client, clock }: SimulatedProviderOptions): Provider {
-  // Concurrent writers of one ConfigMap would only make each other retry.
+  // Writes to one ConfigMap run one at a time, because concurrent writers would only make each other retry.
   const writes = createKeyedQueue()
   const answer = async (configMap: ConfigMap): Promise<CloudFacts> => {
     const { answerMs } = scriptOf(configMap)
@@ -52,7 +52,10 @@ function cloudConfigMap({ namespace, config }: ClusterTarget): ObjectRef {
   return { namespace, name: named ? String(simulated.configMap) : DEFAULT_NAME }
 }
 
-/** @throws ProviderError when the script says that this cloud does not answer */
+/**
+ * Returns the ConfigMap unchanged.
+ * @throws ProviderError if its fault annotations make the cloud throttled or unavailable
+ */
 function answering(configMap: ConfigMap): ConfigMap {
   const { throttled, unavailable } = scriptOf(configMap)
   if (throttled) throw new ProviderError('Throttled', 'too many requests', { retryAfterMs: THROTTLED_MS })
@@ -60,7 +63,10 @@ function answering(configMap: ConfigMap): ConfigMap {
   return configMap
 }
 
-/** @throws ProviderError if the script refuses one of the changes */
+/**
+ * Returns the result of `change`, after checking it against the ConfigMap's fault annotations.
+ * @throws ProviderError if an annotation refuses one of the changes
+ */
 function admitted(configMap: ConfigMap, change: (state: CloudState) => CloudChange): CloudChange {
   const script = scriptOf(configMap)
   if (!Number.isFinite(script.answerMs)) return {}

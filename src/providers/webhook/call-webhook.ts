@@ -1,4 +1,7 @@
-/** One signed request. Redirects are not followed, and messages leave out the path and query of the URL, which may be secret. */
+/**
+ * Sends signed requests to the user's webhook. Redirects are not followed, and messages omit the URL's path and query,
+ * which may be secret.
+ */
 import { randomUUID } from 'node:crypto'
 import { applyDefaults } from '../../api/defaults.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -23,11 +26,14 @@ const MAX_RESPONSE_MIB = 16
 const DEFAULT_RETRY_AFTER_SECONDS = 5
 const MAX_RETRY_AFTER_SECONDS = 300
 
-/** The API server has validated the block. */
+/** Returns `provider.webhook` with its defaults. The API server has already validated the block. */
 export const webhookSettings = (config: ClusterTarget['config']) =>
   applyDefaults(toStructural(WebhookSettingsSchema), config['webhook'] ?? {}) as WebhookSettings
 
-/** Returns the parsed JSON of the response. @throws ProviderError */
+/**
+ * Sends one request to the webhook, and returns the parsed JSON of its response.
+ * @throws ProviderError if the request fails or the response is not JSON
+ */
 export async function callWebhook(
   { client, clock }: ProviderDeps,
   cluster: ClusterTarget,
@@ -37,7 +43,7 @@ export async function callWebhook(
   const { namespace, name, uid } = cluster
   const origin = URL.parse(settings.url)?.origin
   if (origin === undefined) throw new ProviderError('Refused', 'provider.webhook.url is not a valid URL')
-  // Read for each request, so that a rotated secret counts at once.
+  // The Secret is read for each request, so that a rotated secret applies at once.
   const keys = parseWebhookSecret(await readSecret(client, cluster, settings.secretRef))
   if (keys === undefined)
     throw new ProviderError('Refused', `Secret ${settings.secretRef.name} must hold ${WEBHOOK_SECRET_FORMAT}`)
@@ -100,7 +106,11 @@ function responseError(title: string, { status, text, retryAfterSeconds }: HttpA
   )
 }
 
-/** IMPORTANT: a bare 404 comes from a wrong URL or from a proxy whose backend is away. It never means that a machine is gone. */
+/**
+ * Returns the error code for an HTTP status, for responses whose body has no code.
+ * IMPORTANT: a bare 404 is Transient, not NotFound. It comes from a wrong URL or a proxy whose backend is down, and
+ * never means that a machine is gone.
+ */
 function codeOfStatus(status: number): ProviderErrorCode {
   if (status === 429) return 'Throttled'
   if (status === 409) return 'Conflict'

@@ -1,4 +1,4 @@
-/** The messages of docs/reference/webhook-protocol.md. */
+/** Defines the requests and responses of the webhook protocol, which docs/reference/webhook-protocol.md describes. */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import {
   MACHINE_STATES,
@@ -63,7 +63,7 @@ export type WireMachine = Static<typeof MachineSchema>
 
 const parser = <S extends TSchema>(schema: S) => responseParser(schema, invalidResponse)
 
-/** Transient, because the request may have had its effect. */
+/** Returns the error for a response that cannot be parsed. It is Transient, not Refused, because the request may have taken effect. */
 export const invalidResponse = (problem: string): ProviderError =>
   new ProviderError('Transient', `invalid response from the webhook: ${problem}`)
 

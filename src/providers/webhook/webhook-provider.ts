@@ -1,4 +1,4 @@
-/** Machines behind the user's own HTTP service. */
+/** The provider for machines that the user's own HTTP service controls. */
 import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -85,9 +85,12 @@ function capabilities(config: ClusterTarget['config']): ProviderCapabilities {
 }
 
 function createReads(deps: ProviderDeps): Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves'> {
-  /** Control machines of the last list, by cluster: pairing them with their Nodes is not worth another request. */
+  /** The control plane machines from each cluster's last listing, by cluster UID. Health checks use them to avoid another request. */
   const controls = new Map<string, readonly Machine[]>()
-  /** One pass asks about etcd and about every API server at once; one request answers all. */
+  /**
+   * The health request in flight for each cluster. A reconcile asks about etcd and every API server at once, and they
+   * share one request.
+   */
   const pendingHealth = new Map<string, Promise<unknown>>()
   const listMachines = async (cluster: ClusterTarget): Promise<readonly Machine[]> => {
     const nodes = nodesByName(cluster)
@@ -131,7 +134,10 @@ function createReads(deps: ProviderDeps): Pick<Provider, 'listMachines' | 'etcdH
   }
 }
 
-/** Static pods cannot tell a learner from a voter, nor show a member whose machine is gone. */
+/**
+ * Reports whether the control plane's health comes from the webhook instead of static pods. It must if Kobe manages
+ * etcd membership, because static pods cannot tell a learner from a voter, or show a member whose machine is gone.
+ */
 function reportsHealth({ config }: ClusterTarget): boolean {
   const { controlPlaneHealth, etcdMembership = false } = webhookSettings(config)
   return controlPlaneHealth === 'Webhook' || etcdMembership
@@ -151,7 +157,10 @@ function requireOptIn({ config }: ClusterTarget, setting: keyof typeof OPT_INS):
 const nodesByName = ({ api }: ClusterTarget): ReadonlyMap<string, Node> =>
   new Map(api?.nodes.list().map((node) => [node.metadata.name, node]))
 
-/** The label of the Node overrules the webhook: a control node taken for a worker would be stopped without a quorum check. */
+/**
+ * Converts a machine from the webhook. The Node's control plane label overrides the webhook's type, because a control
+ * plane node that is mistaken for a worker would be stopped without a check of etcd's quorum.
+ */
 function toMachine(wire: WireMachine, nodes: ReadonlyMap<string, Node>): Machine {
   const { id, name, state, group, zone, settings, failure, restartRequired, nodeName = name } = wire
   const node = nodes.get(nodeName)
@@ -183,7 +192,7 @@ function creationTime({ name, createdAt }: WireMachine): number | undefined {
   return time
 }
 
-/** Otherwise one node would be drained and another one stopped. */
+/** Throws if two machines have the same ID or node name. Kobe could otherwise drain one node and stop another. */
 function requireUnique(machines: readonly Machine[]): void {
   const seen = new Set<string>()
   for (const key of machines.flatMap(({ id, name, nodeName }) => [`id ${id}`, `node ${nodeName ?? name}`])) {
@@ -193,7 +202,8 @@ function requireUnique(machines: readonly Machine[]): void {
 }
 
 function evidentProblems(machines: readonly Machine[], wanted: MachineSettings): readonly SettingsProblem[] {
-  // A setting that is not reported never differs, so its rollout would succeed without doing anything.
+  // Refuse a setting that the webhook does not report. No machine would look outdated, so the rollout would succeed
+  // without doing anything.
   const problems = CHANGEABLE.flatMap((field): SettingsProblem[] => {
     const silent = machines.find(({ settings }) => settings[field] === undefined)
     if (wanted[field] === undefined || silent === undefined) return []
