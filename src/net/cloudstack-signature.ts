@@ -1,7 +1,7 @@
-/** CloudStack's request signature: HMAC-SHA1 of the sorted, encoded and lower-cased parameters. */
+/** Signs CloudStack requests. The signature is the HMAC-SHA1 of the sorted, encoded and lower-cased parameters. */
 import { createHmac } from 'node:crypto'
 
-/** Names are sorted as sent, upper case first, and are not encoded. */
+/** Returns the signature in base64. Parameter names are sorted before they are lower-cased, and only the values are URL-encoded. */
 export function cloudStackSignature(params: Iterable<readonly [string, string]>, secretKey: string): string {
   const text = [...params]
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -10,9 +10,9 @@ export function cloudStackSignature(params: Iterable<readonly [string, string]>,
   return createHmac('sha1', secretKey).update(text.toLowerCase()).digest('base64')
 }
 
-/** Java's URLEncoder escapes five characters more than JavaScript does. */
+/** Encodes a value for CloudStack, whose Java URLEncoder escapes five more characters than `encodeURIComponent` does. */
 const javaEncode = (value: string): string =>
   encodeURIComponent(value.toWellFormed()).replace(/[!'()~]/g, (char) => `%${char.charCodeAt(0).toString(16)}`)
 
-/** Such as `2030-01-02T03:04:05+0000`. */
+/** Formats a time as CloudStack expects it, such as `2030-01-02T03:04:05+0000`. */
 export const cloudStackTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}+0000`

@@ -1,6 +1,6 @@
 /**
- * The gRPC calls that Kobe makes to etcd. Its JSON gateway would be simpler, but that is often turned off, and it fails
- * when the server's certificate is not also a client certificate.
+ * A minimal gRPC client for etcd. etcd's JSON gateway would be simpler, but it is often turned off, and it fails when
+ * the server's certificate is not also a client certificate.
  */
 import { connect, type IncomingHttpHeaders } from 'node:http2'
 import { errorMessage } from '../base/error-message.ts'
@@ -8,22 +8,22 @@ import { isRecord } from '../base/is-record.ts'
 
 export interface EtcdAccess {
   readonly endpoints: readonly string[]
-  /** In PEM. */
+  /** The CA certificate and, optionally, a client certificate and key, all in PEM. */
   readonly tls?: { readonly ca: string; readonly cert?: string; readonly key?: string } | undefined
-  /** For each endpoint. Default: 10. */
+  /** How long to wait for each endpoint. Default: 10. */
   readonly timeoutSeconds?: number
 }
 
 export interface ListedMember {
-  /** A 64-bit number, in decimal. */
+  /** The member's ID: a 64-bit number, written in decimal. */
   readonly ID: string
-  /** Empty if the member has been added but never started. */
+  /** The member's name, which is empty if the member has been added but never started. */
   readonly name: string
   readonly peerURLs: readonly string[]
   readonly isLearner: boolean
 }
 
-/** Every call throws this, with the reason of each endpoint. */
+/** The error that a call throws when all endpoints have failed. Its message gives the reason for each endpoint. */
 export class EtcdError extends Error {
   override readonly name = 'EtcdError'
   /** The gRPC status, if the last endpoint answered with one. */
@@ -37,16 +37,16 @@ export class EtcdError extends Error {
 
 const NOT_ETCD = 'it does not answer as etcd does'
 const MAX_ANSWER_BYTES = 1 << 20
-/** Field 9 of a RangeRequest. */
+/** The protobuf encoding of `count_only = true`, field 9 of a RangeRequest. */
 const COUNT_ONLY = [0x48, 1]
-/** Field 1 of a MemberListRequest. A follower's own copy of the list may lag behind a change. */
+/** The protobuf encoding of `linearizable = true`, field 1 of a MemberListRequest. Without it, a follower may return an outdated list. */
 const LINEARIZABLE = [0x08, 1]
 
-/** Proves that the store has a quorum and admits the client. `prefix` ends with a slash. */
+/** Counts the keys under `prefix` to check that etcd has a quorum and accepts this client. `prefix` must end with a slash. */
 export const checkAccess = (access: EtcdAccess, prefix: string): Promise<unknown> =>
   callAny(access, 'KV/Range', [...rangeOf(prefix), ...COUNT_ONLY])
 
-/** `prefix` ends with a slash. */
+/** Deletes all keys under `prefix`, which must end with a slash. */
 export const deleteKeys = (access: EtcdAccess, prefix: string): Promise<unknown> =>
   callAny(access, 'KV/DeleteRange', rangeOf(prefix))
 
@@ -66,7 +66,7 @@ export async function findLeader(access: EtcdAccess): Promise<string | undefined
   return leader?.join()
 }
 
-/** Only the leader accepts this. */
+/** Transfers leadership to the member `toId`. Only the current leader accepts this call. */
 export const moveLeader = (access: EtcdAccess, toId: string): Promise<unknown> =>
   callAny(access, 'Maintenance/MoveLeader', idField(toId))
 
@@ -75,7 +75,10 @@ export const removeMember = (access: EtcdAccess, id: string): Promise<unknown> =
 
 const idField = (id: string): number[] => [0x08, ...varint(BigInt(id))]
 
-/** Fields 1 and 2 of both requests: the first key, and the first one after the range. `0` follows the slash. */
+/**
+ * Encodes `key` and `range_end` (fields 1 and 2 of Range and DeleteRange) for all keys under `prefix`. The range ends
+ * at the prefix with its final slash replaced by `0`, the next character in ASCII.
+ */
 const rangeOf = (prefix: string): number[] => [...bytesField(1, prefix), ...bytesField(2, `${prefix.slice(0, -1)}0`)]
 
 const bytesField = (field: number, text: string): number[] => [
@@ -87,7 +90,7 @@ const bytesField = (field: number, text: string): number[] => [
 const varint = (value: bigint): number[] =>
   value < 128n ? [Number(value)] : [128 + Number(value % 128n), ...varint(value >> 7n)]
 
-/** The values of a protobuf message by field number. Those of etcd hold only integers and bytes. */
+/** The values of a protobuf message, keyed by field number. The etcd responses that Kobe reads contain only integers and bytes. */
 type Fields = Record<number, (bigint | Buffer)[]>
 
 function decode(message: Buffer): Fields {
@@ -127,7 +130,7 @@ async function callAny(access: EtcdAccess, method: string, message: readonly num
   throw new EtcdError(failures.join('; '), code)
 }
 
-/** OpenSSL wraps its reason in codes and the name of a source file. */
+/** Returns an error's text. For an OpenSSL error that is its `reason`, because its message also has codes and a source file's name. */
 const reasonOf = (error: unknown): string =>
   isRecord(error) && typeof error['reason'] === 'string' ? error['reason'] : errorMessage(error)
 

@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net'
 
-/** `range` is a CIDR range or one address. Text that is neither holds nothing. */
+/** Reports whether `address` lies in `range`, which is a CIDR range or a single address. A malformed range matches no address. */
 export function inRange(address: string, range: string): boolean {
   const [family, maxBits] = isIP(address) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
   const [, network = range, bits = maxBits] = /^(.+)\/(\d+)$/.exec(range) ?? []

@@ -1,4 +1,4 @@
-/** The two sides of an upgraded connection, after its handshake. */
+/** Connects the client's and the server's socket of an upgraded connection after its handshake. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
@@ -36,7 +36,7 @@ export function joinSockets(client: Duplex, server: Socket, signal: AbortSignal)
 function relay(from: Duplex, to: Duplex): void {
   readOnAfterFailedWrites(from)
   from.pipe(to)
-  // Closing the other side is all the reporting that a broken socket needs.
+  // The error is not reported. Pass on what was already received and close this socket, which also closes the other side.
   from.on('error', () => {
     const unread: Buffer | null = from.unpipe(to).read()
     if (unread !== null && to.writable) to.write(unread)
@@ -45,8 +45,9 @@ function relay(from: Duplex, to: Duplex): void {
 }
 
 /**
- * A ping to a peer that has sent its last byte and closed fails. Node would then destroy the socket, with all that the kernel has
- * received and a slow reader has not taken yet. Reading reaches the end of the connection anyway.
+ * Makes the socket ignore write errors. A write, such as a ping, fails if the peer has sent its last byte and closed.
+ * Node.js would then destroy the socket and lose the data that the kernel has received but a slow reader has not read
+ * yet. The end of the connection is still noticed by reading.
  */
 function readOnAfterFailedWrites(socket: Duplex): void {
   const { _write: write, _writev: writev } = socket

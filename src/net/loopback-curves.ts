@@ -1,4 +1,7 @@
-/** The TLS key exchange on loopback. Nobody can record traffic there, so both sides leave out the expensive post-quantum key. */
+/**
+ * Chooses cheap TLS key exchange curves for loopback connections. Nobody on the network can record that traffic, so
+ * both sides skip the expensive post-quantum key exchange.
+ */
 import { isIPv6 } from 'node:net'
 import { isLoopback } from './proxy.ts'
 
@@ -8,10 +11,13 @@ interface Curves {
 
 const CHEAP_CURVES = 'X25519:P-256'
 
-/** A client also offers the larger curves, because the server may not be Kobe's. */
+/** Returns a client's curves if the URL is on loopback. The larger curves are offered too, because the server may not be Kobe's. */
 export const clientCurves = (url: URL): Curves => (isLoopback(url) ? { ecdhCurve: `${CHEAP_CURVES}:P-384:P-521` } : {})
 
-/** By default, Node.js 24 chooses P-384 for such a client, which triples the cost of a handshake. */
+/**
+ * Returns a server's curves if it listens on loopback. By default, Node.js 24 would choose P-384 for a client that
+ * offers no post-quantum key, which triples the cost of a handshake.
+ */
 export function serverCurves(host: string): Curves {
   const url = URL.parse(`https://${isIPv6(host) ? `[${host}]` : host}`)
   return url !== null && isLoopback(url) ? { ecdhCurve: CHEAP_CURVES } : {}

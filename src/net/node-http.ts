@@ -1,5 +1,5 @@
 /**
- * Not imported: an `import` reads every export of `node:http`, and its lazy `WebSocket` getter then loads all of undici into
- * each server process. Import only types from there.
+ * The `node:http` module, loaded without `import`. An `import` reads every export, and the lazy `WebSocket` getter
+ * would then load all of undici into each server process. Import only types from `node:http`.
  */
 export const nodeHttp = process.getBuiltinModule('node:http')

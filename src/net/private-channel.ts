@@ -1,6 +1,6 @@
 import { isLoopback } from './proxy.ts'
 
-/** Whether nobody on the network can read or change a request to this URL: it is https, or http on loopback. */
+/** Reports whether requests to this URL are safe from being read or changed on the network: it is HTTPS, or HTTP on loopback. */
 export function isPrivateChannel(text: string): boolean {
   if (!URL.canParse(text)) return false
   const url = new URL(text)

@@ -1,4 +1,4 @@
-/** HTTP proxies, chosen from HTTPS_PROXY, HTTP_PROXY and NO_PROXY by the same rules as kubectl. */
+/** Chooses an HTTP proxy from HTTPS_PROXY, HTTP_PROXY and NO_PROXY by the same rules as kubectl, and opens tunnels through it. */
 
 import { isIP, type Socket } from 'node:net'
 import { unbracketed } from '../base/unbracketed.ts'
@@ -15,7 +15,10 @@ const LOOPBACK = ['localhost', '127.0.0.0/8', '::1']
 
 export const isLoopback = (url: URL): boolean => LOOPBACK.some((entry) => matches(entry, url))
 
-/** The proxy to use for `url`, if any. Loopback is never proxied. @throws ProxyError if the variable is not an http(s) URL */
+/**
+ * Returns the proxy to use for `url`, if any. Loopback is never proxied.
+ * @throws ProxyError if the proxy variable is not an http or https URL
+ */
 export function proxyFor(url: URL, env: Variables): URL | undefined {
   const read = (name: string) => env[name] || env[name.toLowerCase()]
   const variable = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
@@ -25,14 +28,17 @@ export function proxyFor(url: URL, env: Variables): URL | undefined {
   if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return undefined
   const text = value.includes('://') ? value : `http://${value}`
   if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text)
-  // The value may contain a password.
+  // The message does not quote the variable's value, which may contain a password.
   throw new ProxyError(`${variable} is not an http:// or https:// URL`)
 }
 
 export const hostOf = (url: URL): string => unbracketed(url.hostname)
 const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80')
 
-/** An entry is `*`, an address, a CIDR range, or a domain (with a leading dot: its subdomains only), with an optional port. */
+/**
+ * Reports whether a NO_PROXY entry matches the URL. An entry is `*`, an address, a CIDR range or a domain, with an
+ * optional port. A domain with a leading dot matches only its subdomains.
+ */
 function matches(entry: string, url: URL): boolean {
   if (entry === '*') return true
   const [, name = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? []
@@ -51,14 +57,17 @@ export function proxyHeaders({ username, password }: URL): Record<string, string
 
 const TUNNEL_TIMEOUT_MS = 30_000
 
-/** A TCP connection to `url` through CONNECT. @throws ProxyError */
+/**
+ * Opens a TCP connection to `url` through the proxy, with CONNECT.
+ * @throws ProxyError if the proxy cannot be reached or refuses the connection
+ */
 export async function openTunnel(proxy: URL, url: URL, signal?: AbortSignal): Promise<Socket> {
   const secure = proxy.protocol === 'https:'
   const send = secure ? (await import('node:https')).request : nodeHttp.request
   const ca = secure ? (await import('./system-ca.ts')).systemCertificates() : undefined
   const path = `${url.hostname}:${portOf(url)}`
   const headers = { host: path, ...proxyHeaders(proxy) }
-  // Node would otherwise verify the proxy's certificate against the Host header.
+  // Set the server name, because Node.js would otherwise verify the proxy's certificate against the Host header, which names the target.
   const servername = isIP(hostOf(proxy)) === 0 ? proxy.hostname : ''
   const options = { method: 'CONNECT', path, headers, signal, ca, servername, agent: false, timeout: TUNNEL_TIMEOUT_MS }
   return await new Promise((resolve, reject) => {

@@ -1,16 +1,19 @@
-/** Which headers cross a relay. Works on raw header lists, so order, case and repetition stay as they were sent. */
+/** Filters the headers of relayed requests and responses. It works on raw header lists, which preserve order, case and repetition. */
 
 export type RawHeaders = readonly string[]
 
-/** RFC 9110, 7.6.1. */
+/** The hop-by-hop headers, which apply to a single connection and are never forwarded (RFC 9110, section 7.6.1). */
 const HOP_BY_HOP =
   /^(connection|keep-alive|proxy-(authenticate|authorization|connection)|te|trailer|transfer-encoding|upgrade)$/
-/** The destination must neither learn the caller's credentials, nor believe what the caller claims about itself. */
+/**
+ * Request headers that are never forwarded. The destination must not learn the caller's credentials or trust an
+ * identity that it claims.
+ */
 const IDENTITY = /^(authorization|host|expect|x-remote-.*)$/
-/** Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol. */
+/** The prefix of the WebSocket subprotocol that carries a bearer token. Browsers use it because they cannot set headers on a WebSocket. */
 const TOKEN_SUBPROTOCOL = 'base64url.bearer.authorization.k8s.io.'
 
-/** Where a request claims to come from. */
+/** The headers in which a request claims to have been forwarded from another address. */
 export const ORIGIN_HEADERS = /^(forwarded|x-real-ip|x-forwarded-.*)$/
 
 const itemsOf = (value: string): string[] => value.split(',').map((item) => item.trim())
@@ -22,7 +25,7 @@ export function subprotocolToken(protocols = ''): string | undefined {
   return carrier && Buffer.from(carrier.slice(TOKEN_SUBPROTOCOL.length), 'base64url').toString()
 }
 
-/** `withheld` matches further names, in lower case. */
+/** Returns the request headers to forward, without the caller's credentials and those whose lower-case name matches `withheld`. */
 export const requestHeaders = (raw: RawHeaders, withheld: RegExp): string[] =>
   endToEnd(raw, (name, value) => {
     if (IDENTITY.test(name) || withheld.test(name)) return undefined
@@ -31,15 +34,15 @@ export const requestHeaders = (raw: RawHeaders, withheld: RegExp): string[] =>
     return others.join(', ') || undefined
   })
 
-/** A `requestId` replaces that of the destination. */
+/** Returns the response headers to forward. If `requestId` is given, it replaces the destination's `x-request-id`. */
 export function responseHeaders(raw: RawHeaders, requestId: string | undefined): string[] {
   if (requestId === undefined) return endToEnd(raw, (_, value) => value)
   return [...endToEnd(raw, (name, value) => (name === 'x-request-id' ? undefined : value)), 'x-request-id', requestId]
 }
 
-/** Leaves out what is about the connection, and each header for which `passed` returns undefined. */
+/** Returns the headers without the hop-by-hop ones. `passed` returns the value to forward for each of the rest, or undefined to drop it. */
 function endToEnd(raw: RawHeaders, passed: (name: string, value: string) => string | undefined): string[] {
-  // `Connection` lists more hop-by-hop headers, but a handshake cannot do without those of WebSocket.
+  // Headers named in `Connection` are hop-by-hop too. `Sec-WebSocket-*` headers are kept even then, because the handshake needs them.
   const lists = raw.filter((_, index) => index % 2 === 1 && raw[index - 1]?.toLowerCase() === 'connection')
   const listed = new Set(itemsOf(lists.join(',').toLowerCase()))
   const isListed = (name: string): boolean => listed.has(name) && !name.startsWith('sec-websocket-')

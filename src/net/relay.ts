@@ -10,13 +10,13 @@ import { type RawHeaders, requestHeaders, responseHeaders } from './relay-header
 export interface Destination {
   readonly host: string
   readonly port: number
-  /** With the query. */
+  /** The path of the request, including its query string. */
   readonly path: string
-  /** Absent for plain HTTP. */
+  /** The TLS options. If they are absent, the request uses plain HTTP. */
   readonly tls?: Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'servername' | 'rejectUnauthorized'> | undefined
-  /** It must have been created with `tls`. Default: a connection for each request. */
+  /** An agent that reuses connections. It must have been created with the options in `tls`. Default: a new connection for each request. */
   readonly agent?: Agent | undefined
-  /** What the relay adds, such as its own credential. */
+  /** Headers that the relay adds to the request, such as its own credential. */
   readonly headers?: RawHeaders
 }
 
@@ -31,37 +31,40 @@ export interface Answer {
 export interface Relay {
   readonly incoming: IncomingMessage
   readonly destination: Destination
-  /** The names of request headers that stay behind, besides the caller's identity. */
+  /** Matches the names of request headers that are not forwarded. The caller's credentials are always removed as well. */
   readonly withheld: RegExp
   readonly requestId?: string
-  /** For connecting, or for the whole handshake of a tunnel. The answer to a watch may take any time. Default: 30 s. */
+  /** The time limit for connecting, or for a tunnel's whole handshake. The response has no limit, as it may be a watch. Default: 30 s. */
   readonly timeoutMs?: number
   /** Ends the exchange. The caller aborts it when the client goes away. */
   readonly signal: AbortSignal
   /** Returns the error that is thrown if the destination fails. */
   readonly errorOf: (cause: Error, failure: RelayFailure) => Error
-  /** If given, an answer of 400 or more is not passed on: the returned error is thrown instead. */
+  /** Turns a response with a status of 400 or more into an error. If it is set, the error is thrown and that response is not forwarded. */
   readonly refusalOf?: ((answer: IncomingMessage) => Promise<Error>) | undefined
-  /** Returns what is passed on in place of an answer. A tunnel does not call it. */
+  /** Returns the headers and body to forward in place of the destination's response. It is not called for a tunnel. */
   readonly rewrite?: ((answer: IncomingMessage) => Answer) | undefined
   /** Called when the headers of the answer arrive, before they are passed on. */
   readonly onAnswered?: () => void
-  /** Called with the destination's side of a tunnel, in the tick in which it is joined to the client. */
+  /** Called with the destination's 101 response, synchronously before its socket is joined to the client's. */
   readonly onUpgraded?: ((answer: IncomingMessage) => void) | undefined
 }
 
-/** Resolves with the status when the response is complete. If either side breaks off, the other is cut and this rejects. */
+/**
+ * Forwards an HTTP request, and resolves with the status when the response is complete. If either side breaks off, the
+ * other is closed and the promise rejects.
+ */
 export async function forward(relay: Relay, outgoing: ServerResponse): Promise<number> {
   const { incoming, destination, signal } = relay
   const headers = requestHeaders(incoming.rawHeaders, relay.withheld)
-  // Without a length the body came in chunks; a DELETE would otherwise be sent without one.
+  // The incoming body is chunked. Say so explicitly, because Node.js would otherwise send a DELETE request without a body.
   if (incoming.headers['transfer-encoding'] !== undefined) headers.push('Transfer-Encoding', 'chunked')
   const upstream = incoming.pipe(open(destination, incoming.method, headers, signal))
   let brokenOff: Error | undefined
   try {
     const answer = await answerTo(upstream, relay, false)
     answer.once('error', (error) => {
-      // After an abort, the error is only a consequence of it.
+      // An error that follows an abort is caused by the abort, so it is not blamed on the destination.
       if (!signal.aborted) brokenOff = error
     })
     const { rawHeaders, body } = relay.rewrite?.(answer) ?? { rawHeaders: answer.rawHeaders, body: answer }
@@ -72,12 +75,15 @@ export async function forward(relay: Relay, outgoing: ServerResponse): Promise<n
     upstream.destroy()
     throw brokenOff === undefined ? error : relay.errorOf(brokenOff, 'response')
   } finally {
-    // The destination may answer without reading the whole body.
+    // The destination may answer without reading the whole request body. Discard the rest of the body in that case.
     if (!upstream.writableEnded) incoming.unpipe(upstream.destroy()).resume()
   }
 }
 
-/** For WebSocket and SPDY. `head` holds the client's bytes that came with its request. Resolves with the status at the end. */
+/**
+ * Relays a WebSocket or SPDY upgrade, and resolves with the status when the connection ends. `head` holds the bytes
+ * that the client sent right after its request.
+ */
 export async function tunnel(relay: Relay, client: Duplex, head?: Buffer): Promise<number> {
   const { incoming, destination, signal } = relay
   const headers = [...requestHeaders(incoming.rawHeaders, relay.withheld), ...upgradeOf(incoming)]
@@ -91,20 +97,20 @@ export async function tunnel(relay: Relay, client: Duplex, head?: Buffer): Promi
     relay.onUpgraded?.(answer)
     await joinSockets(client, answer.socket, signal)
   } else {
-    // The answer may be a watch that never ends, and only a socket that is read notices that its client has gone.
+    // The response may be a watch that never ends. Keep reading the client's socket, because a disconnect goes unnoticed otherwise.
     client.once('end', () => client.destroy()).resume()
     await pipeline(answer, client).finally(() => client.destroy())
   }
   return statusOf(answer)
 }
 
-/** A request on the relay's own behalf: a POST of JSON if there is a body, and otherwise a GET. */
+/** Sends a request of the relay's own to the destination: a POST of JSON if there is a body, and otherwise a GET. */
 export function fetchFrom(destination: Destination, signal: AbortSignal, body?: object): Promise<IncomingMessage> {
   const upstream = open(destination, body ? 'POST' : 'GET', body ? ['Content-Type', 'application/json'] : [], signal)
   return answerTo(upstream.end(JSON.stringify(body)), { destination, errorOf: (cause) => cause }, false)
 }
 
-/** The status line and the headers, for a socket that its HTTP server has let go. */
+/** Formats a status line and headers, for writing directly to a socket that the HTTP server has handed over for an upgrade. */
 export function responseHead(status: number, headers: RawHeaders): string {
   const lines = headers.map((text, index) => (index % 2 === 0 ? `${text}: ` : `${text}\r\n`))
   return `HTTP/1.1 ${status} ${nodeHttp.STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n`

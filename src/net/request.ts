@@ -1,4 +1,4 @@
-/** One request to a service outside Kubernetes. Redirects are not followed, so credentials reach only the configured address. */
+/** Sends requests to services outside Kubernetes. `request` follows no redirects, so credentials reach only the configured address. */
 import type { LookupFunction } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import { Agent, Client, type Dispatcher, ProxyAgent, request as send } from 'undici'
@@ -13,15 +13,15 @@ export interface RequestOptions {
   readonly body?: string | undefined
   readonly headers?: Readonly<Record<string, string>>
   readonly signal: AbortSignal
-  /** With 0, the body of the response is not read. */
+  /** The size limit for the response body. If it is 0, the body is not read. */
   readonly maxResponseBytes: number
-  /** Undefined connects directly. */
+  /** The proxy to connect through, or undefined for a direct connection. */
   readonly proxy: URL | undefined
   /** CA certificates in PEM. Default: the system trust store. */
   readonly ca?: string | undefined
-  /** In PEM. */
+  /** The client certificate and its key, in PEM. */
   readonly clientCertificate?: { readonly cert: string; readonly key: string }
-  /** Only for requests that carry no credential. */
+  /** Skips verification of the server's certificate. Use it only for requests that carry no credential. */
   readonly skipVerification?: true
   /** Resolves the host of a direct connection. Default: the system's resolver. */
   readonly lookup?: LookupFunction
@@ -33,7 +33,7 @@ export interface OutsideResponse {
   readonly text: string
 }
 
-/** The message is only a code such as `ECONNREFUSED`: the system's own text may quote a secret URL. */
+/** A failed request. The message is only a code such as `ECONNREFUSED`, because the underlying error may quote a secret URL. */
 export class RequestError extends Error {
   override readonly name = 'RequestError'
 
@@ -42,10 +42,13 @@ export class RequestError extends Error {
   }
 }
 
-/** The proxy that this process's variables choose for the URL. @throws ProxyError */
+/**
+ * Returns the proxy that this process's environment variables choose for the URL, if any.
+ * @throws ProxyError if the proxy variable is not an http or https URL
+ */
 export const environmentProxy = (url: URL): URL | undefined => proxyFor(url, processEnv())
 
-/** Returns the URL for messages: without a user, and without the query, where signed URLs carry their signature. */
+/** Returns a URL that is safe to show in messages: without credentials, and without the query, where signed URLs carry their signature. */
 export function shownUrl(url: string): string {
   const parts = URL.parse(url)
   return parts === null ? url : `${parts.protocol}//${parts.host}${parts.pathname === '/' ? '' : parts.pathname}`
@@ -70,7 +73,10 @@ export async function request(url: string, options: RequestOptions): Promise<Out
 const MAX_REDIRECTS = 5
 const STALL_TIMEOUT_MS = 60_000
 
-/** Streams a large file. It sends no credentials, so it follows redirects, but never from HTTPS to HTTP. @throws RequestError */
+/**
+ * Streams a large file. It follows redirects, since it sends no credentials, but never from HTTPS to HTTP.
+ * @throws RequestError if the download fails
+ */
 export async function* download(url: string, signal: AbortSignal, redirects = MAX_REDIRECTS): AsyncIterable<Buffer> {
   const dispatcher = dispatcherFor({ signal, maxResponseBytes: 0, proxy: environmentProxy(new URL(url)) })
   try {
@@ -94,17 +100,20 @@ export async function* download(url: string, signal: AbortSignal, redirects = MA
   }
 }
 
-/** Prefers what people know: undici has its own code for a closed connection, and that of a DOMException is a number. */
+/**
+ * Returns a familiar code for an error. undici's code for a closed connection becomes ECONNRESET, and a DOMException,
+ * whose code is a number, gives its name.
+ */
 function codeOf(error: unknown): string {
   if (!isRecord(error)) return String(error)
   if (error['code'] === 'UND_ERR_SOCKET') return 'ECONNRESET'
   return typeof error['code'] === 'string' ? error['code'] : String(error['name'])
 }
 
-/** Loading several hundred certificates blocks the thread, so it is done once. */
+/** Returns TLS options that trust the system's CAs. They are built once, because loading several hundred certificates blocks the thread. */
 export const systemTrust = once(() => ({ secureContext: createSecureContext({ ca: systemCertificates() }) }))
 
-/** No connection is kept, so each one uses the trust and the addresses of its own request. */
+/** Creates a dispatcher for a single request. Connections are not shared, so each uses the CAs and DNS lookup of its own request. */
 function dispatcherFor(options: RequestOptions): Dispatcher {
   const { ca, clientCertificate, skipVerification, lookup, proxy, signal, maxResponseBytes } = options
   const trust = (ca ?? clientCertificate) === undefined ? systemTrust() : { ca: ca ?? systemCertificates() }

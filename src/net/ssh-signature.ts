@@ -1,6 +1,6 @@
 /**
- * `Authorization: SSH-Signature`, for both sides. The signature is in OpenSSH's SSHSIG format, which `ssh-keygen -Y sign`
- * writes too, and is made with an Ed25519 key.
+ * Creates and verifies the `Authorization: SSH-Signature` header. The signature is made with an Ed25519 key, in
+ * OpenSSH's SSHSIG format, which `ssh-keygen -Y sign` writes too.
  */
 import { createHash, createPublicKey, verify } from 'node:crypto'
 
@@ -11,20 +11,20 @@ const HASHES = ['sha512', 'sha256']
 const KEY_BYTES = 32
 
 export interface SignedRequest {
-  /** The SSHSIG namespace. */
+  /** Whom the signature is meant for. It is signed as the SSHSIG namespace. */
   readonly audience: string
-  /** Epoch seconds. */
+  /** The time of signing, in seconds since the epoch. */
   readonly timestamp: string
   readonly nonce: string
   readonly method: string
-  /** Path and query. */
+  /** The path of the request, including its query string. */
   readonly path: string
   readonly body?: Buffer | undefined
 }
 
 export type SignatureHeader = Readonly<Record<'fingerprint' | 'timestamp' | 'nonce' | 'signature', string>>
 
-/** SSH's wire format: each part follows its length. */
+/** Encodes the parts in SSH's wire format, in which each part is preceded by its 32-bit length. */
 const encode = (...parts: readonly (Buffer | string)[]): Buffer =>
   Buffer.concat(
     parts.flatMap((part) => {
@@ -34,7 +34,7 @@ const encode = (...parts: readonly (Buffer | string)[]): Buffer =>
     }),
   )
 
-/** Returns `ssh-keygen -l`'s form, for a public key in the wire format. */
+/** Returns the fingerprint of a public key in SSH's wire format, as `ssh-keygen -l` prints it. */
 export const fingerprintOf = (key: Buffer): string =>
   `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`
 
@@ -51,7 +51,7 @@ export function dataToSign(request: SignedRequest, hash = 'sha512'): Buffer {
 const envelope = (key: Buffer, audience: string, hash: string, signature: Buffer): Buffer =>
   Buffer.concat([MAGIC, VERSION, encode(key, audience, '', hash, encode(ED25519, signature))])
 
-/** `signature` is the bare Ed25519 signature of `dataToSign`. */
+/** Returns the value of the Authorization header. `signature` is the raw Ed25519 signature of the bytes from `dataToSign`. */
 export function formatSignature({ audience, timestamp, nonce }: SignedRequest, key: Buffer, signature: Buffer): string {
   const encoded = envelope(key, audience, 'sha512', signature).toString('base64')
   return `SSH-Signature fingerprint="${fingerprintOf(key)}",timestamp="${timestamp}",nonce="${nonce}",signature="${encoded}"`
@@ -59,7 +59,7 @@ export function formatSignature({ audience, timestamp, nonce }: SignedRequest, k
 
 export const isSignatureScheme = (authorization: string): boolean => /^ssh-signature /i.test(authorization)
 
-/** Undefined if a parameter is missing or malformed. */
+/** Parses the Authorization header, or returns undefined if a parameter is missing or malformed. */
 export function parseSignature(authorization: string): SignatureHeader | undefined {
   const read = (name: string, value: string) => new RegExp(`[ ,]${name}="(${value})"`).exec(authorization)?.[1]
   const fingerprint = read('fingerprint', 'SHA256:[\\w+/]{43}')
@@ -69,7 +69,10 @@ export function parseSignature(authorization: string): SignatureHeader | undefin
   return fingerprint && timestamp && nonce && signature ? { fingerprint, timestamp, nonce, signature } : undefined
 }
 
-/** Everything in the envelope but the signature itself is known, so it is built again instead of parsed. */
+/**
+ * Reports whether `encoded` is the key's signature of the request. The SSHSIG envelope is rebuilt and compared instead
+ * of parsed, because everything in it but the raw signature is known.
+ */
 export function isSignedBy(key: Buffer, request: SignedRequest, encoded: string): boolean {
   const sent = Buffer.from(encoded, 'base64')
   const signature = sent.subarray(-2 * KEY_BYTES)

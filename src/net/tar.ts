@@ -1,6 +1,6 @@
 /**
- * Streams files as a tar archive. The machine's `tar` is not used, because that of macOS puts a header with extended attributes before
- * a file, and Docker then takes the context of a build for a Dockerfile.
+ * Streams files as a tar archive. The machine's `tar` is not used, because on macOS it writes a header with extended
+ * attributes before a file, and Docker then mistakes the build context for a Dockerfile.
  */
 import { createReadStream, readdirSync, type Stats, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,11 +12,11 @@ interface TarOptions {
   readonly withOwners?: boolean
 }
 
-/** The library writes an ID with six octal digits. */
+/** The largest user or group ID that the tar library can write in its six octal digits. Larger IDs go into a PAX header. */
 const MAX_PLAIN_ID = 0o777777
 const CHUNK_BYTES = 1 << 20
 
-/** `names` are relative to `folder`. Folders come with their content, and symbolic links are followed. */
+/** Streams a tar archive of `names`, which are relative to `folder`. Folders are added recursively, and symbolic links are followed. */
 export async function* tarOf(
   folder: string,
   names: readonly string[],
@@ -35,7 +35,7 @@ export async function* tarOf(
     for (const name of names) await add(name)
     pack.finalize()
   }
-  // The reader gets the error from the stream.
+  // Destroying the stream passes the error on to whoever reads the archive.
   fill().catch((error: Error) => pack.destroy(error))
   yield* pack as AsyncIterable<Buffer>
 }
@@ -45,6 +45,6 @@ const ownerOf = ({ uid, gid }: Stats): Partial<Header> =>
 
 async function addFile(pack: Pack, header: Partial<Header> & Pick<Header, 'name'>, path: string): Promise<void> {
   const entry = pack.entry(header)
-  // The library's streams work in the pipelines of Node.js, which their types do not say.
+  // The cast is needed because the tar library's streams work in a Node.js pipeline, although their types do not say so.
   await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), entry as typeof entry & NodeJS.WritableStream)
 }

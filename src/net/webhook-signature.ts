@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto'
 
-/** The headers of the Standard Webhooks specification, so that servers can verify them with its libraries. Keys are in base64. */
+/** Returns the signature headers of the Standard Webhooks specification, whose libraries a receiver can use. `keys` are in base64. */
 export function signatureHeaders(
   keys: readonly string[],
   id: string,
