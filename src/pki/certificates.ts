@@ -1,29 +1,29 @@
-/** ECDSA P-256 certificates, as a kubeadm cluster has them: one CA, a serving certificate, client certificates. */
+/** Issues a cluster's certificates with ECDSA P-256 keys: one CA, a serving certificate and client certificates. */
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
 import { DAY_MS } from '../base/day.ts'
 
-/** Keys and certificates of one cluster, all PEM. ECDSA P-256. */
+/** The keys and certificates of one cluster, all in PEM. */
 export interface Pki {
   readonly caCert: string
   readonly caKey: string
   readonly servingCert: string
   readonly servingKey: string
-  /** Client certificate of `kubernetes-admin` in group `system:masters`. */
+  /** The client certificate of the user `kubernetes-admin` in the group `system:masters`. */
   readonly adminCert: string
   readonly adminKey: string
-  /** For `ControlPlaneOptions.serviceAccountKey`. */
+  /** The private key that signs ServiceAccount tokens. Pass it as `ControlPlaneOptions.serviceAccountKey`. */
   readonly serviceAccountKey?: string
 }
 
 export interface PkiOptions {
   /** Common name of the CA. Default `kubernetes`. */
   readonly commonName?: string
-  /** Names and IP addresses the serving certificate is for. `127.0.0.1` and `localhost` are always in it. */
+  /** The DNS names and IP addresses that the serving certificate covers. `127.0.0.1` and `localhost` are always added. */
   readonly hosts: readonly string[]
-  /** Default 3650. */
+  /** For how many days the certificates are valid. Default: 3650. */
   readonly validDays?: number
 }
 
@@ -80,21 +80,24 @@ export interface Subject {
   readonly groups: readonly string[]
 }
 
-/** Returns undefined unless the PEM is a PKCS #10 request that is signed with its own key. */
+/** Returns the user and groups of a PKCS #10 request in PEM, or undefined if it is malformed or not signed with its own key. */
 export async function readSigningRequest(text: string): Promise<Subject | undefined> {
   try {
     const request = new x509.Pkcs10CertificateRequest(text)
     if (!(await request.verify())) return undefined
     return { user: request.subjectName.getField('CN')[0] ?? '', groups: request.subjectName.getField('O') }
   } catch {
-    // The library has no error type for malformed input.
+    // Any error counts as malformed input, because the X.509 library has no specific error type for that.
     return undefined
   }
 }
 
 type Signing = Pick<ClientCertificateRequest, 'caCert' | 'caKey' | 'notAfter'>
 
-/** Issues a client certificate for the subject and key of a request that `readSigningRequest` accepts. Its extensions are not copied. */
+/**
+ * Issues a client certificate for the subject and key of a request that `readSigningRequest` accepts. The request's
+ * extensions are ignored.
+ */
 export async function signClientRequest(signing: Signing & { readonly request: string }): Promise<string> {
   const { authority, notAfter } = await loadAuthority(signing)
   const { subjectName, publicKey } = new x509.Pkcs10CertificateRequest(signing.request)
@@ -179,7 +182,7 @@ async function sign(
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: leaf.name,
-    // Pass the parsed name, not its string form: Go compares the bytes, and a string would be re-encoded.
+    // Pass the parsed name, not its string form. A string would be re-encoded, and Go clients compare the issuer's name byte by byte.
     issuer: authority.cert.subjectName,
     notBefore: new Date(Date.now() - BACKDATED_MS),
     notAfter: leaf.notAfter,
@@ -200,7 +203,10 @@ function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
 }
 
-/** The CN is the user and each O is a group. A structured name keeps special characters from being parsed as syntax. */
+/**
+ * Builds a subject name, in which Kubernetes reads CN as the user and each O as a group. The name is structured instead
+ * of a string, so that special characters are not parsed as syntax.
+ */
 function nameOf(commonName: string, organisations: readonly string[]): x509.Name {
   return new x509.Name([
     ...organisations.map((name) => ({ O: [{ utf8String: name }] })),
@@ -220,7 +226,7 @@ function serialNumber(): string {
     .slice(1)}`
 }
 
-/** X.509 tools expect the line feed at the end. */
+/** Returns the certificate in PEM, with the final line feed that X.509 tools expect. */
 function pem(cert: x509.X509Certificate): string {
   return `${cert.toString('pem').trim()}\n`
 }

@@ -1,4 +1,4 @@
-/** Certificates and kubeconfigs. The X.509 library is loaded only to issue certificates; servers receive PEM. */
+/** Issues certificates and renders kubeconfigs. The X.509 library is loaded only when a certificate is issued. */
 import type {
   ClientCertificateRequest,
   IssuedCertificate,

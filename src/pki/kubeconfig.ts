@@ -1,12 +1,12 @@
-/** Writes kubeconfig files. */
+/** Renders the text of kubeconfig files. */
 interface KubeconfigBase {
-  /** `https://host:port` */
+  /** The API server's URL, as `https://host:port`. */
   readonly server: string
   /** The name to verify the server's certificate against. Default: the host of `server`. */
   readonly tlsServerName?: string
-  /** PEM. */
+  /** The certificate of the server's CA, in PEM. */
   readonly caCert: string
-  /** Names the cluster, the user and the context. */
+  /** The name for the kubeconfig's cluster, user and context. */
   readonly name: string
   /** The namespace of the context. Default: none, which clients treat as `default`. */
   readonly namespace?: string
@@ -15,7 +15,7 @@ interface KubeconfigBase {
 export type KubeconfigOptions = KubeconfigBase &
   ({ readonly clientCert: string; readonly clientKey: string } | { readonly token: string })
 
-/** A kubeconfig (YAML) with one context, which is the current one. It holds a credential: keep it at mode 0600. */
+/** Returns a kubeconfig in YAML with a single context. It contains a credential, so store it with mode 0600. */
 export function renderKubeconfig(options: KubeconfigOptions): string {
   // The YAML is built by hand, because the YAML library is larger than all other code loaded to create a cluster.
   const name = JSON.stringify(options.name)
