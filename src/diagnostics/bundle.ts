@@ -1,26 +1,32 @@
-/** A bundle while it is collected: requests to the cluster, the space that is left, and what is omitted. */
+/** Tracks a diagnostics bundle while it is collected: sends the requests, counts the bytes and records what is omitted. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { KubeObject } from '../api/resource.ts'
 
-/** Reads a path of the cluster's API. The failure `Unreachable` means that no response came, and `TooLarge` that it was cut off. */
+/**
+ * A function that reads a path of the cluster's API. The failure `Unreachable` means that no response came, and
+ * `TooLarge` that the response exceeded the size limit.
+ */
 export type Guest = (path: string) => Promise<{ readonly body?: unknown; readonly failure?: string }>
 
 export interface BundleLimits {
   /** The size limit for the whole bundle, in bytes of JSON. */
   readonly maxBytes: number
-  /** Aborts when the time is over. The guest may then reject the request in progress. */
+  /** Aborts when the time for collecting is over. The `Guest` function may then reject the request in progress. */
   readonly deadline: AbortSignal
 }
 
 const MAX_ITEMS = 500
-/** The first page is short, because a server builds a page whole before it sends it. A page is longer after a small one. */
+/**
+ * The page sizes for listing objects. The first page is short, because a server builds a whole page before it sends it.
+ * After a page of less than `smallBytes`, the next page asks for more items.
+ */
 const PAGE = { firstItems: 10, mostItems: 100, smallBytes: 256 * 1024 }
 const MAX_OMISSIONS = 300
-/** How many times fewer items are requested after a response that was too large. */
+/** The number of requested items is divided by this factor after a response that was too large. */
 const SHRINK_FACTOR = 10
 
 export class Bundle {
-  /** The size of what has been added. */
+  /** The number of bytes that have been added to the bundle so far. */
   bytes = 0
   readonly #guest: Guest
   readonly #limits: BundleLimits
@@ -40,7 +46,7 @@ export class Bundle {
     this.#omitted.add(this.#omitted.size < MAX_OMISSIONS ? `${what}: ${why}` : 'more than is listed here')
   }
 
-  /** Reserves space, or records that there is none. */
+  /** Reserves space in the bundle and returns true. If the bytes do not fit, records `what` as omitted and returns false. */
   reserve(what: string, bytes: number, maxBytes = this.#limits.maxBytes): boolean {
     const fits = this.bytes + bytes <= maxBytes
     if (fits) this.bytes += bytes
@@ -56,17 +62,17 @@ export class Bundle {
     const { body, failure } = await this.#request(pathFor(count))
     if (failure === 'TooLarge' && count > 1) return await this.read(what, pathFor, Math.ceil(count / SHRINK_FACTOR))
     if (failure !== undefined) this.omit(what, failure === 'TooLarge' ? 'the response is too large' : failure)
-    // One conversion webhook or kubelet that hangs says nothing about the rest.
+    // The timeout may come from a single conversion webhook or kubelet that hangs, so give up only if `/version` fails too.
     if (failure === 'Unreachable') this.#isUnreachable = (await this.#request('/version')).failure !== undefined
     return { body, count }
   }
 
-  /** Lists objects page by page, and stops at the first that does not fit. `path` ends with `?` or `&`. */
+  /** Lists and redacts objects page by page, and stops at the first object that does not fit. `path` must end with `?` or `&`. */
   async list<T>(what: string, path: string, redact: (object: KubeObject) => T, maxBytes?: number): Promise<T[]> {
     const kept: T[] = []
     for await (const object of this.#objects(what, path)) {
       try {
-        // Redacting costs far more than measuring, and can make an object larger.
+        // Check the size before redacting, which is far more expensive, and again afterwards, because redacting can enlarge an object.
         const bytes = sizeOf({ ...object, metadata: { ...object.metadata, managedFields: undefined } })
         if (!this.reserve(what, bytes, maxBytes)) break
         const redacted = redact(object)
@@ -76,7 +82,7 @@ export class Bundle {
         if (!(error instanceof RangeError)) throw error
         this.omit(what, 'an object is nested too deeply')
       }
-      // The operator renews its leadership and serves requests meanwhile.
+      // Yield to the event loop, so that the operator can renew its leader Lease and serve requests during a long collection.
       await nextTurn()
     }
     return kept

@@ -9,7 +9,10 @@ import { plural } from '../base/plural.ts'
 import { Bundle, type BundleLimits, type Guest, sizeOf } from './bundle.ts'
 import { redact, redactCustom, redactText } from './redact.ts'
 
-/** The built-in resources to collect after Events, most useful first, because the rest is dropped at a limit. Never Secrets or ConfigMaps. */
+/**
+ * The built-in resources to collect after Events. The most useful come first, because later ones are dropped when a
+ * time or size limit is reached. Secrets and ConfigMaps are never collected.
+ */
 const RESOURCES: readonly (readonly [name: string, path: string])[] = [
   ['nodes', '/api/v1/nodes'],
   ['pods', '/api/v1/pods'],
@@ -30,7 +33,7 @@ const RESOURCES: readonly (readonly [name: string, path: string])[] = [
   ['poddisruptionbudgets', '/apis/policy/v1/poddisruptionbudgets'],
   ['resourcequotas', '/api/v1/resourcequotas'],
 ]
-/** The limits of one bundle. The time is well below that which an ended lease waits for its diagnostics. */
+/** The limits of one bundle. `totalMs` is well below the 60 seconds for which an ended lease waits for its diagnostics. */
 export const LIMITS = { totalMs: 25_000, requestMs: 5_000, maxBytes: 8 * 1024 * 1024, logLines: 1000 }
 const MAX_KINDS = 1000
 const MAX_LOGS = 100
@@ -38,7 +41,7 @@ const MAX_LOGS = 100
 const LOG_BYTES = 64 * 1024
 
 export interface CollectOptions extends BundleLimits {
-  /** The line limit for each log. Without it, no log is read. */
+  /** The maximum number of lines for each log. If it is undefined, no logs are read. */
   readonly logLines: number | undefined
 }
 
@@ -52,22 +55,25 @@ interface PodLog {
 export interface Collected {
   readonly resources: Readonly<Record<string, readonly object[]>>
   readonly logs: readonly PodLog[]
-  /** What is missing, and why. */
+  /** One line for each item that is missing from the bundle, with the reason. */
   readonly omitted: readonly string[]
-  /** The kinds that the cluster serves and no bundle holds. */
+  /** The kinds that the cluster serves but that are never collected, such as Secrets. */
   readonly skipped: readonly string[]
   /** The collected custom kinds that have the subresource `status`, if there are any. */
   readonly withStatus?: readonly string[]
 }
 
-/** One kind takes at most half of the space that is left, so that it cannot crowd out the other kinds and the logs. */
+/**
+ * Collects a cluster's Events, objects and logs. One kind takes at most half of the remaining space, so that it cannot
+ * crowd out the other kinds and the logs.
+ */
 export async function collect(guest: Guest, options: CollectOptions): Promise<Collected> {
   const bundle = new Bundle(guest, options)
   const half = () => Math.floor((bundle.bytes + options.maxBytes) / 2)
   const resources: Record<string, object[]> = { events: await listEvents(bundle, half()) }
   for (const [name, path] of RESOURCES) resources[name] = await bundle.list(name, `${path}?`, redact, half())
   const { custom, skipped, statuses, hasNodeApi } = await discover(bundle, Object.keys(resources))
-  // All custom kinds share one half.
+  // All custom kinds together may take half of the remaining space.
   const maxBytes = half()
   for (const [name, path] of custom) {
     const items = await bundle.list(name, `${path}?`, redactCustom, maxBytes)
@@ -82,7 +88,7 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   return { resources, logs, omitted: bundle.omitted, skipped, ...(withStatus.length > 0 && { withStatus }) }
 }
 
-/** Warnings come first, so that normal Events do not crowd them out. */
+/** Lists the Events of all namespaces. Warnings are read first, so that normal Events do not use up their space. */
 async function listEvents(bundle: Bundle, maxBytes: number): Promise<object[]> {
   const list = (what: string, selector: string) =>
     bundle.list(what, `/api/v1/events?fieldSelector=${encodeURIComponent(selector)}&`, redact, maxBytes)
@@ -94,7 +100,10 @@ interface Discovery {
   readonly resources?: readonly { name: string; verbs?: readonly string[] }[]
 }
 
-/** Discovery is far smaller than the list of CRDs. It names a group's preferred version first, which need not have every kind. */
+/**
+ * Finds the cluster's custom kinds through API discovery, whose responses are far smaller than the list of CRDs. Every
+ * version of a group is read, because the preferred version, which comes first, need not serve every kind.
+ */
 async function discover(bundle: Bundle, collected: readonly string[]) {
   const read = async (path: string) => ((await bundle.read(`the kinds of ${path}`, () => path)).body ?? {}) as Discovery
   const { groups = [] } = await read('/apis')
@@ -122,7 +131,7 @@ async function discover(bundle: Bundle, collected: readonly string[]) {
   return { custom, skipped: [...skipped], statuses, hasNodeApi: groups.some(({ name }) => name === NODE_API_GROUP) }
 }
 
-/** A resource's name is a DNS label, and a subresource has a slash. */
+/** Returns the names of the resources that can be listed. The pattern excludes subresources, whose names contain a slash. */
 const listable = ({ resources = [] }: Discovery): string[] =>
   resources.filter(({ name, verbs }) => /^[\w-]{1,63}$/.test(name) && verbs?.includes('list')).map(({ name }) => name)
 
@@ -137,7 +146,10 @@ async function collectLogs(bundle: Bundle, pods: readonly KubeObject[], lines: n
   return logs
 }
 
-/** The programs of a member with containers are not pods. Their logs are filed under `Node`, which no namespace can be called. */
+/**
+ * Reads the logs of the programs, such as the kubelet, that a member with containers runs outside of pods. The logs are
+ * filed under the namespace `Node`, which is not a valid name for a real namespace.
+ */
 async function programLogs(bundle: Bundle, lines: number): Promise<PodLog[]> {
   const { body } = await bundle.read("the logs of the nodes' programs", () => NODE_API.logs)
   const logs: readonly (Partial<ProgramLog> | null)[] = Array.isArray(body) ? body.slice(0, MAX_LOGS) : []
@@ -151,7 +163,10 @@ async function programLogs(bundle: Bundle, lines: number): Promise<PodLog[]> {
     .filter((log) => bundle.reserve('logs', sizeOf(log)))
 }
 
-/** The request has no `limitBytes`: a kubelet would send the first bytes of the tail, and drop the end with the error. */
+/**
+ * Reads the end of a container's log. The request does not set `limitBytes`, because the kubelet would then keep the
+ * first bytes of the tail and drop the last lines, where the error usually is.
+ */
 async function readLog(bundle: Bundle, source: Omit<PodLog, 'text'>, lines: number): Promise<PodLog | undefined> {
   const { namespace, pod, container } = source
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`
@@ -160,10 +175,10 @@ async function readLog(bundle: Bundle, source: Omit<PodLog, 'text'>, lines: numb
   // The extra line shows whether the log is longer than the limit.
   const { body, count } = await bundle.read(what, pathFor, lines + 1)
   if (body === undefined) return undefined
-  // The client parses a log that is valid JSON.
+  // The client parses a log that happens to be valid JSON, so turn such a log back into text.
   const received = typeof body === 'string' ? body : JSON.stringify(body)
   const tail = lastLines(received, lines)
-  // The margin keeps the cut from separating a credential from its name.
+  // Redact twice as much text as is kept. Otherwise the cut could separate a credential from the name by which it is recognized.
   const redacted = Buffer.from(redactText(tail.slice(-2 * LOG_BYTES)))
   const isTooLarge = redacted.length > LOG_BYTES || tail.length > 2 * LOG_BYTES
   if (isTooLarge) bundle.omit(what, 'only the last 64 KiB')

@@ -5,13 +5,16 @@ import type { DraftObject } from '../api/resource.ts'
 import { isRecord } from '../base/is-record.ts'
 
 const LEFT_OUT = '(left out)'
-/** These names are credentials in every kind. Others, such as `secret`, also name references in built-in kinds. */
+/**
+ * Field names that denote a credential in every kind. Names such as `secret` are not here, because built-in kinds use
+ * them for references.
+ */
 const PLAIN_CREDENTIAL = /(passw(or)?d|passphrase|authorization|cookie|(private|api|access|secret)[-_]?key)s?$/i
 const LIKELY_CREDENTIAL =
   /(secret|token|credential|kubeconfig|connectionstring)s?$|^(data|stringData|env|values|valuesContent)$/i
 const isCredential = (name: string): boolean => PLAIN_CREDENTIAL.test(name) || LIKELY_CREDENTIAL.test(name)
 
-/** The first group of each pattern is kept, and the rest of the match is left out. */
+/** The patterns of credentials in free text. The first group of each pattern is kept, and the rest of the match is redacted. */
 const IN_TEXT = [
   /()-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----.*?(?:PRIVATE KEY-----|$)/gs,
   /(:\/\/)(?:[^\s/:]*:(?!\d+\/)\S{1,256}|[^\s/@]+)(?=@)/g,
@@ -22,27 +25,33 @@ const IN_TEXT = [
   /(\bBearer )(?!token\b|realm=)[\w.~+/=-]+/g,
   /()(?<![\w-])eyJ[\w-]+\.eyJ[\w-]+\.[\w-]*/g,
 ]
-/** Most texts have none of these, and are then spared the patterns. */
+/** A quick pre-check. Most texts contain none of these words, and the slower patterns of `IN_TEXT` are then skipped. */
 const SUSPECT = /@|key|passw|token|secret|authorization|bearer|eyJ/i
 
-/** Messages, annotations and logs often quote a connection string or a header. */
+/** Redacts the credentials in free text. Messages, annotations and logs often quote a connection string or a header. */
 export const redactText = (text: string): string =>
   SUSPECT.test(text) ? IN_TEXT.reduce((rest, pattern) => rest.replace(pattern, `$1${LEFT_OUT}`), text) : text
 
-/** Deployment tools and agents keep whole manifests and settings in annotations, as JSON. */
+/**
+ * Redacts annotations. A value that looks like JSON is hidden entirely, because deployment tools and agents store whole
+ * manifests and settings that way.
+ */
 function redactAnnotations(annotations: Readonly<Record<string, unknown>>): object {
   const kept = Object.entries(annotations).filter(([key]) => key !== LAST_APPLIED)
   const isHidden = (key: string, value: unknown) => isCredential(key) || /^\s*[[{]/.test(String(value))
   return Object.fromEntries(kept.map(([key, value]) => [key, isHidden(key, value) ? LEFT_OUT : withoutValues(value)]))
 }
 
-/** Returns a copy without literal values of variables and probe headers, arguments, and kubectl's applied manifest. */
+/**
+ * Returns a copy of the object without credentials. It hides the literal values of environment variables and probe
+ * headers and the containers' arguments, and drops `managedFields` and kubectl's last-applied annotation.
+ */
 export function redact(object: DraftObject): object {
   const { managedFields: _bookkeeping, ...metadata } = (object.metadata ?? {}) as Record<string, unknown>
   return withoutValues({ ...object, metadata }) as object
 }
 
-/** These fields are redacted wherever they stand: in containers, probes and hooks of pods and of pod templates. */
+/** Redacts a value recursively by its field names, so that containers, probes and hooks are covered in both pods and pod templates. */
 function withoutValues(value: unknown, key = ''): unknown {
   if (typeof value === 'string') return PLAIN_CREDENTIAL.test(key) ? LEFT_OUT : redactText(value)
   if (Array.isArray(value)) return listWithoutValues(value, key)
@@ -62,7 +71,7 @@ function listWithoutValues(list: readonly unknown[], key: string): unknown[] {
 const withoutValue = (pair: unknown): unknown =>
   isRecord(pair) && 'value' in pair ? { ...pair, value: LEFT_OUT } : pair
 
-/** Only its author knows what a custom resource means, so the names of its kind and its fields decide which texts are left out. */
+/** Redacts a custom resource. Its schema is unknown, so values are hidden if the name of the kind or of a field suggests a credential. */
 export function redactCustom(object: DraftObject): object {
   const parts = Object.entries(redact(object)).map(([name, part]) => {
     const isContent = !['apiVersion', 'kind', 'metadata', 'status'].includes(name)

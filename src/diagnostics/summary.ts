@@ -1,4 +1,7 @@
-/** A few lines on what is wrong in a cluster. A custom resource can have any shape, so no field is trusted to have its type. */
+/**
+ * Summarizes a diagnostics bundle in a few lines that say what is wrong in the cluster. A custom resource can have any
+ * shape, so the type of each field is checked before use.
+ */
 
 import { causesOf, type PodCause } from '../api/pod-causes.ts'
 import { isRecord } from '../base/is-record.ts'
@@ -9,7 +12,7 @@ const MAX_OBJECTS = 10
 const MAX_WARNINGS = 5
 const MAX_LINE_LENGTH = 240
 const KEPT_END = 80
-/** A sound kubelet warns of these at its start. */
+/** The reasons of Warning Events that even a healthy kubelet emits when it starts. */
 const ROUTINE_WARNING = /^(CgroupV1|InvalidDiskCapacity)$/
 const GOOD_PHASE =
   /^(active|available|bound|completed?|deployed|done|healthy|provisioned|ready|running|succeeded|synced)$/i
@@ -23,13 +26,16 @@ const texts = (separator: string, ...parts: unknown[]): string =>
   parts.filter((part) => typeof part === 'string' && part !== '').join(separator)
 const nameOf = ({ namespace, name }: Fields): string => texts('/', namespace, name)
 
-/** Empty if nothing is known to be wrong. It leaves out what has one of the causes in `told`. */
+/**
+ * Returns a few lines on the cluster's problems, or none if it has no known problem. Problems whose cause is in `told`,
+ * the causes that the user has already seen, are left out.
+ */
 export function summarize(
   { resources, logs = [], withStatus = [] }: Pick<Collected, 'resources'> & Partial<Collected>,
   told: readonly string[] = [],
 ): string[] {
   const events = lastEvents(each(resources['events']))
-  // Custom resources come last in a bundle and first here, because pods are mostly their consequence.
+  // Reverse the bundle's order to list custom resources first, because a pod's problem is usually a consequence of theirs.
   const troubled = Object.entries(resources)
     .reverse()
     .flatMap(([kind, objects]) =>
@@ -40,7 +46,7 @@ export function summarize(
         return why ? { kind, metadata: fields(object['metadata']), status: fields(object['status']), why } : []
       }),
     )
-  // The simulation says "its pods are" where an Event names one pod.
+  // A cause from the simulation starts with "its pods are", whereas an Event names one pod. Strip that prefix so that the two match.
   const known = told.map((cause) => cause.replace(/^its pods are/, ''))
   const isNews = (text: unknown): boolean => !known.some((cause) => cause !== '' && String(text).includes(cause))
   const shown = troubled.slice(0, MAX_OBJECTS)
@@ -65,7 +71,7 @@ export function summarize(
         : []
     })
   const more = troubled.length > MAX_OBJECTS ? [`not ready: ${troubled.length - MAX_OBJECTS} more`] : []
-  // A correct pod often waits a moment for its claim.
+  // Ignore FailedScheduling for a pod that has a node by now. A correct pod often waits a moment for its PersistentVolumeClaim.
   const isPlacedSince = (event: Fields): boolean =>
     event['reason'] === 'FailedScheduling' &&
     each(resources['pods']).some(({ metadata, spec }) => isAbout(event, fields(metadata)) && fields(spec)['nodeName'])
@@ -85,11 +91,11 @@ export function summarize(
   ].map((line) => shortened(line.replace(/\s+/g, ' ')))
 }
 
-/** A chain of errors ends with its cause, so the middle is cut. */
+/** Shortens a long line by cutting out its middle, because a chain of errors ends with the root cause. */
 const shortened = (line: string): string =>
   line.length <= MAX_LINE_LENGTH ? line : `${line.slice(0, MAX_LINE_LENGTH - KEPT_END - 3)}...${line.slice(-KEPT_END)}`
 
-/** A test that hangs has pods that look healthy. */
+/** Returns a line for each Job pod that is still running. Such a pod looks healthy, but may be a test that hangs. */
 function unfinishedJobs(pods: readonly Fields[], logs: Collected['logs']): string[] {
   const running = pods.filter(({ status }) => fields(status)['phase'] === 'Running' && !podTrouble(fields(status)))
   return running.flatMap(({ metadata }) => {
@@ -128,7 +134,7 @@ function troubleOf(kind: string, { metadata, spec, status }: Fields): string | u
   return Number(ready) < Number(wanted) ? `${ready} of ${wanted} ready` : undefined
 }
 
-/** The first container that waits or has failed. The API server has validated a pod, so its status has the usual shape. */
+/** Returns the pod's first container that is waiting or has failed. The API server validates pods, so the status has the usual shape. */
 const stoppedContainer = (status: Fields): PodCause | undefined =>
   causesOf({ status }).find(({ container, reason, kind }) => container && reason && kind !== 'Completed')
 
@@ -147,7 +153,10 @@ function statusTrouble({ conditions, state, phase = state, message }: Fields): s
   return typeof phase === 'string' && !GOOD_PHASE.test(phase) ? texts(': ', phase, message) : undefined
 }
 
-/** Returns each object's last warning, oldest first. A claim's cause may be in a Normal Event. */
+/**
+ * Returns each object's last Warning Event, oldest first. For a PersistentVolumeClaim, Normal Events count too, because
+ * they may say why it is Pending.
+ */
 function lastEvents(events: readonly Fields[]): Fields[] {
   const at = ({ series, lastTimestamp, eventTime, metadata }: Fields) =>
     Date.parse(
