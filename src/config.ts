@@ -1,6 +1,6 @@
 /**
- * Environment variables, read once and validated. No other file reads `process.env`.
- * Flags win over variables; variables win over files.
+ * Reads and validates Kobe's environment variables. Other files reach `process.env` through `processEnv`.
+ * A flag overrides a variable, and a variable overrides a configuration file.
  */
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
@@ -15,11 +15,11 @@ export interface Environment {
   readonly ca?: string
   /** `KOBE_TARGET`: name of a configured target of the CLI. */
   readonly target?: string
-  /** `HOME`, else `USERPROFILE`, else the system's home directory for the user. */
+  /** The user's home directory: `HOME`, else `USERPROFILE`, else what the operating system reports. */
   readonly home: string
   /** `XDG_CONFIG_HOME`, default `<home>/.config`. */
   readonly configHome: string
-  /** `VISUAL`, else `EDITOR`; used by `kobe config edit`. */
+  /** The editor that `kobe config edit` starts: `VISUAL`, else `EDITOR`. */
   readonly editor?: string
   /** `BROWSER`: the program with which `kobe login` opens an address. */
   readonly browser?: string
@@ -27,9 +27,9 @@ export interface Environment {
   readonly sshAgent?: string
   /** `NO_COLOR` is set (to anything but the empty string). */
   readonly noColor: boolean
-  /** `NO_COLOR` or `CI` is set, or `TERM` is `dumb`: print lines instead of redrawing. */
+  /** Whether to print progress line by line instead of redrawing it. True if `NO_COLOR` or `CI` is set, or `TERM` is `dumb`. */
   readonly plainTerminal: boolean
-  /** `CI` is set: nobody can answer a question, even if the job has a terminal. */
+  /** Whether `CI` is set. In CI nobody can answer a prompt, even if the job has a terminal. */
   readonly isCi: boolean
   /** `OPERATOR_NAMESPACE`, default `kobe-system`. */
   readonly namespace: string
@@ -37,29 +37,29 @@ export interface Environment {
   readonly logLevel: LogLevel
   /** `KUBECONFIG`: default of `kobe operator --kubeconfig`. */
   readonly kubeconfig?: string
-  /** `GITHUB_ENV`: the file from which GitHub Actions takes variables for later steps. It knows no quoting. */
+  /** `GITHUB_ENV`: the file from which GitHub Actions reads variables for later steps. Its format has no quoting. */
   readonly githubEnv?: string
-  /** `KOBE_SYNC_IMAGE`: shapes vkobe members, so it is part of their spec hash. */
+  /** `KOBE_SYNC_IMAGE`: the image of the syncer in vkobe members. It is part of their spec hash, so a change replaces them. */
   readonly syncImage?: string
-  /** `KOBE_SYNC_ARCH`: the architecture of the nodes that can run that image. */
+  /** `KOBE_SYNC_ARCH`: the CPU architecture of the nodes that can run the image in `KOBE_SYNC_IMAGE`. */
   readonly syncArch?: string
   /** `KOBE_NODE_NAME`: the Node this process runs on (downward API, `spec.nodeName`). Node operations handle it last. */
   readonly nodeName?: string
   /** `KOBE_STATE_DIR`, default `.kobe` in the working directory. */
   readonly stateDir: string
-  /** `KUBERNETES_SERVICE_HOST` is set: the process runs in a pod. */
+  /** Whether the process runs in a pod, which is the case if `KUBERNETES_SERVICE_HOST` is set. */
   readonly inCluster: boolean
 }
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
-/** A variable or flag that cannot be used; the message names it, its value and what is allowed. */
+/** The error for an invalid variable or flag. Its message gives the name, the value and what is allowed. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
 }
 
-/** The variables of this process, for `readEnvironment`. */
+/** Returns the environment variables of this process. */
 export const processEnv = (): Variables => process.env
 
 export type Variables = Readonly<Record<string, string | undefined>>
@@ -95,7 +95,7 @@ export function readEnvironment(env: Variables): Environment {
 
 const isSet = (value: string | undefined): boolean => (value ?? '') !== ''
 
-/** `homedir` throws if the user has no passwd entry, as in some containers. */
+/** Returns the user's home directory, or `.`. `homedir` throws if the user has no passwd entry, as in some containers. */
 function systemHome(): string {
   try {
     return homedir() || '.'
@@ -110,7 +110,7 @@ export function parseLogLevel(text: string, source: string): LogLevel {
   throw new ConfigError(`${source}=${text} is not a log level; use one of ${LOG_LEVELS.join(', ')}`)
 }
 
-/** A TCP port from a flag; 0 lets the system choose. */
+/** Parses the TCP port that a flag gives. Port 0 lets the system choose a free one. */
 export function parsePort(text: string, source: string): number {
   const port = Number(text)
   if (/^\d+$/.test(text) && port <= 65_535) return port
@@ -118,8 +118,9 @@ export function parsePort(text: string, source: string): number {
 }
 
 /**
- * `KOBE_WEBHOOK_ALLOW`: the IP addresses and CIDR ranges, separated by commas, at which embedded clusters may call webhooks.
- * @param withLoopback whether all users of this Kobe are on its own machine
+ * Reads `KOBE_WEBHOOK_ALLOW`: the comma-separated IP addresses and CIDR ranges at which embedded clusters may call
+ * webhooks.
+ * @param withLoopback whether to allow loopback too, which is safe if all users of this Kobe are on its own machine
  */
 export function readWebhookAllow(env: Variables, withLoopback: boolean): string[] {
   const ranges = (env['KOBE_WEBHOOK_ALLOW'] ?? '').split(/[\s,]+/).filter((range) => range !== '')
@@ -130,7 +131,11 @@ export function readWebhookAllow(env: Variables, withLoopback: boolean): string[
   )
 }
 
-/** `KOBE_CHART_HOSTS`: the hosts of chart repositories that are not public, separated by commas. Helm gets no other secret than a proxy's. */
+/**
+ * Reads the settings for fetching Helm charts. `KOBE_CHART_HOSTS` lists the hosts of non-public chart repositories,
+ * separated by commas. Helm inherits only PATH and the proxy and CA variables, so the only secret that it can see there
+ * is a proxy's password.
+ */
 export function readChartSettings(env: Variables, isLocal: boolean) {
   const passed = Object.entries(env).filter(([name]) => /^(PATH|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR))$/i.test(name))
   return {

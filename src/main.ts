@@ -1,4 +1,4 @@
-/** The process entry: signals in, exit code out. */
+/** The entry point of the process. It handles signals, runs the CLI and exits with the CLI's exit code. */
 import { basename } from 'node:path'
 import { isatty } from 'node:tty'
 import type { CliIo } from './cli/cli-io.ts'
@@ -15,7 +15,8 @@ for (const signal of ENDING_SIGNALS) {
   process.on(signal, () => {
     interrupt.abort(new Interrupt(signal))
     for (const listener of listeners) listener(signal)
-    // A listener escalates on its own, and must get the chance to clean up afterwards.
+    // A signal counts towards a forced exit only if no command listens. A listening command escalates by itself and
+    // must be able to clean up.
     if (listeners.size === 0) signals += 1
     if (signals < SIGNALS_TO_FORCE) return
     process.stderr.write(
@@ -25,7 +26,7 @@ for (const signal of ENDING_SIGNALS) {
   })
 }
 
-/** The names under which kubectl finds its plugins. */
+/** The name by which the program was started. kubectl runs a plugin as `kubectl-kobe`, and its completion as `kubectl_complete-kobe`. */
 const invokedAs = basename(process.argv[1] ?? '').replace(/\.js$/, '')
 const args = process.argv.slice(2)
 
@@ -44,13 +45,13 @@ const exitCode = await runCli({
   },
   ...terminal(),
 })
-// Nothing is left to clean up, so one signal ends the wait for a reader that has stalled.
+// The command has finished cleaning up, so a single signal may now end the process while it waits for a slow reader of its output.
 listeners.add(() => process.exit(interruptCode(interrupt.signal)))
 await streams.exit(exitCode)
 
-/** Prompts need a terminal on both stdin and stderr. */
+/** Returns the function that prompts the user, or nothing unless both stdin and stderr are terminals. */
 function terminal(): Pick<CliIo, 'ask'> {
-  // Touching `process.stdin` makes a pipe non-blocking, and reading `-` from a slow writer then fails with EAGAIN.
+  // Use `isatty`, because accessing `process.stdin` makes a pipe non-blocking. Reading `-` from a slow writer would then fail with EAGAIN.
   if (!isatty(0) || process.stderr.isTTY !== true) return {}
   return {
     async ask(question) {
