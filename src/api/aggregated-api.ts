@@ -1,4 +1,4 @@
-/** The objects that register an API which Kobe serves beside an API server. */
+/** Builds the objects that register an aggregated API, which Kobe serves on the same host as the API server. */
 
 export const METRICS_GROUP = 'metrics.k8s.io'
 export const METRICS_VERSION = 'v1beta1'
@@ -33,7 +33,7 @@ export function loopbackApi({ group, version, service, port, caBundle }: Loopbac
   }
 }
 
-/** The ClusterRole that lets those who may view a namespace read its metrics. */
+/** Returns a ClusterRole that adds read access to the metrics API to the built-in roles `view`, `edit` and `admin`. */
 export function metricsReader(labels: Labels = {}) {
   const aggregated = ['view', 'edit', 'admin'].map((role) => [`rbac.authorization.k8s.io/aggregate-to-${role}`, 'true'])
   return {

@@ -1,9 +1,10 @@
 /**
- * The flags that `kube-apiserver --help` lists in the tested versions, without `--help` and `--version`. With a list, a pool can say what
- * it ignores before any member has started. `test/release/containers/server-args.test.ts` compares it with each version's program.
+ * Lists the flags that `kube-apiserver --help` shows in the tested versions, except `--help` and `--version`. With this
+ * list, a pool can report which of its `serverArgs` it ignores before any member has started.
+ * `test/release/containers/server-args.test.ts` compares the list with the real program of each version.
  */
 
-/** Kobe sets these, and a member with containers works with no other value. */
+/** The flags that Kobe sets itself. A pool cannot override them, because a member with containers works only with Kobe's values. */
 export const RESERVED_FLAGS = [
   'advertise-address',
   'allow-privileged',
@@ -61,7 +62,7 @@ const IN_ALL_VERSIONS = `
   tls-cipher-suites tls-min-version tls-sni-cert-key token-auth-file tracing-config-file v vmodule watch-cache
   watch-cache-sizes`
 
-/** The first and the last minor version that have the flag. */
+/** The flags that only some versions have. `since` and `until` are the first and the last minor version with the flag. */
 const IN_SOME_VERSIONS: Readonly<Record<string, { readonly since?: number; readonly until?: number }>> = {
   'cloud-provider-gce-l7lb-src-cidrs': { until: 30 },
   'coordinated-leadership-lease-duration': { since: 34 },
@@ -79,7 +80,10 @@ const IN_SOME_VERSIONS: Readonly<Record<string, { readonly since?: number; reado
   'storage-initialization-timeout': { since: 31 },
 }
 
-/** `version` is an exact version, such as `v1.34.3`. An untested minor version gets the flags of the nearest tested one. */
+/**
+ * Returns the flags of kube-apiserver in an exact version, such as `v1.34.3`. An untested minor version gets the flags
+ * of the nearest tested version.
+ */
 export function apiServerFlagsOf(version: string): string[] {
   const minor = Number(version.split('.')[1])
   const present = Object.entries(IN_SOME_VERSIONS)

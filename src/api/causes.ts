@@ -1,30 +1,37 @@
 /**
- * Says in plain words why a node operation waits or has failed, and what to do. The operator stores these sentences in the status, and
- * `remedy.ts` adds the command that continues. Two causes are the same if their reasons and objects are, whatever their words.
+ * Provides the sentences that tell a user why a node operation waits or has failed, and what to do about it. The
+ * operator stores these sentences in the status, and `remedy.ts` adds the command that continues the operation. Two
+ * causes count as the same if they have the same reason and objects, even if their messages differ.
  */
 import { someOf } from '../base/some-of.ts'
 import { NodeReason } from './v1alpha1/node-reasons.ts'
 
 export interface Cause {
   readonly reason: string
-  /** Pods or claims, as `namespace/name`. */
+  /** The affected pods or PersistentVolumeClaims, as `namespace/name`. */
   readonly objects?: readonly string[] | undefined
 }
 
 export const causeKey = ({ reason, objects = [] }: Cause): string => [reason, ...objects].join(' ')
 
-/** Stored messages name the reason code before a failure, because scripts match it. People are shown the sentences alone. */
+/**
+ * Removes prefixes such as `DrainFailed: ` from a message before it is shown to a person. Stored messages keep these
+ * reason codes, because scripts match them.
+ */
 export const withoutCodes = (message: string): string =>
   message.replace(/(?<=^|\. |Earlier: )(\w+): /g, (start, word) => (Object.hasOwn(NodeReason, word) ? '' : start))
 
-/** `kobe node maintain` and `kobe node retire` have options in place of a ManagedCluster's fields. */
+/**
+ * The program that runs a node operation. Remedies differ by driver, because `kobe node maintain` and `kobe node
+ * retire` are configured with command-line options, and the operator with the fields of a ManagedCluster.
+ */
 export type Driver = 'operator' | 'maintain' | 'retire'
 
 const byBudget = (pods: string, budgets: string): string =>
   `${budgets ? `budget ${budgets}` : 'a budget'} allows no eviction of ${pods}`
 const byWebhook = (pods: string): string => `a webhook denies the eviction of ${pods}`
 
-/** What keeps pods on a node, in a drain or in its preview. The most serious comes first. */
+/** The message for each reason why pods remain on a node during a drain or its preview, ordered from most to least serious. */
 const DRAIN_CAUSES = {
   Unmanaged: (pods) => `no controller would recreate ${pods}`,
   EmptyDir: (pods) => `the emptyDir data of ${pods} would be lost`,
@@ -54,20 +61,23 @@ const DRAIN_CAUSES = {
 export interface DrainCause extends Cause {
   readonly reason: keyof typeof DRAIN_CAUSES
   readonly budgets: readonly string[]
-  /** A remedy that fits this workload, in place of the reason's own. */
+  /** Advice that is specific to this workload. If set, it replaces the general remedy for `reason`. */
   readonly advice?: string | undefined
 }
 
-/** A lower number is more serious. */
+/** Returns the rank of a drain cause. A lower number is more serious. */
 export const rankOfCause = (reason: DrainCause['reason']): number => Object.keys(DRAIN_CAUSES).indexOf(reason)
 
-/** Every healthy drain has these causes, so they are not reported as a wait. */
+/** Reports whether a cause occurs in every healthy drain. Such a cause is not shown as something that the drain waits for. */
 export const isRoutine = ({ reason }: Cause): boolean => reason === 'Terminating' || reason === 'NotTried'
 
 const REPAIR_NODES = 'repair or remove the nodes that are down'
 const REPAIR_PODS = 'find out with `kubectl describe pod` why those pods do not run, and repair that'
 
-/** A retirement has the remedy of `maintain`, unless it is listed here. Its own advice on a suspect node follows in the same error. */
+/**
+ * The remedies that differ for `kobe node retire`, which otherwise uses those of `kobe node maintain`. The entry for
+ * `NodeSuspect` is short because the command adds its own advice to the same error.
+ */
 const RETIREMENT_REMEDIES: Readonly<Record<string, string | undefined>> = {
   NoRoom: 'add a node or relax the constraints of the pods; if an autoscaler adds nodes, use --allow-no-room',
   NodeSuspect: 'find out why pods do not work on the suspect node',

@@ -1,17 +1,17 @@
-/** The kinds of Cluster API, with the fields that Kobe uses. One type covers both API versions. */
+/** Declares the kinds of Cluster API, with only the fields that Kobe uses. Each type covers both v1beta1 and v1beta2. */
 import type { CoreCondition, IntOrPercent, OtherFields } from './builtin/common.ts'
 import { type KubeObject, kindsOf, type ResourceType } from './resource.ts'
 
 export const CLUSTER_API_GROUP = 'cluster.x-k8s.io'
-/** In order of preference. Cluster API serves v1beta2 from release 1.11. */
+/** The API versions that Kobe supports, in order of preference. Cluster API serves v1beta2 since its release 1.11. */
 const VERSIONS = ['v1beta2', 'v1beta1'] as const
 export type ClusterApiVersion = (typeof VERSIONS)[number]
 
-/** On every object that belongs to a Cluster. */
+/** The label that Cluster API puts on every object that belongs to a Cluster. */
 export const CLUSTER_NAME_LABEL = 'cluster.x-k8s.io/cluster-name'
 const PAUSED_ANNOTATION = 'cluster.x-k8s.io/paused'
 
-/** v1beta2 has `apiGroup`, and v1beta1 has `apiVersion`. */
+/** A reference to an object of a Cluster API provider. It has `apiGroup` in v1beta2, and `apiVersion` in v1beta1. */
 export interface ProviderReference {
   apiGroup?: string
   apiVersion?: string
@@ -23,7 +23,7 @@ interface Conditions {
   observedGeneration?: number
   phase?: string
   conditions?: CoreCondition[]
-  /** Where v1beta1 shows the conditions of v1beta2. */
+  /** The conditions in their v1beta2 form. Only an object that was read as v1beta1 has this field. */
   v1beta2?: { conditions?: CoreCondition[] }
 }
 
@@ -33,10 +33,10 @@ interface Failure {
 }
 
 interface Topology {
-  /** v1beta1 */
+  /** The name of the ClusterClass in v1beta1. */
   class?: string
   classNamespace?: string
-  /** v1beta2 */
+  /** The reference to the ClusterClass in v1beta2. */
   classRef?: { name: string; namespace?: string }
   version: string
   controlPlane?: { replicas?: number }
@@ -98,7 +98,7 @@ export interface MachineSet extends KubeObject {
 }
 
 export interface MachineDeployment extends KubeObject {
-  /** v1beta2 has `rollout`, and v1beta1 has `rolloutAfter` and `strategy`. */
+  /** The rollout settings are under `rollout` in v1beta2, and under `rolloutAfter` and `strategy` in v1beta1. */
   spec: MachineGroupSpec & {
     paused?: boolean
     rollout?: { after?: string; strategy?: RolloutStrategy }
@@ -129,17 +129,17 @@ export function clusterApiKinds(version: ClusterApiVersion): ClusterApiKinds {
   }
 }
 
-/** Returns the kinds in the best of the served versions, or undefined if Kobe knows none of them. */
+/** Returns the kinds in the newest API version that both the server and Kobe support, or undefined if there is no such version. */
 export function chooseClusterApiKinds(served: readonly string[]): ClusterApiKinds | undefined {
   const version = VERSIONS.find((known) => served.includes(known))
   return version && clusterApiKinds(version)
 }
 
-/** Prefers the v1beta2 condition, in whichever API version the object was read. */
+/** Returns an object's condition of the given type. If a v1beta1 object has the condition in both forms, the v1beta2 form wins. */
 export function capiCondition({ status }: { status?: Conditions }, type: string): CoreCondition | undefined {
   return [...(status?.v1beta2?.conditions ?? []), ...(status?.conditions ?? [])].find((found) => found.type === type)
 }
 
-/** Cluster API does not reconcile a paused object, and does not finish its deletion. */
+/** Reports whether an object is paused. Cluster API does not reconcile a paused object, and does not finish deleting it. */
 export const isPaused = ({ metadata, spec }: KubeObject & { spec: { paused?: boolean } }): boolean =>
   spec.paused === true || metadata.annotations?.[PAUSED_ANNOTATION] !== undefined

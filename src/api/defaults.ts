@@ -1,4 +1,4 @@
-/** Fills defaults as an API server does. */
+/** Fills in a schema's default values in the same way as a Kubernetes API server. */
 import type { StructuralSchema } from './structural.ts'
 
 /**

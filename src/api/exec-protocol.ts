@@ -1,8 +1,11 @@
-/** The WebSocket protocol of `kubectl exec`, in the first version in which a client can end the input. */
+/** The WebSocket subprotocol of `kubectl exec`. Version 5 is the first in which the client can close stdin. */
 export const EXEC_PROTOCOL = 'v5.channel.k8s.io'
 
-/** The first byte of each message. */
+/** The channel numbers. The first byte of each WebSocket message says which channel it belongs to. */
 export const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, close: 255 } as const
 
-/** The port of `NODE_API`. Clients and members of earlier releases run `ctr images` there through the node's proxy. */
+/**
+ * The port on which a member with containers serves `NODE_API`. When the client or the member is of an earlier release,
+ * the client reaches this port through the node's `proxy` subresource to run `ctr images`.
+ */
 export const IMAGE_PORT = 10270

@@ -8,7 +8,10 @@ const API_VERSION =
   'Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.'
 const KIND = 'The kind of this object, in CamelCase. Immutable.'
 
-/** The schema of a whole object. The API server itself knows `metadata`. */
+/**
+ * Returns the schema of a whole object with the given spec and status. The fields of `metadata` are not listed, because
+ * the API server validates them itself.
+ */
 export const kindSchema = <S extends TSchema>(description: string, spec: S, status?: TSchema) =>
   Type.Object(
     {
@@ -21,7 +24,7 @@ export const kindSchema = <S extends TSchema>(description: string, spec: S, stat
     { description },
   )
 
-/** An object as an API server serves it: defaults are filled, `status` may be missing. */
+/** An object as an API server returns it. Its defaults are filled in, but `status` may be missing. */
 export interface ObjectWithStatus<Spec extends TSchema, Status extends TSchema> extends KubeObject {
   spec: Static<Spec>
   status?: Static<Status>
@@ -31,7 +34,7 @@ export interface ObjectWithoutStatus<Spec extends TSchema> extends KubeObject {
   spec: Static<Spec>
 }
 
-/** What an author writes: fields with a default may be left out. */
+/** An object as it is written in a manifest, where fields with a default may be left out. */
 export interface InputWithStatus<Spec extends TSchema, Status extends TSchema> extends DraftObject {
   spec: Input<Spec>
   status?: Input<Status>

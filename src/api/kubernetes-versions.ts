@@ -1,9 +1,12 @@
-/** The versions of members with `controlPlane: upstream`, and the limits of such members. */
+/** Defines the Kubernetes versions and the node limit of embedded members with `controlPlane: upstream`. */
 
-/** The node image has the programs of this version. It is the newest of those below. */
+/** The Kubernetes version whose programs are built into the node image. It is the newest version in `TESTED_KUBERNETES`. */
 export const DEFAULT_KUBERNETES = 'v1.34.3'
 
-/** The patch that each minor version stands for. Changing one rolls the pools that name its minor version. */
+/**
+ * The tested patch release of each minor version. A pool that asks for `1.33` gets the patch that is listed here, so
+ * changing an entry replaces the members of such pools.
+ */
 export const TESTED_KUBERNETES: readonly string[] = [
   'v1.29.4',
   'v1.30.3',
@@ -13,7 +16,10 @@ export const TESTED_KUBERNETES: readonly string[] = [
   DEFAULT_KUBERNETES,
 ]
 
-/** The control node counts too. Each node uses some of the machine's inotify instances, of which many systems allow only 128. */
+/**
+ * The maximum number of nodes in a member with containers, including the control node. Each node uses some of the
+ * machine's inotify instances, and many systems allow only 128 of those.
+ */
 export const MAX_REAL_NODES = 5
 
 const minorOf = (version = ''): string => version.replace(/^v|\.\d+$/g, '')

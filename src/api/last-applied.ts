@@ -1,4 +1,4 @@
-/** What an object's spec becomes when a manifest is applied to it. */
+/** Predicts the spec that an object would have after a manifest is applied to it. */
 
 import { isRecord } from '../base/is-record.ts'
 import type { KubeObject } from './resource.ts'
@@ -6,7 +6,10 @@ import type { KubeObject } from './resource.ts'
 /** The annotation in which `kubectl apply` keeps the manifest. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** As with `kubectl apply` and Helm, a field that the manifest lacks is removed only if an earlier manifest had it. Lists are replaced. */
+/**
+ * Returns the spec that `live` would have after `spec` is applied. As with `kubectl apply` and Helm, a field that
+ * `spec` lacks is removed only if an earlier manifest had it. Lists are replaced as a whole.
+ */
 export function appliedSpec(live: KubeObject & { readonly spec: unknown }, spec: unknown): unknown {
   return apply(live.spec, earlierSpecs(live), spec ?? {})
 }
@@ -14,7 +17,7 @@ export function appliedSpec(live: KubeObject & { readonly spec: unknown }, spec:
 function apply(live: unknown, earlier: readonly unknown[], wanted: unknown): unknown {
   if (!isRecord(wanted)) return wanted
   const present = isRecord(live) ? live : {}
-  // `managedFields` puts `f:` before each name.
+  // An earlier spec may come from `managedFields`, where each field name has the prefix `f:`.
   const earlierAt = (key: string): unknown[] =>
     earlier
       .filter(isRecord)
@@ -36,7 +39,7 @@ function earlierSpecs({ metadata: { annotations, managedFields = [] } }: KubeObj
   try {
     return [JSON.parse(annotations?.[LAST_APPLIED] ?? '{}').spec, ...owned]
   } catch {
-    // An annotation that is not JSON names no fields.
+    // The last-applied annotation is not valid JSON, so only `managedFields` can tell which fields earlier manifests had.
     return owned
   }
 }

@@ -5,44 +5,51 @@ const root = `/apis/${NODE_API_GROUP}/v1`
 
 export const NODE_API = {
   root,
-  /** `NODE/exec` runs `ctr images`. A POST to `NODE/VERB` switches a worker, and returns its `Power`. */
+  /**
+   * The path of the member's nodes. Below it, `NODE/exec` runs `ctr images` on a node. A POST to `NODE/VERB` stops,
+   * starts or restarts a worker, and returns its `Power`.
+   */
   machines: `${root}/kobemachines`,
-  /** Fails unless every worker runs. */
+  /** A GET of this path fails unless every worker node is running. */
   health: `${root}/workers-running`,
-  /** Returns the `ProgramLog` of each program. */
+  /** A GET of this path returns a `ProgramLog` for each program in the member. */
   logs: `${root}/logs`,
-  /** Returns the final `SimulationReport`. */
+  /** A GET of this path returns the final `SimulationReport`. */
   report: `${root}/report`,
-  /** A POST of a `DrillRequest` to `ID` starts a drill. Each GET keeps it going, and a DELETE returns its `DrillRecord`. */
+  /**
+   * The path of drills, which call an application and count the failed requests while workers restart. A POST of a
+   * `DrillRequest` to `drills/ID` starts a drill. Each GET keeps the drill running, and a DELETE ends it and returns
+   * its `DrillRecord`.
+   */
   drills: `${root}/drills`,
 } as const
 
-/** Marks the nodes that this API knows. Its value is `control` or `worker`. */
+/** The label on the Nodes that `NODE_API` manages. Its value is `control` or `worker`. */
 export const MACHINE_LABEL = `${NODE_API_GROUP}/machine`
 
 export const POWER_VERBS = ['stop', 'start', 'restart'] as const
 export type PowerVerb = (typeof POWER_VERBS)[number]
 
 export interface Power {
-  /** Undefined while the worker is off. */
+  /** The worker's current boot ID, or undefined while the worker is powered off. */
   readonly bootId: string | undefined
 }
 
 export type ProgramLog = Readonly<Record<'node' | 'program' | 'text', string>>
 
 export interface DrillRequest {
-  /** Each URL with the cluster IP of its Service. */
+  /** The URLs to call, each with the cluster IP of its Service. */
   readonly targets: readonly Readonly<Record<'url' | 'address', string>>[]
   readonly headers: Readonly<Record<string, string>>
   readonly endpointDelayMs: number
 }
 
-/** Failed requests that followed each other closely. Times are milliseconds since the drill began. */
+/** A series of failed requests that followed each other closely. Times are in milliseconds since the drill began. */
 export interface Outage {
-  /** When the first and the last of the requests were sent. */
+  /** `fromMs` and `toMs` are the times at which the first and the last failed request were sent. */
   readonly fromMs: number
   toMs: number
-  /** When the first of them had failed. Clusters of earlier releases leave it out. */
+  /** The time at which the first failure was observed. Clusters that run an earlier release of Kobe do not report it. */
   seenAtMs?: number
   failed: number
   readonly errors: string[]
@@ -51,12 +58,12 @@ export interface Outage {
 export interface Calls {
   readonly url: string
   requests: number
-  /** The longest time in which no request was sent. */
+  /** The longest interval in which the drill sent no request to this URL. */
   longestPauseMs: number
   readonly outages: Outage[]
 }
 
-/** When a pod could serve its Services. */
+/** The times between which a pod could serve its Services: from becoming Ready until its eviction. */
 export interface PodTimes {
   readonly namespace: string | undefined
   readonly labels: Readonly<Record<string, string>> | undefined
@@ -65,12 +72,15 @@ export interface PodTimes {
 }
 
 export interface DrillRecord {
-  /** Clusters of earlier releases leave it out. */
+  /** The times at which pods became Ready and were evicted. Clusters that run an earlier release of Kobe do not report them. */
   readonly pods?: readonly PodTimes[]
   readonly calls: readonly Calls[]
-  /** `pod` is `namespace/name`. Without it, the node's power was cut. */
+  /**
+   * The evictions and power cuts during the drill. An eviction has `pod`, as `namespace/name`. An event without `pod`
+   * means that the node's power was cut.
+   */
   readonly events: { readonly atMs: number; readonly node: string; readonly pod?: string }[]
 }
 
-/** The first line of a log whose beginning is missing says this, in brackets. */
+/** The notice that is put in brackets on the first line of a log whose beginning was cut off. */
 export const LOG_CUT = 'earlier lines are left out'

@@ -1,4 +1,4 @@
-/** What Kubernetes' own labels and conditions say about a Node. */
+/** Reads a Node's capacity, role, readiness and zone from its standard labels and status. */
 import type { CoreCondition } from './builtin/common.ts'
 import type { Node } from './builtin/node.ts'
 import { quantityOf } from './quantity.ts'
@@ -12,7 +12,10 @@ export const nodeCapacity = ({ status }: Node) => ({
 const CONTROL_ROLES = ['control-plane', 'controlplane', 'master', 'etcd']
 const ROLE_LABELS = CONTROL_ROLES.map((role) => `node-role.kubernetes.io/${role}`)
 
-/** Whether it has a role of the control plane or of etcd. Type `etcd` is for machines without a Node, so both count as control nodes. */
+/**
+ * Reports whether a Node has a control plane role or the etcd role. An etcd Node counts as a control node, because
+ * Kobe's node type `etcd` is only for machines that have no Node.
+ */
 export const isControlNode = ({ metadata: { labels = {} } }: Node): boolean =>
   ROLE_LABELS.some((label) => labels[label] !== undefined) || CONTROL_ROLES.includes(labels['kubernetes.io/role'] ?? '')
 
@@ -20,7 +23,7 @@ interface WithConditions {
   readonly status?: { readonly conditions?: readonly CoreCondition[] }
 }
 
-/** Works for pods too. */
+/** Reports whether a Node or a pod has the condition `Ready` with status True. */
 export const hasReadyCondition = (object: WithConditions | undefined): boolean =>
   object?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
 

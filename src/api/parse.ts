@@ -10,9 +10,9 @@ import { KINDS, type KindName, type KindTypes } from './v1alpha1/kinds.ts'
 import { API_VERSION } from './v1alpha1/resources.ts'
 
 export interface ParseError {
-  /** Path of the field, such as `spec.readinessGates[0].name`; empty for the object itself. */
+  /** The path of the field, such as `spec.readinessGates[0].name`. It is empty if the error is about the whole object. */
   readonly field: string
-  /** What is wrong with it, such as `is required`. */
+  /** What is wrong with the field, such as `is required`. */
   readonly message: string
 }
 
@@ -21,7 +21,7 @@ export type ParseResult<T> =
   | { readonly ok: false; readonly errors: readonly ParseError[] }
 
 interface ParseOptions {
-  /** What happens to fields that the schema does not know; default `keep`. */
+  /** Whether fields that the schema does not know are kept or reported as errors. The default is `keep`. */
   readonly unknownFields?: 'keep' | 'reject'
 }
 
@@ -38,7 +38,7 @@ export function parseObject<K extends KindName>(
   return { ok: false, errors: toParseErrors(validate.errors ?? []) }
 }
 
-/** Validates and defaults one part of an object, and rejects unknown fields. */
+/** Returns a function that validates one part of an object against `schema`, fills in its defaults, and rejects unknown fields. */
 export function strictParser<T>(schema: StructuralSchema): (value: unknown) => ParseResult<T> {
   const validator = once(() => createValidator(closed(schema)))
   return (value) => {
@@ -62,10 +62,10 @@ function identityErrors(kind: KindName, value: unknown): ParseError[] {
     .map((field) => ({ field, message: `must be ${wanted[field]}` }))
 }
 
-/** Compiled schemas are derived only from constants, so they are safe to share. */
+/** The cache of compiled validators. It can be global because they are derived only from constant schemas. */
 const compiled = new Map<string, ValidateFunction>()
 
-/** Compiles on first use: most programs parse one or two kinds. */
+/** Returns the validator for a kind. It is compiled on first use, because most programs parse only one or two kinds. */
 function validatorOf(kind: KindName, unknownFields: 'keep' | 'reject'): ValidateFunction {
   const key = `${kind}/${unknownFields}`
   const known = compiled.get(key)
@@ -76,7 +76,7 @@ function validatorOf(kind: KindName, unknownFields: 'keep' | 'reject'): Validate
   return validate
 }
 
-/** A validator for a structural schema; formats as Kubernetes understands them. */
+/** Compiles a validator for a structural schema that may use the Kubernetes formats `date-time`, `int32`, `int64` and `double`. */
 export function createValidator(schema: StructuralSchema): ValidateFunction {
   const ajv = new Ajv({ strict: false, allErrors: true, meta: false, validateSchema: false })
   ajv.addFormat('date-time', (text: string) => parseTimestamp(text) !== undefined)
@@ -84,7 +84,10 @@ export function createValidator(schema: StructuralSchema): ValidateFunction {
   return ajv.compile(lengthFirst(schema))
 }
 
-/** Matches a pattern only against text of an allowed length: some patterns take quadratic time. */
+/**
+ * Rewrites a schema so that `pattern` is checked only for strings within `maxLength`. Some patterns take quadratic
+ * time, so a very long string would otherwise stall the process.
+ */
 function lengthFirst(schema: StructuralSchema): StructuralSchema {
   const below = mapChildren(schema, lengthFirst)
   const { pattern, ...rest } = below
@@ -102,7 +105,10 @@ function closed(schema: StructuralSchema): StructuralSchema {
 
 const ALTERNATIVE = /^(.*\/anyOf\/\d+)\//
 
-/** One error per cause. Drops `anyOf` branches for other values of `type`, whose errors would be misleading. */
+/**
+ * Converts Ajv's errors into one error for each problem. It drops the errors of `anyOf` branches that are meant for
+ * another value of the `type` field, because they would mislead the user.
+ */
 function toParseErrors(errors: readonly ErrorObject[]): ParseError[] {
   const foreign = new Set(errors.filter((error) => error.keyword === 'enum').flatMap((error) => alternativeOf(error)))
   const relevant = errors.filter(
@@ -115,7 +121,11 @@ function toParseErrors(errors: readonly ErrorObject[]): ParseError[] {
   return shown.map((error) => ({ field: fieldOf(error), message: messageOf(error) }))
 }
 
-/** Alternatives are told apart by place in the schema and in the value, since every list item runs the same ones. */
+/**
+ * Returns a key for the `anyOf` branch that an error comes from, or an empty list if it comes from none. The key
+ * includes the path in the value as well as in the schema, because all items of a list are checked against the same
+ * branches.
+ */
 function alternativeOf(error: ErrorObject): string[] {
   const schemaPath = ALTERNATIVE.exec(error.schemaPath)?.[1]
   if (schemaPath === undefined) return []
@@ -157,7 +167,7 @@ function messageOf(error: ErrorObject): string {
   }
 }
 
-/** Readable messages for the most common patterns. */
+/** Returns the error message for a string that does not match `pattern`. The most common patterns are described in words. */
 function patternMessage(pattern: string): string {
   switch (pattern) {
     case DURATION:

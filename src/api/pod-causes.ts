@@ -1,11 +1,13 @@
-/** Why a pod is not running. Callers add their own wording, advice and time limits. */
+/** Works out from a pod's status why the pod is not running or not Ready. Callers add their own wording, advice and time limits. */
 import { type ContainerState, type ContainerStatus, containerStatusesOf, type TrimmedPod } from './builtin/pod.ts'
 
 export interface PodCause {
   /**
-   * Of the pod: `Gated` by a scheduling gate, `Unschedulable`, or `Ended` by its node.
-   * Of a container: `ImagePull`, `CannotStart` and `Crashed` are failures. It is `Starting` until it runs, `NotReady` while it runs, and
-   * `Completed` once it has exited with 0.
+   * The category of the cause.
+   * - For the whole pod, it is `Gated` (by a scheduling gate), `Unschedulable`, or `Ended` (by its node).
+   * - For a failing container, it is `ImagePull`, `CannotStart` or `Crashed`.
+   * - Any other container is `Starting` until it runs, `NotReady` while it runs, and `Completed` once it has exited
+   *   with 0.
    */
   readonly kind:
     | 'Gated'
@@ -17,7 +19,7 @@ export interface PodCause {
     | 'Starting'
     | 'NotReady'
     | 'Completed'
-  /** The code and the text of the scheduler or the kubelet. */
+  /** `reason` and `message` are copied from what the scheduler or the kubelet reported. */
   readonly reason?: string | undefined
   readonly message?: string | undefined
   readonly container?: Partial<ContainerStatus>
@@ -25,7 +27,10 @@ export interface PodCause {
   readonly exit?: ContainerState['terminated']
 }
 
-/** The kubelet has many more reasons for waiting, and each of them is an error in starting the container. */
+/**
+ * Maps the kubelet's reasons for a waiting container to a category. The kubelet has many more reasons, all of which are
+ * errors in starting the container, so they count as `CannotStart`.
+ */
 const WAITING_REASONS: ReadonlyMap<string, PodCause['kind']> = new Map([
   ['ContainerCreating', 'Starting'],
   ['PodInitializing', 'Starting'],
@@ -63,7 +68,10 @@ function containerCause(container: Partial<ContainerStatus>): PodCause {
   }
 }
 
-/** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
+/**
+ * Classifies a container that is not Ready. A non-zero last exit code also counts as `Crashed`, because a container in
+ * a crash loop shows `CrashLoopBackOff` only between its attempts.
+ */
 function kindOf({ state = {} }: Partial<ContainerStatus>, exit: PodCause['exit']): PodCause['kind'] {
   const kind = WAITING_REASONS.get(state.waiting?.reason ?? 'ContainerCreating') ?? 'CannotStart'
   if (kind !== 'Starting') return kind
@@ -76,5 +84,8 @@ export const hasNoNode = ({ kind }: PodCause): boolean => kind === 'Gated' || ki
 
 export const preventsStart = ({ kind }: PodCause): boolean => kind === 'ImagePull' || kind === 'CannotStart'
 
-/** Whether the kubelet keeps retrying the container. A pod that is only slow to become Ready has no such cause. */
+/**
+ * Reports whether the container has failed, so that the kubelet keeps retrying it. A container that is only slow to
+ * become Ready has not failed.
+ */
 export const isFailure = (cause: PodCause): boolean => preventsStart(cause) || cause.kind === 'Crashed'

@@ -1,9 +1,9 @@
-/** Whole numbers or percentages, and quantities. */
+/** Converts Kubernetes quantities, and values that are an integer or a percentage, to numbers. */
 import { splitQuantity } from '../base/quantity.ts'
 
 const PERCENT = /^(\d+)%$/
 
-/** A percentage of `total` is rounded in the given direction. What is neither a number nor a percentage counts as 0. */
+/** Converts an integer, or a percentage of `total`, to a number. A percentage is rounded in the given direction. Any other text gives 0. */
 export function resolveIntOrPercent(value: number | string, total: number, round: 'up' | 'down'): number {
   if (typeof value === 'number') return value
   const percent = PERCENT.exec(value)?.[1]
@@ -12,7 +12,10 @@ export function resolveIntOrPercent(value: number | string, total: number, round
   return round === 'up' ? Math.ceil(exact) : Math.floor(exact)
 }
 
-/** Parses a quantity such as `500m` or `2Gi`; 0 if invalid. Precise enough to compare sums of requests. */
+/**
+ * Parses a quantity such as `500m` or `2Gi`, and returns 0 if it is invalid. The result is a floating-point number,
+ * which is precise enough to compare sums of resource requests.
+ */
 export function quantityOf(text: string | undefined): number {
   const parts = splitQuantity(String(text).trim())
   if (parts === undefined) return 0

@@ -1,4 +1,4 @@
-/** A pod is Ready only while the condition of each of its readiness gates is True. */
+/** Evaluates a pod's readiness gates. A pod is Ready only while the condition of each gate is True. */
 import type { CoreCondition } from './builtin/common.ts'
 import type { Pod } from './builtin/pod.ts'
 
@@ -8,7 +8,7 @@ export function closedGates({ spec, status }: Pod): string[] {
   return readinessGates.map(({ conditionType }) => conditionType).filter((type) => !open.has(type))
 }
 
-/** The condition Ready of a pod whose containers are ready. */
+/** Returns the `Ready` condition for a pod whose containers are all ready, so that only its readiness gates decide. */
 export function gatedReadiness(pod: Pod): CoreCondition {
   const closed = closedGates(pod)
   if (closed.length === 0) return { type: 'Ready', status: 'True' }

@@ -1,11 +1,14 @@
 /**
- * What a person should do about a node operation that has failed or is frozen. The commands, the report, the list of what needs
- * attention, the notifications and the web page all take it from here, so that they cannot disagree.
+ * Tells a person what to do about a node operation that has failed or is frozen. The CLI, the report, the list of what
+ * needs attention, the notifications and the web page all use this advice, so that they cannot disagree.
  */
 import { remedyFor } from './causes.ts'
 import type { NodeOperationSpec } from './v1alpha1/node-operation.ts'
 
-/** The fields have the names that they have in the HTTP API, so a client can stand in for a server that sends no remedy. */
+/**
+ * The facts about an operation that decide its remedy. The fields are named as in the HTTP API, so that a client can
+ * compute the remedy itself if the server sends none.
+ */
 export interface RemedySubject
   extends Pick<NodeOperationSpec, 'type' | 'strategy' | 'selector' | 'groups' | 'version' | 'group' | 'size'> {
   readonly cluster: string
@@ -16,13 +19,13 @@ export interface RemedySubject
 }
 
 interface Remedy {
-  /** What to do before the command. */
+  /** What the person should do before running `command`. */
   readonly advice: string
-  /** Absent for a refused request, because only its author knows what was meant. */
+  /** The command that continues the work. It is absent for a refused request, because only the requester knows what was intended. */
   readonly command?: string
 }
 
-/** Returns undefined unless the operation needs a person. */
+/** Returns the remedy for a refused, frozen or failed operation, or undefined if nobody needs to act. */
 export function remedyOf(operation: RemedySubject): Remedy | undefined {
   const { cluster, phase, reason, refused, cancelRequested } = operation
   if (refused) return { advice: 'correct what the message names, and repeat the request' }
@@ -54,14 +57,18 @@ export function resumeCommand(operation: RemedySubject): string {
       : `kobe node rollout ${cluster} --resume`
   if (type === 'Upgrade') return `kobe cluster upgrade ${cluster} --to ${version}`
   if (type !== 'Scale') return `kobe cluster ${type.toLowerCase()} ${cluster}`
-  // Some of the nodes that were to be removed may be gone, and naming those again would be refused.
+  // A Scale without `size` removes nodes by name. Some of them may be gone already, and naming those again would be
+  // refused, so the user is only told to look at the cluster.
   if (size === undefined) return `kobe cluster show ${cluster}`
   return `kobe cluster scale ${cluster}${group === undefined ? '' : ` --group ${group}`} --size ${size}`
 }
 
 const MAX_SELECTION_LENGTH = 200
 
-/** A command without the selection would replace other nodes, so a selection that is too long to print leaves a placeholder. */
+/**
+ * Returns the command-line options that select the same nodes as the operation. If they are too long to print, it
+ * returns a placeholder, because a command without them would replace other nodes.
+ */
 function selectionOf({ groups = [], selector = {} }: RemedySubject): string {
   const { names = [], zones = [], matchLabels = {} } = selector
   const options = [

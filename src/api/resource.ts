@@ -1,4 +1,4 @@
-/** What every Kubernetes object has, and how a kind is addressed on the wire. */
+/** Defines the fields that every Kubernetes object has, and the type that identifies a kind in API requests. */
 
 export interface OwnerReference {
   apiVersion: string
@@ -43,18 +43,21 @@ export interface KubeObject extends DraftObject {
   metadata: StoredMeta
 }
 
-/** A `T` to be created: the server assigns its UID, and may generate its name. */
+/**
+ * An object of type `T` that is about to be created. It needs no UID or name, because the server assigns the UID and
+ * may generate the name.
+ */
 export type Draft<T extends KubeObject> = { [K in keyof T]: K extends 'metadata' ? ObjectMeta : T[K] } & DraftObject
 
-/** The address of a kind. `T` ties the address to the TypeScript type of its objects. */
+/** Identifies a kind in API requests. `T` is the TypeScript type of the kind's objects, so that a client can infer what it returns. */
 export interface ResourceType<T extends KubeObject = KubeObject, Kind extends string = string> {
-  /** API group; empty for the core group. */
+  /** The API group, which is empty for the core group. */
   readonly group: string
   readonly version: string
   readonly plural: string
   readonly kind: Kind
   readonly namespaced: boolean
-  /** Never set: carries the type only. */
+  /** This field is never set. It exists only so that TypeScript can infer `T`. */
   readonly object?: T
 }
 
@@ -67,7 +70,7 @@ export const kindsOf =
     namespaced = true,
   ): ResourceType<T, Kind> => ({ group, version, plural, kind, namespaced })
 
-/** `v1` or `group/version`, as it stands in an object's `apiVersion`. */
+/** Returns the `apiVersion` of a kind's objects, such as `v1` or `apps/v1`. */
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`
 }
@@ -79,13 +82,16 @@ export const ownerReference = (type: ResourceType, { name, uid }: { name: string
   uid,
 })
 
-/** Whether the object's deletion has been requested. */
+/** Reports whether the object's deletion has been requested. */
 export const isDeleting = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   metadata.deletionTimestamp !== undefined
 
 export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerReference | undefined =>
   metadata.ownerReferences?.find(({ controller }) => controller === true)
 
-/** Whether no operator has written the object's status. Its CRD may have given it a default one. */
+/**
+ * Reports whether no operator has written the object's status yet. Such an object has either no status, or its CRD's
+ * default status with `observedGeneration: 0`.
+ */
 export const isUnobserved = ({ status }: { readonly status?: { readonly observedGeneration?: number } }): boolean =>
   status === undefined || status.observedGeneration === 0

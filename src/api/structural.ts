@@ -4,7 +4,7 @@
  */
 import type { TSchema } from '@sinclair/typebox'
 
-/** The part of OpenAPI v3 that the kinds use. */
+/** The subset of an OpenAPI v3 schema that Kobe's kinds use. */
 export interface StructuralSchema {
   type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
   description?: string
@@ -36,7 +36,7 @@ export function toStructural(schema: TSchema): StructuralSchema {
   return relaxRequired(plain)
 }
 
-/** Applies `change` to each schema directly below this one. */
+/** Returns a copy of the schema with `change` applied to each direct child: its properties, items and additional properties. */
 export function mapChildren(
   schema: StructuralSchema,
   change: (child: StructuralSchema) => StructuralSchema,

@@ -1,14 +1,14 @@
-/** Timestamps are RFC 3339 on the wire and epoch milliseconds internally. */
+/** Converts between the RFC 3339 timestamps in API objects and the epoch milliseconds that Kobe uses internally. */
 
-/** Date and time with seconds, optional fraction, and an offset or `Z`. */
+/** Matches a date and a time with seconds, an optional fraction of a second, and an offset or `Z`. */
 const RFC3339 = /^\d{4}-\d{2}-\d{2}[Tt]\d{2}:\d{2}:\d{2}(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/
 
-/** `2026-01-02T03:04:05Z`: UTC, fractions of a second cut off. */
+/** Formats a time in UTC, such as `2026-01-02T03:04:05Z`. Fractions of a second are cut off. */
 export function formatTimestamp(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, 19)}Z`
 }
 
-/** Epoch milliseconds, or undefined when the text is absent or not a moment in RFC 3339. */
+/** Returns the time in epoch milliseconds, or undefined if the text is absent or not a valid RFC 3339 timestamp. */
 export function parseTimestamp(text: string | undefined): number | undefined {
   if (text === undefined || !RFC3339.test(text)) return undefined
   const year = twoDigits(text, 0) * 100 + twoDigits(text, 2)
@@ -18,7 +18,8 @@ export function parseTimestamp(text: string | undefined): number | undefined {
   const hours = twoDigits(text, 11)
   const minutes = twoDigits(text, 14)
   const seconds = twoDigits(text, 17)
-  // The form that API servers write. Planners parse several for each object, so this path allocates nothing.
+  // This is a fast path for the format that API servers write. It allocates nothing, because each reconcile parses
+  // several timestamps for every object.
   if (text[19] === 'Z' && year >= 100 && isTimeOfDay(hours, minutes, seconds))
     return Date.UTC(year, month - 1, day, hours, minutes, seconds)
   const epochMs = Date.parse(text.toUpperCase())
@@ -32,7 +33,7 @@ const twoDigits = (text: string, at: number): number =>
 const isTimeOfDay = (hours: number, minutes: number, seconds: number): boolean =>
   hours < 24 && minutes < 60 && seconds < 60
 
-/** `Date.parse` reads 30 February as 2 March. */
+/** Reports whether the date exists. `Date.parse` does not check that: it reads 30 February as a day in March. */
 function isCalendarDay(year: number, month: number, day: number): boolean {
   if (month < 1 || month > 12 || day < 1) return false
   const leap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)

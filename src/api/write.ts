@@ -1,34 +1,37 @@
-/** The writes that the planners of workloads and of the syncer ask for. `kube/controller/writer.ts` carries them out. */
+/**
+ * Describes, as plain data, the API writes that the workload controllers and the vkobe syncer plan.
+ * `kube/controller/writer.ts` carries them out.
+ */
 import type { Pod } from './builtin/pod.ts'
 import type { DraftObject, KubeObject, ObjectMeta, ResourceType } from './resource.ts'
 
 interface Of<Kind, Subject = KubeObject> {
   readonly kind: Kind
   readonly type: ResourceType
-  /** As it was observed, which fences the write. */
+  /** The object as the planner saw it. Its UID and resourceVersion are used as preconditions of the write. */
   readonly object: Subject
 }
 
 export type CreateObject = Of<'Create', DraftObject>
 
 export interface DeleteObject extends Of<'Delete'> {
-  /** Defaults to the object's own. A kubelet sends 0 once the containers have stopped. */
+  /** The grace period, which defaults to the object's own. A kubelet sends 0 once a pod's containers have stopped. */
   readonly gracePeriodSeconds?: number
   readonly propagationPolicy?: 'Background'
-  /** Without this, only the UID must still be the same. */
+  /** If true, the object is deleted only if its resourceVersion is unchanged. Otherwise, only its UID must be the same. */
   readonly ifUnchanged?: boolean
 }
 
-/** `spec`, and each field of `metadata` and of `fields`, replaces the observed one. */
+/** A change to an object. `spec`, each field of `metadata` and each of `fields` replaces the observed value as a whole. */
 export interface PatchObject extends Of<'Patch'> {
   readonly metadata?: { readonly [K in keyof ObjectMeta]?: ObjectMeta[K] | undefined }
   readonly spec?: object | undefined
   readonly fields?: object
-  /** Annotations of a Deployment that are written this way do not raise its generation. */
+  /** Sends the patch to the status subresource. Annotations of a Deployment that are written this way do not raise its generation. */
   readonly subresource?: 'status'
 }
 
-/** A strategic merge patch, for the lists of a pod. It is sent as it is. */
+/** A strategic merge patch, which is needed to change the lists in a pod. It is sent exactly as given. */
 interface StrategicPatch extends Of<'StrategicPatch'> {
   readonly metadata?: object
   readonly spec?: object
@@ -45,7 +48,7 @@ export interface BindPod {
   readonly node: string
 }
 
-/** Becomes an Event. */
+/** A message from a planner that is recorded as a Kubernetes Event. */
 export interface Note {
   readonly type: 'Normal' | 'Warning'
   readonly reason: string

@@ -1,11 +1,11 @@
-/** What several built-in kinds share. */
+/** Types and helpers that several built-in Kubernetes kinds share. */
 
 /** A whole number or a percentage such as `25%`. */
 export type IntOrPercent = number | string
 
 export type Quantities = Readonly<Record<string, string>>
 
-/** Allows the fields that Kobe only writes, or passes on, and that are therefore not listed. */
+/** Lets a type have fields that it does not list. Kobe leaves out the fields that it only writes or passes on, and never reads. */
 export interface OtherFields {
   readonly [field: string]: unknown
 }

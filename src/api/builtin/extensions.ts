@@ -49,7 +49,7 @@ export const MUTATING_WEBHOOKS = kindsOf('admissionregistration.k8s.io')<Mutatin
   'mutatingwebhookconfigurations',
   false,
 )
-/** Its webhooks have the fields of mutating ones, except for `reinvocationPolicy`. */
+/** This kind reuses the type of MutatingWebhookConfiguration, because the two have the same fields except for `reinvocationPolicy`. */
 export const VALIDATING_WEBHOOKS = kindsOf('admissionregistration.k8s.io')<MutatingWebhookConfiguration>(
   'ValidatingWebhookConfiguration',
   'validatingwebhookconfigurations',

@@ -1,4 +1,7 @@
-/** The Gateway API's HTTPRoute, as far as Kobe reads it. A host has it only if its CRDs are installed. */
+/**
+ * Declares the Gateway API's HTTPRoute, with only the fields that Kobe reads. A host cluster serves this kind only if
+ * the Gateway API's CRDs are installed.
+ */
 import { type KubeObject, kindsOf } from '../resource.ts'
 import type { CoreCondition } from './common.ts'
 

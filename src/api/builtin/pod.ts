@@ -16,7 +16,7 @@ export type ContainerStatus = k8s.ContainerStatus
 export type PodStatus = k8s.PodStatus
 export type Pod = k8s.Pod
 
-/** What a pod, or a pod template, asks of a node's labels and taints. */
+/** The fields of a pod spec that restrict, by labels and taints, which nodes the pod can run on. */
 export type NodeConstraints = Pick<PodSpec, 'nodeSelector' | 'affinity' | 'tolerations'>
 
 export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'resources'> & {
@@ -25,16 +25,16 @@ export type TrimmedContainer = Pick<Container, 'image' | 'restartPolicy' | 'reso
 
 export type TrimmedPodSpec = Trimmed<PodSpec, 'containers' | 'initContainers', TrimmedContainer>
 
-/** A pod from a cache that drops what drains and placement do not read, such as the commands of containers. */
+/** A pod as a memory-saving cache stores it, without the fields that drains and placement never read, such as container commands. */
 export interface TrimmedPod extends KubeObject {
   readonly spec?: TrimmedPodSpec
   readonly status?: Trimmed<PodStatus, 'containerStatuses' | 'initContainerStatuses', Partial<ContainerStatus>>
 }
 
-/** `T` with optional fields, where the given lists hold `Item`. */
+/** `T` with all fields optional, and with `Item` as the element type of the array fields that `Lists` names. */
 type Trimmed<T, Lists, Item> = { readonly [K in keyof T]?: K extends Lists ? readonly Item[] : T[K] }
 
-/** Init containers come first. */
+/** Returns the statuses of all of a pod's containers, with those of the init containers first. */
 export const containerStatusesOf = ({ status }: Pick<TrimmedPod, 'status'>): Partial<ContainerStatus>[] => [
   ...(status?.initContainerStatuses ?? []),
   ...(status?.containerStatuses ?? []),

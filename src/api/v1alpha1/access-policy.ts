@@ -1,4 +1,4 @@
-/** AccessPolicy: grants access to pools and managed clusters. Without one, all access is denied. */
+/** Defines the AccessPolicy kind, which grants access to pools and managed clusters. Without an AccessPolicy, all access is denied. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -134,7 +134,11 @@ export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 const LEASE_VERBS = ['view', 'release', 'inspect'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
-/** `claims` stands in place of the two required fields of an older CRD, which therefore refuses the rule instead of widening it. */
+/**
+ * A rule sets `claims` instead of `claim` and `value`, never in addition to them. An older CRD requires those two
+ * fields, so it rejects a rule with `claims`. Otherwise it would drop the unknown field, and the rule would match more
+ * requesters.
+ */
 const MatchSchema = withRules(
   object('Which requesters the rule is for: `claim` with `value`, or `claims`.', {
     claim: optional(name('Name of a claim; dots lead into nested claims.')),
@@ -152,7 +156,7 @@ const MatchSchema = withRules(
       rule: 'has(self.claim) == has(self.value) && has(self.claim) != has(self.claims)',
       message: 'give either claim with value, or claims',
     },
-    // A lease records only so many claims.
+    // The limit is 16 because a lease stores at most that many of its requester's claims (`MAX_CLAIMS`).
     { rule: '!has(self.claims) || size(self.claims) <= 16', message: 'give at most 16 claims' },
   ],
 )
@@ -211,7 +215,7 @@ export type SshAuth = Static<typeof SshSchema>
 export type ServiceAccountAuth = Static<typeof ServiceAccountSchema>
 export interface AccessPolicy extends ObjectWithoutStatus<typeof AccessPolicySpecSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
+/** An AccessPolicy as it is written in a manifest, where fields with a default may be left out. */
 export interface AccessPolicyInput extends DraftObject {
   spec: Input<typeof AccessPolicySpecSchema>
 }

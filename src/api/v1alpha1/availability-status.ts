@@ -1,11 +1,14 @@
-/** What an operation stores about the workloads that it disturbs, and what it leaves for the next operation. */
+/**
+ * Defines the status fields in which a node operation tracks the workloads that it disrupts, and those that it passes
+ * on to the next operation.
+ */
 import type { Static } from '@sinclair/typebox'
 import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
 
 /** Maximum length of `status.operation.evicted` and `status.operation.workloads`. */
 export const MAX_EVICTED = 4_000
 
-/** Maximum length of the other lists. */
+/** The maximum length of most lists in which an operation records nodes, pods or workloads. */
 export const MAX_RECORDED = 500
 
 export const LIMIT = { maxItems: MAX_RECORDED }
@@ -14,12 +17,12 @@ const title = name('Its kind, namespace and name.', { maxLength: 400 })
 export const nodeName = name('Name of the node.', { maxLength: 253 })
 export const uids = (description: string) => list(description, uid, LIMIT)
 
-/** A workload's record names at most this many Services. */
+/** The maximum number of Services that are stored for one workload. */
 export const MAX_SERVICES = 8
 
 const revision = (description: string) => name(description, { maxLength: 317 })
 
-/** What cannot be read from the cluster while a workload lacks pods. */
+/** The facts about a workload that must be stored, because they cannot be read from the cluster while its pods are missing. */
 const IDENTITY = {
   owner: optional(
     object('Set for a controller other than a Deployment, StatefulSet or ReplicaSet.', {
@@ -69,7 +72,6 @@ const OpenBudgetsSchema = list(
   LIMIT,
 )
 
-/** Fields of `status.operation`. */
 const ForcedPodSchema = object('One pod.', {
   uid,
   name: name('Its namespace and name.', { maxLength: 317 }),
@@ -156,12 +158,12 @@ export const AVAILABILITY_FIELDS = {
   openBudgets: optional(OpenBudgetsSchema),
 }
 
-/** Fields of `status` from which the next operation starts. */
+/** The fields of a ManagedCluster's `status` that one operation leaves for the next to start from. */
 export const INHERITED_FIELDS = {
   openBudgets: optional(OpenBudgetsSchema),
 }
 
-/** Fields of `status.operation.batch`. */
+/** The fields of `status.operation.batch` in a ManagedCluster that track the moved pods of the current batch. */
 export const BATCH_FIELDS = {
   trial: optional(
     object('The pod that moves first, to show that a changed node runs pods. It is stored before its eviction.', {

@@ -1,13 +1,19 @@
-/** The schemas name every published backend and provider; an operator runs some of them (`src/operator/catalog.ts`). */
+/**
+ * Words the error for a backend or provider that the schemas accept but the operator cannot run.
+ * `src/operator/catalog.ts` decides which ones an operator can run.
+ */
 export type AdapterKind = 'backend' | 'provider'
 
-/** Backends that will not be implemented, and what to use instead. */
+/** The backends that will not be implemented, each with advice on what to use instead. */
 export const BACKEND_ALTERNATIVES: ReadonlyMap<string, string> = new Map([
   ['k0s', 'For k0s, use backend capi with the Cluster API provider k0smotron'],
   ['vcluster', 'For virtual clusters, use backend vkobe, or backend capi with the Cluster API provider of vcluster'],
 ])
 
-/** @param type undefined where the text is written before the type is known, as in an admission rule */
+/**
+ * Returns the message that says that the operator cannot run a backend or provider, and lists those that it can run.
+ * `type` is undefined if the message is written before the type is known, as in an admission rule.
+ */
 export function unavailableMessage(kind: AdapterKind, type: string | undefined, available: readonly string[]): string {
   const subject = type === undefined ? `this ${kind}` : `${kind} ${type}`
   const alternative = kind === 'backend' ? BACKEND_ALTERNATIVES.get(type ?? '') : undefined

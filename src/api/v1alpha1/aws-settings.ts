@@ -1,4 +1,4 @@
-/** `spec.provider.awsAutoScaling` of a ManagedCluster. */
+/** Defines and validates `spec.provider.awsAutoScaling` of a ManagedCluster. */
 import type { Static } from '@sinclair/typebox'
 import { isRecord } from '../../base/is-record.ts'
 import { count, object, optional, stringMap, text } from '../field.ts'
@@ -10,7 +10,10 @@ export const AWS_SECRET_KEYS = {
   sessionToken: 'AWS_SESSION_TOKEN',
 } as const
 
-/** Stored blocks may have any shape, so the schema requires and prunes nothing: `awsSettingsProblem` does the checking. */
+/**
+ * Tells the API server not to prune unknown fields. Objects that are already stored may have a block of any shape, so
+ * the schema also requires no field, and `awsSettingsProblem` validates the block instead.
+ */
 const KEEP_UNKNOWN = { 'x-kubernetes-preserve-unknown-fields': true }
 
 export const AwsSettingsSchema = object(
@@ -46,7 +49,7 @@ export type AwsSettings = Static<typeof AwsSettingsSchema> & {
   etcdSecretRef?: { name: string }
 }
 
-/** The most names that one DescribeAutoScalingGroups request takes by default. */
+/** The maximum number of Auto Scaling groups. By default, one DescribeAutoScalingGroups request accepts no more names than this. */
 const MAX_GROUPS = 50
 
 const matches = (value: unknown, pattern: RegExp): boolean => typeof value === 'string' && pattern.test(value)
@@ -55,13 +58,13 @@ const isSecretRef = (ref: unknown): boolean =>
 const isPort = (port: unknown): boolean =>
   port === undefined || (Number.isInteger(port) && Number(port) >= 1 && Number(port) <= 65_535)
 
-/** The first reason why `block` is not valid AwsSettings. */
+/** Returns the first problem in a `spec.provider.awsAutoScaling` block, or undefined if the block is valid. */
 export function awsSettingsProblem(block: unknown): { readonly field: string; readonly message: string } | undefined {
   const { region, groupNames, credentialsSecretRef, etcdSecretRef, etcdPort, apiServerPort, endpoint, ...rest } =
     isRecord(block) ? block : {}
   const names = isRecord(groupNames) ? Object.values(groupNames) : []
   const checks = [
-    // A misspelt credentialsSecretRef would otherwise select the operator's own account.
+    // Unknown fields are rejected. If a misspelt `credentialsSecretRef` were ignored, Kobe would use the operator's own AWS credentials.
     ...Object.keys(rest).map((key) => [key, false, 'is not a known field'] as const),
     ['region', matches(region, /^[a-z]+(-[a-z]+)+-\d+$/), 'must be a region such as eu-west-1 (--aws-region)'],
     [

@@ -1,4 +1,4 @@
-/** `spec.backend.capi` of a pool. */
+/** Defines the schema of `spec.backend.capi` in a ClusterPool. */
 import { type Static, Type } from '@sinclair/typebox'
 import { anyObject, count, defaulted, flag, keyedList, name, object, optional, withRules } from '../field.ts'
 
@@ -20,7 +20,8 @@ const TopologySchema = object(
 
 export const CapiSchema = withRules(
   object('Cluster API: each member is a Cluster, from a ClusterClass or from the objects of its providers.', {
-    // As an opaque type, because the type of a pool's input would otherwise be too deep for the compiler.
+    // `Type.Unsafe` hides the nested schema from the `Input` type. Without it, `ClusterPoolInput` would be nested too
+    // deeply for the TypeScript compiler.
     topology: optional(Type.Unsafe<Static<typeof TopologySchema>>(TopologySchema)),
     infrastructureApiVersion: optional(
       name('apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta2`.'),

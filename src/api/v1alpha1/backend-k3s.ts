@@ -1,4 +1,4 @@
-/** `spec.backend.k3s` of a pool. */
+/** Defines the schema of `spec.backend.k3s` in a ClusterPool. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -14,7 +14,7 @@ import {
   withRules,
 } from '../field.ts'
 
-/** These defaults also apply when the whole block is omitted. */
+/** The defaults of `spec.backend.k3s`. Kobe also uses them when the whole block is omitted. */
 export const K3S_DEFAULTS = {
   image: 'rancher/k3s',
   imagePullPolicy: 'IfNotPresent',
@@ -38,7 +38,7 @@ export const EgressRuleSchema = object(
       ),
     ),
   },
-  // An empty rule, which is what a misspelt key is pruned to, would allow everything.
+  // An empty rule is rejected, because it would allow all egress. The API server prunes a rule with only a misspelt key to an empty one.
   { minProperties: 1 },
 )
 

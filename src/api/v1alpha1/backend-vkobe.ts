@@ -1,4 +1,4 @@
-/** `spec.backend.vkobe` of a pool. */
+/** Defines the schema of `spec.backend.vkobe` in a ClusterPool. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -18,7 +18,7 @@ import {
 import { BlockEgressSchema, EgressRuleSchema, K3sSchema } from './backend-k3s.ts'
 import { TolerationSchema } from './cluster-template.ts'
 
-/** These defaults also apply when the whole block is omitted. */
+/** The defaults of `spec.backend.vkobe`. Kobe also uses them when the whole block is omitted. */
 export const VKOBE_DEFAULTS = {
   version: '1.32',
   syncers: ['pods', 'services', 'configmaps', 'secrets', 'endpoints', 'ingresses'],
@@ -75,7 +75,8 @@ const ControllerSchema = object(
     namespace: optional(name('Namespace of the ingress controller.', { pattern: DNS_LABEL, maxLength: 63 })),
     cidr: optional(name('Address range of a load balancer, or of the nodes if the controller uses their network.')),
   },
-  // An empty rule, which is what a misspelt key is pruned to, would admit everybody.
+  // An empty rule is rejected, because it would admit traffic from anywhere. The API server prunes a rule with only a
+  // misspelt key to an empty one.
   { minProperties: 1 },
 )
 

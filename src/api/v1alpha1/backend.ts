@@ -1,4 +1,4 @@
-/** `spec.backend` of a pool. */
+/** Defines the schema of `spec.backend` in a ClusterPool. */
 
 import type { Static } from '@sinclair/typebox'
 import {
@@ -167,5 +167,5 @@ export const BackendSchema = withRules(
   ],
 )
 
-/** The backend block, defaults filled. */
+/** A pool's `spec.backend`, with its defaults filled in. */
 export type Backend = Static<typeof BackendSchema>

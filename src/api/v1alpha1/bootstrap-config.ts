@@ -1,4 +1,7 @@
-/** BootstrapConfig: files and a job that prepare a new member. Its content is part of the spec hash of the pools that use it. */
+/**
+ * Defines the BootstrapConfig kind: manifests and a Job that prepare a new pool member. Its content is part of the spec
+ * hash of the pools that use it, so editing it replaces their members.
+ */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, defaulted, type Input, list, name, object, optional, stringMap, text } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
@@ -39,7 +42,7 @@ export const BootstrapConfigSchema = kindSchema(
 export type BootstrapJob = Static<typeof BootstrapJobSchema>
 export interface BootstrapConfig extends ObjectWithoutStatus<typeof BootstrapSpecSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
+/** A BootstrapConfig as it is written in a manifest, where fields with a default may be left out. */
 export interface BootstrapConfigInput extends DraftObject {
   spec: Input<typeof BootstrapSpecSchema>
 }

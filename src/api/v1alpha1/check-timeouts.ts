@@ -1,7 +1,10 @@
-/** How long an operation waits for a recovery check by default. The CLI shows these values without loading any schema. */
+/**
+ * Defines how long a node operation waits by default for a health check to pass again. The values have their own file
+ * so that the CLI can show them without loading any schema.
+ */
 
-/** The rebuild of a volume can take this long. */
+/** The default wait for a check with the role `Recovery`. It is long because rebuilding a storage volume can take an hour. */
 export const DEFAULT_RECOVERY_TIMEOUT = '1h'
 
-/** This applies to a check of `kobe node maintain` that judges one node. */
+/** The default wait for a check of `kobe node maintain` that tests a single node. */
 export const DEFAULT_NODE_CHECK_TIMEOUT = '5m'

@@ -1,4 +1,4 @@
-/** `spec.provider.cloudstack` of a ManagedCluster. */
+/** Defines the schema of `spec.provider.cloudstack` in a ManagedCluster. */
 import { type Static, Type } from '@sinclair/typebox'
 import { count, defaulted, duration, flag, list, name, object, optional } from '../field.ts'
 import { mapChildren, type StructuralSchema, toStructural } from '../structural.ts'
@@ -49,7 +49,8 @@ const NewMachinesSchema = object(
       ),
     ),
     keyPair: optional(name('Name of an SSH key pair in CloudStack.', { maxLength: 255 })),
-    // The key is fixed: the value is sent to `url`, so a free choice would let the author read any Secret.
+    // The Secret's key is always `user-data`. Its value is sent to the CloudStack `url`, so an author who could choose
+    // the key could read any Secret in the namespace.
     userDataSecretRef: secret(
       'Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
     ),
@@ -93,8 +94,10 @@ function lenient(schema: StructuralSchema): StructuralSchema {
 }
 
 /**
- * The block as the CRD has it. Stored objects may hold anything here: pruning would lose their fields, and a required field would
- * make them unwritable, because the API server does not ratchet objects with unknown fields. Use `parseCloudStackSettings`.
+ * The schema of `spec.provider.cloudstack` in the CRD, which requires no field and keeps unknown ones. Objects that are
+ * already stored may hold anything here. Pruning would lose their fields, and a required field would block every update
+ * of them, because the API server's validation ratcheting does not cover objects with unknown fields. Use
+ * `parseCloudStackSettings` to get validated settings.
  */
 export const StoredCloudStackSchema = Type.Unsafe<Pick<CloudStackSettings, 'configuration'> & Record<string, unknown>>(
   lenient(toStructural(CloudStackSettingsSchema)),

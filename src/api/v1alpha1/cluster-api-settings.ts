@@ -1,8 +1,11 @@
-/** `spec.provider.clusterApi` of a ManagedCluster. */
+/** Defines and validates `spec.provider.clusterApi` of a ManagedCluster. */
 import { isRecord } from '../../base/is-record.ts'
 import { object, optional, type Rule, stringMap, text } from '../field.ts'
 
-/** Stored blocks may have any shape, so the schema requires and prunes nothing: `parseClusterApiSettings` does the checking. */
+/**
+ * This schema requires no field and keeps unknown ones, because objects that are already stored may have a block of any
+ * shape. `parseClusterApiSettings` validates the block instead.
+ */
 export const ClusterApiSettingsSchema = object(
   'Machines of a Cluster API cluster whose objects are in the host cluster: docs/guides/cluster-api-machines.md.',
   {
@@ -21,7 +24,10 @@ const namesCluster = (provider: string): string =>
   `has(${provider}.clusterApi) && has(${provider}.clusterApi.clusterName) && has(${provider}.clusterApi.clusterNamespace)`
 const keeps = (field: string): string => `self.clusterApi.${field} == oldSelf.clusterApi.${field}`
 
-/** For `spec.provider`. After such a change, Kobe would no longer find the Machines that carry its hook. */
+/**
+ * The rule on `spec.provider` that forbids pointing it at another Cluster. After such a change, Kobe could not find the
+ * old Cluster's Machines to remove its hook annotation from them.
+ */
 export const SAME_CLUSTER_RULE: Rule = {
   rule: `!(${namesCluster('oldSelf')}) || (${namesCluster('self')} && ${keeps('clusterName')} && ${keeps('clusterNamespace')})`,
   message:
@@ -39,13 +45,19 @@ type Invalid = (field: string, message: string) => Error
 export const isObjectName = (value: unknown): value is string =>
   typeof value === 'string' && /^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(value)
 
-/** Returns undefined unless the block names a Cluster. The rest of it need not be valid. */
+/**
+ * Returns the name and namespace of the Cluster in a `clusterApi` block, or undefined if either is missing or invalid.
+ * The rest of the block need not be valid.
+ */
 export function clusterPlaceOf(block: unknown): ClusterPlace | undefined {
   const { clusterName: name, clusterNamespace: namespace } = isRecord(block) ? block : {}
   return isObjectName(name) && isObjectName(namespace) ? { name, namespace } : undefined
 }
 
-/** @throws what `invalid` returns for the first problem */
+/**
+ * Validates a `spec.provider.clusterApi` block, and returns its settings.
+ * @throws the error that `invalid` creates for the first problem, if the block is invalid.
+ */
 export function parseClusterApiSettings(
   block: unknown,
   invalid: Invalid,

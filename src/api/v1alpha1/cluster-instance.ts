@@ -1,4 +1,4 @@
-/** ClusterInstance: one cluster, usually a member of a pool. Written by the operator. */
+/** Defines the ClusterInstance kind, which represents one cluster, usually a member of a pool. The operator writes these objects. */
 
 import type { Static } from '@sinclair/typebox'
 import {

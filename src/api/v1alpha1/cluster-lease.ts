@@ -1,4 +1,4 @@
-/** ClusterLease: a request for a cluster from a pool, and its binding. */
+/** Defines the ClusterLease kind, which requests a cluster from a pool and records the cluster that it was given. */
 
 import type { Static } from '@sinclair/typebox'
 import {
@@ -29,7 +29,7 @@ import { JOB_RESULTS } from './pool-revisions.ts'
 export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
 
-/** Limits on the claims stored in a lease. */
+/** The limits on the number and the length of the requester's identity claims, such as OIDC claims, that a lease stores. */
 export const MAX_CLAIMS = 16
 export const MAX_CLAIM_LENGTH = 512
 
@@ -63,7 +63,10 @@ const IdempotencySchema = object('Lets a retried request find this lease.', {
   }),
 })
 
-/** Makes a field immutable, even when it is absent. A rule on an optional field itself is skipped when the field is added or removed. */
+/**
+ * Returns a rule for the parent object that forbids changing, adding or removing a field. A rule on the optional field
+ * itself would not do, because the API server skips it when the field is added or removed.
+ */
 const writeOnce = (field: string, why: string): Rule => ({
   rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   message: `${field} is immutable: ${why}`,

@@ -1,4 +1,4 @@
-/** ClusterPool: identical warm clusters, ready to be leased. */
+/** Defines the ClusterPool kind, which keeps identical clusters ready to be leased. */
 
 import type { Static } from '@sinclair/typebox'
 import { count, defaulted, duration, object, optional, withRules } from '../field.ts'
@@ -34,9 +34,10 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     ),
   ),
   ttl: defaulted(duration('Default lease duration.'), '2h'),
-  // Explicit, because the block's CEL rules run on this default before nested defaults apply.
+  // The default spells out `type`, because the API server checks it against the block's CEL rules before it applies nested defaults.
   backend: defaulted(BackendSchema, { type: 'k3s' }),
-  // IMPORTANT: a pool that leaves this out rolls when the default changes and its manifest is replaced.
+  // IMPORTANT: changing this default version affects existing pools. If a pool's manifest omits `cluster`, all of its
+  // members are replaced the next time that the manifest replaces the stored object.
   cluster: defaulted(PoolTemplateSchema, { version: 'v1.34.3+k3s1' }),
   addons: defaulted(AddonsSchema, []),
   bootstraps: defaulted(BootstrapsSchema, []),
@@ -62,7 +63,10 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   snapshot: optional(SnapshotSchema),
 })
 
-/** `pool-<name>-<n>` has to stay a DNS label of at most 63 characters, with n up to seven digits. */
+/**
+ * The maximum length of a pool's name. It keeps a member's name, `pool-<name>-<n>`, within the 63 characters of a DNS
+ * label for an `n` of up to seven digits.
+ */
 const POOL_NAME_MAX_LENGTH = 50
 
 function hasContainers(pool: string): string {
@@ -79,7 +83,8 @@ export const ClusterPoolSchema = withRules(
       message: `the name of a pool is part of the names of its members: at most ${POOL_NAME_MAX_LENGTH} lower case letters, digits and dashes, beginning and ending with a letter or digit`,
       reason: 'FieldValueInvalid',
     },
-    // Access to such a pool is decided from its spec, so none of its members may be of another kind.
+    // Who may lease from a pool with `workloads: containers` is decided from the pool's current spec. If the setting
+    // could change, members that were built under the old setting would be leased under the wrong access rules.
     {
       rule: `${hasContainers('self')} == ${hasContainers('oldSelf')}`,
       message:

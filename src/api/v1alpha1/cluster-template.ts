@@ -1,4 +1,4 @@
-/** `spec.cluster` of a pool: the member template. */
+/** Defines the fields of a ClusterPool from which its members are built: `spec.cluster`, resources, addons and bootstraps. */
 import type { Static } from '@sinclair/typebox'
 import {
   anyObject,

@@ -1,4 +1,4 @@
-/** Conditions: what is true of an object right now, and since when. */
+/** Defines the status conditions of Kobe's kinds, and the helpers that set and remove them. */
 import type { Static } from '@sinclair/typebox'
 import { findCondition } from '../builtin/common.ts'
 import { choice, keyedList, longCount, object, optional, text, timestamp } from '../field.ts'
@@ -26,40 +26,46 @@ export const ConditionsSchema = keyedList('Current conditions, keyed by type.', 
 
 export type Condition = Static<typeof ConditionSchema>
 
-/** Condition types of the kinds of this group. */
+/** The condition types of Kobe's kinds. */
 export const ConditionType = {
   /** The object is in its desired state and usable. */
   Ready: 'Ready',
-  /** Progressing towards the desired state; present only while true. */
+  /** The object is progressing towards its desired state. The condition is present only while it is True. */
   Reconciling: 'Reconciling',
-  /** Cannot progress until someone intervenes; present only while true. */
+  /** The object cannot progress until someone intervenes. The condition is present only while it is True. */
   Stalled: 'Stalled',
-  /** Pool, instance: the most important cause of waiting or failing, or a setting without effect. Lease: what its deletion waits for. Absent when there is none. */
+  /**
+   * On a pool or an instance, this condition gives the main reason for waiting or failing, or names a setting that has
+   * no effect. On a lease, it says what the lease's deletion waits for. It is absent if there is nothing to report.
+   */
   Notice: 'Notice',
-  /** Pool: at least one lease could be bound now. */
+  /** The pool could serve at least one lease right now. */
   Available: 'Available',
-  /** Pool: members are being replaced because the template changed. */
+  /** The pool is replacing members because its template has changed. */
   Upgrading: 'Upgrading',
-  /** Pool: the host has no room for another member. */
+  /** The host cluster has no room for another member of the pool. */
   CapacityBlocked: 'CapacityBlocked',
-  /** Instance: the backend has created the cluster. */
+  /** The backend has created the instance's cluster. */
   Provisioned: 'Provisioned',
-  /** Instance: every bootstrap has run. */
+  /** Every bootstrap has run in the instance. */
   Bootstrapped: 'Bootstrapped',
-  /** Lease: bound to an instance. */
+  /** The lease is bound to an instance. */
   Bound: 'Bound',
-  /** Lease: the pool can serve it, now or later. */
+  /** The lease's pool can serve it, now or later. */
   Satisfiable: 'Satisfiable',
-  /** Lease: a stopping replica has cut one of its sessions; absent otherwise. */
+  /**
+   * An operator replica that was shutting down has cut a session that was open to the lease's cluster. The condition is
+   * absent otherwise.
+   */
   SessionCut: 'SessionCut',
-  /** Lease: its cluster is proven to be gone; present only with a teardown receipt. */
+  /** The lease's cluster is verified to be destroyed. The condition is present only if the lease has a teardown receipt. */
   CleanupVerified: 'CleanupVerified',
-  /** Lease: its diagnostics are stored; present only on an ended lease with diagnostics enabled. */
+  /** The lease's diagnostics have been stored. The condition is present only on an ended lease that has diagnostics enabled. */
   DiagnosticsCaptured: 'DiagnosticsCaptured',
 } as const
 export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]
 
-/** A condition without its timestamp, as a planner produces it. */
+/** A condition without `lastTransitionTime`, which `setCondition` adds. */
 type ConditionInput = Omit<Condition, 'lastTransitionTime'>
 
 /**

@@ -1,4 +1,7 @@
-/** The CustomResourceDefinitions of this group: installed by the operator at start, and written to `deploy/crds`. */
+/**
+ * Builds the CustomResourceDefinitions of Kobe's kinds. The operator installs them when it starts, and they are also
+ * written to `deploy/crds`.
+ */
 
 import type { CustomResourceDefinition } from '../builtin/extensions.ts'
 import { DURATION_FORM } from '../duration.ts'
@@ -9,7 +12,7 @@ import { ConditionType } from './conditions.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'
 import { Reason } from './reasons.ts'
 
-/** Returns new objects, which the caller may modify. */
+/** Returns the CRDs of all of Kobe's kinds. Each call creates new objects, which the caller may modify. */
 export function customResourceDefinitions(): Draft<CustomResourceDefinition>[] {
   return KIND_NAMES.map((name) => structuredClone(definition(KINDS[name])))
 }
@@ -46,7 +49,7 @@ function definition(kind: Kind): Draft<CustomResourceDefinition> {
   }
 }
 
-/** A CRD's root schema may not constrain `metadata`. */
+/** Returns the top-level schema of a kind's CRD. `metadata` is reduced to a plain object, because a CRD may not constrain it. */
 function rootSchema(kind: Kind): Record<string, unknown> {
   const schema = kind.resource.kind === 'ClusterPool' ? withDurationMessages(kind.schema) : kind.schema
   const properties = { ...schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }
@@ -55,8 +58,9 @@ function rootSchema(kind: Kind): Record<string, unknown> {
 }
 
 /**
- * An API server answers a failed `pattern` by printing it, while a rule has a message. A rule costs more on every write, and exceeds the
- * server's cost limit in a list without `maxItems`, so the other kinds keep the pattern.
+ * Replaces each duration `pattern` with a CEL rule that has a readable message, because the API server reports a failed
+ * `pattern` by printing the regular expression. Only ClusterPool gets these rules. They cost more on every write, and
+ * exceed the server's cost limit inside a list without `maxItems`.
  */
 function withDurationMessages(schema: StructuralSchema): StructuralSchema {
   const { pattern, ...rest } = schema
@@ -66,11 +70,13 @@ function withDurationMessages(schema: StructuralSchema): StructuralSchema {
 }
 
 /**
- * Shown until an operator writes the status. It is the only way to tell the author of a pool in a namespace that no operator
- * watches, or may even read, why nothing happens.
+ * Returns the `status` schema with a default value, which an object shows until an operator writes its status. If a
+ * pool is in a namespace that no operator watches or may read, this default is the only way to tell its author why
+ * nothing happens.
  */
 function statusDefault({ resource, schema }: Kind) {
-  // Flux counts an object without a status as healthy, and one with an older generation as in progress.
+  // Flux treats an object without a status as healthy. With `observedGeneration: 0`, it treats the object as in
+  // progress until the operator has seen it.
   if (['ClusterLease', 'ManagedCluster', 'NodeOperation'].includes(resource.kind))
     return { status: { ...schema.properties?.['status'], default: { observedGeneration: 0 } } }
   if (resource.kind !== 'ClusterPool') return {}

@@ -1,6 +1,6 @@
 /**
- * Defaults for objects that no API server has seen yet, such as fixtures and manifests. Pure; the input is left as it is.
- * What comes from a client or a cache is filled already.
+ * Fills in the defaults of objects that no API server has seen yet, such as fixtures and manifests. The input is never
+ * modified. Objects from a client or a cache already have their defaults.
  */
 import { applyDefaults } from '../defaults.ts'
 import type { Draft, KubeObject } from '../resource.ts'
@@ -14,7 +14,10 @@ import type { ManagedClusterInput } from './managed-cluster.ts'
 import type { NodeOperationInput } from './node-operation.ts'
 import { API_VERSION } from './resources.ts'
 
-/** Defaults give no name or UID, so a draft stays a draft. */
+/**
+ * The type of an input object once its defaults are filled in. An input without a name or UID gives a `Draft`, because
+ * defaults add neither.
+ */
 type Defaulted<I, T extends KubeObject> = I extends KubeObject ? T : Draft<T>
 
 /** Returns the function that fills in the defaults of one kind. */

@@ -1,4 +1,7 @@
-/** Checks that must pass before, between and during batches. Missing data counts as unhealthy. */
+/**
+ * Defines the health checks of a ManagedCluster, which must pass before, between and during the batches of a node
+ * operation. A check without data counts as unhealthy.
+ */
 
 import { type Static, Type } from '@sinclair/typebox'
 import {
@@ -36,11 +39,11 @@ const HEALTH_CHECK_TYPES = [
 /** These check types need a block with the same name as the type. */
 const PLUG_INS = ['http', 'prometheus', 'job', 'cel'] as const
 
-/** How a number is compared with the wanted one. */
+/** The ways in which a Prometheus check can compare its result with a threshold. */
 export const COMPARISONS = ['Below', 'AtMost', 'AtLeast', 'Above'] as const
 export type Comparison = (typeof COMPARISONS)[number]
 
-/** Rejects a user and password, because URLs appear in messages. */
+/** The pattern of an http or https URL. It rejects a user name and password, because URLs appear in messages. */
 const WEB_URL = '^https?://[^/?#@\\s]+([/?][^\\s]*)?$'
 
 export const url = (description: string) => name(description, { maxLength: 2048, pattern: WEB_URL })
@@ -51,7 +54,7 @@ export const secretKey = (description: string, key: string) =>
     key: defaulted(name('Key in it.', { maxLength: 253 }), key),
   })
 
-/** A token is never sent in the clear. */
+/** The rule that requires an https URL for a check with a bearer token, so that the token is never sent unencrypted. */
 const TOKEN_NEEDS_TLS = {
   rule: "!has(self.bearerTokenSecretRef) || self.url.startsWith('https://')",
   message: 'a bearer token is only sent over https',
@@ -59,7 +62,7 @@ const TOKEN_NEEDS_TLS = {
   fieldPath: '.bearerTokenSecretRef',
 }
 
-/** Credentials and CA for an HTTP check. */
+/** Returns the fields for the bearer token and the CA, which `http` and `prometheus` checks share. */
 const access = () => ({
   bearerTokenSecretRef: optional(secretKey('Secret that holds the bearer token to send; https only.', 'token')),
   caSecretRef: optional(

@@ -1,4 +1,4 @@
-/** All kinds of this group; the source of the CRDs, the validators and the reference page. */
+/** Lists all of Kobe's kinds. The CRDs, the validators and the reference page are generated from this list. */
 import type { KubeObject, ResourceType } from '../resource.ts'
 import { type StructuralSchema, toStructural } from '../structural.ts'
 import { type AccessPolicy, AccessPolicySchema } from './access-policy.ts'
@@ -37,10 +37,10 @@ export type KindName = keyof KindTypes
 export interface Kind<T extends KubeObject = KubeObject> {
   readonly resource: ResourceType<T>
   readonly shortName: string
-  /** Schema of the whole object, as the CRD holds it. */
+  /** The schema of the whole object, from which the CRD is built. */
   readonly schema: StructuralSchema
   readonly columns: readonly Column[]
-  /** Field paths a list may be filtered by, besides name and namespace. */
+  /** The field paths that a field selector may use, besides the name and the namespace. */
   readonly selectable: readonly string[]
   readonly hasStatus: boolean
   readonly scale?: { readonly specReplicasPath: string; readonly statusReplicasPath: string }
@@ -84,7 +84,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
       wide(number('Quarantined', '.status.quarantined', 'Members whose cleanup is not proven.')),
       wide(text('Version', '.spec.cluster.version', 'Version of the members.')),
       AGE,
-      // Last, so that scripts find the other columns where they were.
+      // Reason and Message come after Age, so that scripts that read columns by position keep working.
       text('Reason', '.status.conditions[?(@.type=="Notice")].reason', 'Why the pool waits or fails, if it does.'),
       text('Message', '.status.conditions[?(@.type=="Notice")].message', 'The cause, and what to do.'),
     ],
@@ -114,7 +114,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
       text('Pool', '.spec.poolRef', 'The requested pool.'),
       text('Phase', '.status.phase', 'Lifecycle phase of the lease.'),
       text('Cluster', '.status.clusterName', 'The instance it is bound to.'),
-      // Of type string: a date column shows a moment in the future as <invalid>.
+      // This is a string column, because kubectl shows a future time in a date column as `<invalid>`.
       text('Expires', '.status.expiresAt', 'When it ends.'),
       wide(text('Idle Timeout', '.spec.idleTimeout', 'Idle timeout.')),
       wide(date('Last Use', '.status.lastHeartbeat', 'Time since the last heartbeat or use.')),

@@ -1,4 +1,4 @@
-/** KobeStore: an etcd that vkobe members share, each under a prefix of its own. */
+/** Defines the KobeStore kind, which describes an etcd that vkobe members share. Each member has its own key prefix. */
 import { choice, count, defaulted, flag, list, name, notImplemented, object, optional } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { ConditionsSchema } from './conditions.ts'

@@ -1,158 +1,221 @@
-/** Every label, annotation, finalizer and derived name. All are part of the public interface. */
+/** Defines Kobe's labels, annotations, finalizers and derived object names. All of them are part of the public interface. */
 import { GROUP } from './resources.ts'
 
 export const Label = {
-  /** The manager of the object, always `kobe-operator`. */
+  /** The standard label for the tool that manages an object. Kobe sets it to `kobe-operator`. */
   managedBy: 'app.kubernetes.io/managed-by',
-  /** Instances and backend objects: name of the pool. */
+  /** The name of the pool, on ClusterInstances and on the objects that a backend creates. */
   pool: `${GROUP}/pool`,
-  /** Backend objects: name of the instance. */
+  /** The name of the ClusterInstance, on the objects that a backend creates for it. */
   cluster: `${GROUP}/cluster`,
-  /** Backend objects: UID of the instance. */
+  /** The UID of the ClusterInstance, on the objects that a backend creates for it. */
   instanceUid: `${GROUP}/instance-uid`,
-  /** Backend objects: `server` or `agent`. */
+  /** The role `server` or `agent`, on the objects that a backend creates. */
   role: `${GROUP}/role`,
-  /** Namespaces of vkobe guests, and their bindings: the namespace of the member's pod. */
+  /**
+   * The namespace of a vkobe member's own pod. The label is on the host namespace that runs the member's workloads, and
+   * on its RBAC bindings.
+   */
   memberNamespace: `${GROUP}/member-namespace`,
-  /** Namespaces of capi members: the namespace of their pool. With `memberNamespace`, vkobe would delete them as orphans. */
+  /**
+   * The namespace of the pool, on the namespace that is created for a capi member. `memberNamespace` cannot be used for
+   * this, because the vkobe backend would delete the namespace as an orphan.
+   */
   poolNamespace: `${GROUP}/pool-namespace`,
-  /** Bootstrap Jobs, and pods and Secrets for Velero: name of the instance. */
+  /** The name of the ClusterInstance, on bootstrap Jobs and on the pods and Secrets that Kobe creates for Velero. */
   instance: `${GROUP}/instance`,
-  /** Bootstrap Jobs: name of the BootstrapConfig. */
+  /** The name of the BootstrapConfig, on bootstrap Jobs. */
   bootstrap: `${GROUP}/bootstrap`,
-  /** Pods and Secrets for Velero: UID of the golden member whose snapshot they are for. */
+  /**
+   * The UID of the golden member, which is the member that a snapshot is taken from. The label is on the pods and
+   * Secrets that Kobe creates for Velero.
+   */
   snapshot: `${GROUP}/snapshot`,
-  /** BackupStorageLocations: `true` lets pools keep their snapshots there. */
+  /** Set this label to `true` on a Velero BackupStorageLocation to let pools store their snapshots there. */
   allowSnapshots: `${GROUP}/allow-snapshots`,
-  /** Leases: name of the pool. */
+  /** The name of the pool, on ClusterLeases. */
   profile: `${GROUP}/profile`,
-  /** Leases: FNV-1a 64 of the identity of the requester, 16 hex digits. */
+  /** The 64-bit FNV-1a hash of the requester's identity, as 16 hex digits, on ClusterLeases. */
   requesterHash: `${GROUP}/requester-hash`,
-  /** Leases: the alias, if there is one. */
+  /** The alias of a ClusterLease, if the lease has one. */
   alias: `${GROUP}/alias`,
-  /** Leases made with an idempotency key: the first 32 hex digits of its hash. */
+  /** The first 32 hex digits of the idempotency key's hash, on a ClusterLease that was requested with such a key. */
   idempotencyKey: `${GROUP}/idempotency-key`,
-  /** ConfigMaps: `rotate` or `freeze`. */
+  /** The label that makes a ConfigMap a request to replace nodes (`rotate`) or to stop node operations (`freeze`). */
   trigger: `${GROUP}/trigger`,
-  /** ManagedClusters: those with the same value are rolled in waves. */
+  /** The name of a ManagedCluster's fleet. Automatic mode updates the clusters of one fleet in successive waves. */
   fleet: `${GROUP}/fleet`,
-  /** Node operations: `true` if automatic mode started it. */
+  /** This label is `true` on a NodeOperation that automatic mode has started. */
   automatic: `${GROUP}/automatic`,
-  /** Jobs of health checks, and their pods: name of the check. */
+  /** The name of the health check, on its Jobs and their pods. */
   healthCheck: `${GROUP}/health-check`,
-  /** Jobs of health checks, and their pods: UID of the ManagedCluster. */
+  /** The UID of the ManagedCluster, on the Jobs of its health checks and their pods. */
   managedCluster: `${GROUP}/managed-cluster`,
-  /** Nodes: progress of a rotation. Also the key of the PreferNoSchedule taint on nodes that it has yet to replace. */
+  /**
+   * The label that shows a Node's progress in a rotation, which is a rollout that replaces nodes. It is also the key of
+   * the PreferNoSchedule taint on the nodes that have yet to be replaced.
+   */
   rotation: `${GROUP}/rotation`,
-  /** Nodes: Kubernetes' own label that takes a node out of the load balancers of Services. */
+  /** The standard Kubernetes label that takes a Node out of the load balancers of Services. */
   excludeFromLoadBalancers: 'node.kubernetes.io/exclude-from-external-load-balancers',
 } as const
 
 export const Annotation = {
-  /** Pools of `--pool-file`: `true`. A manifest that lacks its namespace or CRD fails at once, because nothing else will create them. */
+  /**
+   * This annotation is `true` on a pool that was created from `--pool-file`. In such a pool, a manifest whose namespace
+   * or CRD is missing fails at once, because nothing else will create them.
+   */
   selfContained: `${GROUP}/self-contained`,
-  /** Leases made through the HTTP API: entry of the admission record that they belong to. */
+  /** The ID of a lease's entry in the admission record, on a ClusterLease that was created through the HTTP API. */
   admission: `${GROUP}/admission`,
-  /** ManagedClusters: who registered it through the HTTP API, as `<policy>/<identity>`. */
+  /** The caller who registered a ManagedCluster through the HTTP API, as `<policy>/<identity>`. */
   registeredBy: `${GROUP}/registered-by`,
-  /** Leases that the operator ended: SHA-256 of the revoked token, by which its holder is told the cause. */
+  /**
+   * The SHA-256 of the revoked token, on a ClusterLease that the operator has ended. It lets Kobe recognize the former
+   * holder and tell them why the lease ended.
+   */
   revokedToken: `${GROUP}/revoked-token-sha256`,
-  /** Leases: acknowledges the teardown receipt, which allows the lease to be deleted. */
+  /** A user sets this annotation on a ClusterLease to acknowledge its teardown receipt, which allows the lease to be deleted. */
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
-  /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */
+  /**
+   * A user sets this annotation on a quarantined ClusterInstance to give up verifying its cleanup. The value is the
+   * reason, which is kept for auditing.
+   */
   quarantineRelease: `${GROUP}/quarantine-release`,
-  /** Instances: who released the quarantine through the HTTP API. */
+  /** The caller who released a ClusterInstance from quarantine through the HTTP API. */
   quarantineReleasedBy: `${GROUP}/quarantine-released-by`,
-  /** Instances: each new value repeats the cleanup of a quarantined instance at once. */
+  /** Each new value of this annotation on a quarantined ClusterInstance makes Kobe retry the cleanup at once. */
   quarantineRetry: `${GROUP}/quarantine-retry`,
-  /** Pools: each new value asks for a new snapshot. */
+  /** Each new value of this annotation on a ClusterPool requests a new snapshot. */
   refreshSnapshot: 'kunobi.ninja/refresh-snapshot',
-  /** Workloads in members: the addon whose manifest they come from. */
+  /** The name of the addon that installed a workload, on that workload inside a member. */
   addon: `${GROUP}/addon`,
-  /** The namespace `kube-system` of a member that Velero has restored: UID of the golden member. */
+  /** The UID of the member whose snapshot Velero has restored. The annotation is on the restored member's `kube-system` namespace. */
   restoredFrom: `${GROUP}/restored-from`,
-  /** StatefulSets of members: when the host was last asked to create a pod that it had refused. */
+  /**
+   * The time at which Kobe last asked the host cluster to retry creating a pod that it had refused. The annotation is
+   * on the member's StatefulSet.
+   */
   retriedAt: `${GROUP}/retried-at`,
-  /** NetworkPolicies of members: digest of the member's policies as they were last applied. */
+  /** The digest of a member's NetworkPolicies as Kobe last applied them. The annotation is on the policies themselves. */
   appliedPolicies: `${GROUP}/applied-policies`,
-  /** Nodes: mark of a run; the boot ID that the node had when it was taken. */
+  /** The boot ID that a Node had when an operation began to work on it. Other code calls this annotation the node's mark. */
   rolloutBootId: `${GROUP}/rollout-boot-id`,
-  /** Nodes of CloudStack clusters: the same mark under the name that CloudStack itself gives it. */
+  /** The equivalent of `rolloutBootId` for the Nodes of CloudStack clusters, under the name that CloudStack itself uses. */
   cloudstackRolloutBootId: 'cloudstack.apache.org/rollout-boot-id',
-  /** Nodes: set in the same write as `spec.unschedulable`, to distinguish Kobe's cordon from any other. */
+  /** Kobe sets this annotation on a Node in the same write as `spec.unschedulable`, to tell its own cordon from anybody else's. */
   cordonedBy: `${GROUP}/cordoned-by`,
-  /** Nodes: the mark of `kobe node maintain`. Operators do not know it, so they never take the node for a leftover of theirs. */
+  /**
+   * The equivalent of `rolloutBootId` for `kobe node maintain`. The key differs so that an operator never mistakes the
+   * Node for one that its own operation left unfinished.
+   */
   maintenanceBootId: `${GROUP}/maintenance-boot-id`,
-  /** Nodes: what `kobe node maintain` sets in place of `cordonedBy`. To operators, its cordon is somebody else's. */
+  /** The equivalent of `cordonedBy` for `kobe node maintain`. The key differs so that an operator treats the cordon as somebody else's. */
   maintenanceCordon: `${GROUP}/maintenance-cordon`,
-  /** Nodes: `kobe node retire` has finished with it. It lists `cordon` and `load-balancers` if the run set them, and `command` if one ran. */
+  /**
+   * Marks a Node that `kobe node retire` has finished with. The value is a comma-separated list: `cordon` if the run
+   * cordoned the node, `load-balancers` if it took the node out of the load balancers, and `command` if a command ran.
+   */
   retired: `${GROUP}/retired`,
-  /** Nodes: which ManagedCluster and operation set the mark, and until when they hold the node. JSON. */
+  /** A JSON value on a Node that says which ManagedCluster and operation are working on the node, and until when they have reserved it. */
   rolloutOwner: `${GROUP}/rollout-owner`,
-  /** Nodes: when Kobe took the node out of the load balancers. Without it, the exclusion is somebody else's. */
+  /**
+   * The time at which Kobe took a Node out of the load balancers. If the Node is excluded but lacks this annotation,
+   * somebody else excluded it.
+   */
   excludedAt: `${GROUP}/excluded-at`,
-  /** Nodes: the UIDs of DaemonSets that did not come back. The node stays out of the load balancers until they are Ready on it. */
+  /**
+   * The UIDs of the DaemonSets whose pods did not become Ready again on a Node. The node stays out of the load
+   * balancers until those pods are Ready.
+   */
   excludedFor: `${GROUP}/excluded-for`,
-  /** ManagedClusters: a timestamp. What operations that began by then have left short or undone holds nothing. */
+  /**
+   * A timestamp that a user sets on a ManagedCluster. Kobe then stops waiting for the workloads with too few Ready
+   * pods, and for the failed hooks, that were left by operations that began by that time.
+   */
   acceptDamage: `${GROUP}/accept-damage`,
-  /** Nodes: the cluster autoscaler's own annotation that keeps it from removing a node. */
+  /** The cluster autoscaler's own annotation, which keeps it from removing a Node. */
   scaleDownDisabled: 'cluster-autoscaler.kubernetes.io/scale-down-disabled',
-  /** Nodes: set in the same write as the autoscaler's annotation, to record that Kobe set it. */
+  /**
+   * Kobe sets this annotation on a Node in the same write as `scaleDownDisabled`, to record that it was Kobe who
+   * disabled the scale-down.
+   */
   scaleDownDisabledBy: `${GROUP}/scale-down-disabled-by`,
-  /** Nodes: Karpenter's own annotation that keeps it from removing a node. */
+  /** Karpenter's own annotation, which keeps it from removing a Node. */
   karpenterDoNotDisrupt: 'karpenter.sh/do-not-disrupt',
-  /** Nodes: set in the same write as Karpenter's annotation, to record that Kobe set it. */
+  /** Kobe sets this annotation on a Node in the same write as `karpenterDoNotDisrupt`, to record that it was Kobe who set that one. */
   karpenterGuardBy: `${GROUP}/karpenter-guard-by`,
-  /** Nodes: the ManagedCluster that has cordoned the node because its change has probably broken it. */
+  /** The ManagedCluster that keeps a Node cordoned, because a change by one of its operations has probably broken the node. */
   suspectedBy: `${GROUP}/suspected-by`,
-  /** Nodes: set by anybody to request a restart; removed after the restart. */
+  /** Anybody can set this annotation on a Node to request a restart. Kobe removes it after the restart. */
   restartRequired: `${GROUP}/restart-required`,
-  /** Nodes: ID of the last rolling restart that the node completed. */
+  /** The ID of the last rolling restart that a Node has completed. */
   restartId: `${GROUP}/restart-id`,
-  /** Operations: the identity that requested it through the HTTP API. */
+  /** The identity that requested a NodeOperation through the HTTP API. */
   requestedBy: `${GROUP}/requested-by`,
-  /** Operations: the rotate request behind it, with the image to store once it holds the cluster. JSON. */
+  /**
+   * The rotate request that created a NodeOperation, as JSON. It includes the image to store in the ManagedCluster once
+   * the operation has locked the cluster.
+   */
   rotateRequest: `${GROUP}/rotate-request`,
-  /** Rotate triggers: what became of their current data. JSON. */
+  /** A JSON value on a `rotate` trigger ConfigMap that records what Kobe has done about the ConfigMap's current data. */
   triggerStatus: `${GROUP}/trigger-status`,
-  /** Operations: who cancelled it through the HTTP API, or why the API itself did. */
+  /** The caller who cancelled a NodeOperation through the HTTP API, or the reason why the API cancelled it by itself. */
   cancelReason: `${GROUP}/cancel-reason`,
-  /** Operations asked for with an idempotency key: hashes of who sent which key, and of the request, `<key>.<request>`. */
+  /**
+   * Two hashes in the form `<key>.<request>`, on a NodeOperation that was requested with an idempotency key. The first
+   * covers the caller and the key, and the second covers the request.
+   */
   idempotency: `${GROUP}/idempotency`,
-  /** Nodes: left out of every run, and reported. */
+  /** Every node operation skips a Node that has this annotation, and reports that it did. */
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
-  /** Workloads, DaemonSets and the pods of other controllers: with `false`, node operations do not wait for their pods to be Ready. */
+  /**
+   * If this annotation is `false` on a workload, a DaemonSet, or a pod of another controller, node operations do not
+   * wait for those pods to be Ready.
+   */
   waitForReady: `${GROUP}/wait-for-ready`,
-  /** Deployments: with `true`, a drain restarts them, so that the new pod is Ready before the old one stops. */
+  /**
+   * If this annotation is `true` on a Deployment, a drain restarts the Deployment instead of evicting its pod, so that
+   * the new pod is Ready before the old one stops.
+   */
   startFirst: `${GROUP}/start-first`,
-  /** Pod templates: the annotation with which `kubectl rollout restart` starts a rollout. */
+  /** The pod template annotation with which `kubectl rollout restart` starts a rollout. */
   restartedAt: 'kubectl.kubernetes.io/restartedAt',
-  /** Deployments: Kubernetes' own count of their revisions. */
+  /** The annotation in which Kubernetes stores a Deployment's revision number. */
   deploymentRevision: 'deployment.kubernetes.io/revision',
-  /** Machines of Cluster API: a rollout has deleted it, and the hook holds it until a rotation replaces it. */
+  /** Marks a Cluster API Machine that a rollout has deleted. Kobe's hook blocks the deletion until a rotation replaces the Machine. */
   heldForRotation: `${GROUP}/held-for-rotation`,
-  /** Node operations: pods that crashed or were Pending when the run began, counted by workload; JSON. */
+  /**
+   * A JSON value on a NodeOperation that counts, for each workload, the pods that were already crashing or Pending when
+   * the operation began.
+   */
   troubledBefore: `${GROUP}/troubled-before`,
-  /** Embedded pools and instances from before `workloads` existed: `pending` until they are set to `none`, then `done`. */
+  /**
+   * Tracks the migration of embedded pools and instances that were created before the field `workloads` existed. The
+   * value is `pending` until that field is set to `none`, and then `done`.
+   */
   workloadsMigration: `${GROUP}/workloads-migration`,
 } as const
 
 export const Finalizer = {
-  /** Instances: until the backend has been seen to be empty. */
+  /** Keeps a ClusterInstance until its backend is seen to have nothing left of the cluster. */
   instanceCleanup: `${GROUP}/instance-cleanup`,
-  /** Pools: until the last member is gone. */
+  /** Keeps a ClusterPool until its last member is gone. */
   poolCleanup: `${GROUP}/pool-cleanup`,
-  /** Leases: until their instance is released. */
+  /** Keeps a ClusterLease until its instance is released. */
   leaseCleanup: `${GROUP}/lease-cleanup`,
-  /** Node operations: until everything the run holds has been released. */
+  /** Keeps a NodeOperation until it has released its nodes and its lock on the cluster. */
   nodeOperation: `${GROUP}/node-operation`,
-  /** ManagedClusters: only while Kobe has something to take off the nodes or out of the cluster. */
+  /**
+   * Keeps a ManagedCluster until Kobe has removed what it put on the nodes or into the cluster. It is present only
+   * while there is something to remove.
+   */
   managedCluster: `${GROUP}/managed-cluster`,
 } as const
 
-/** Value of `app.kubernetes.io/managed-by`, field manager of our writes, and name of the leader election Lease. */
+/** The value of `app.kubernetes.io/managed-by`, the field manager of the operator's writes, and the name of its leader election Lease. */
 export const OPERATOR_NAME = 'kobe-operator'
-/** Namespace of the pools unless configured otherwise. */
+/** The namespace that holds the pools, unless another is configured. */
 export const DEFAULT_NAMESPACE = 'kobe-system'
 /** Key of the kubeconfig in the Secret of an instance. */
 export const KUBECONFIG_KEY = 'kubeconfig'
@@ -160,30 +223,30 @@ export const KUBECONFIG_KEY = 'kubeconfig'
 export const CONNECT_TOKEN_KEY = 'token'
 /** Key of a static token in the Secret an AccessPolicy names. */
 export const POLICY_TOKEN_KEY = 'token'
-/** The documented selector of the instances. */
+/** The label selector for the objects that the operator manages. */
 export const MANAGED_BY_SELECTOR = `${Label.managedBy}=${OPERATOR_NAME}`
 
-/** Name of member `n` of a pool; `n` is never used twice. */
+/** Returns the name of member number `n` of a pool. A pool never reuses a number. */
 export const instanceName = (pool: string, n: number): string => `pool-${pool}-${n}`
 
-/** The number of a member of that pool; undefined when the name is not one of its names. */
+/** Returns the number in a member's name, or undefined if the name does not have the form `pool-<pool>-<n>`. */
 export function instanceIndex(pool: string, name: string): number | undefined {
   const prefix = `pool-${pool}-`
   const digits = name.startsWith(prefix) ? name.slice(prefix.length) : ''
   return /^[1-9][0-9]{0,14}$/.test(digits) ? Number(digits) : undefined
 }
 
-/** Secret with the admin kubeconfig of an instance. */
+/** Returns the name of the Secret that holds an instance's admin kubeconfig. */
 export const kubeconfigSecretName = (instance: string): string => `${instance}-kubeconfig`
 
-/** The Secret with one template of a pool. */
+/** Returns the name of the Secret that stores the pool's template with the given digest. */
 export const templateSecretName = (pool: string, digest: string): string => `pool-${pool}-template-${digest}`
 
-/** The Secret in which releases without revisions stored the last template that worked. */
+/** Returns the name of the Secret in which earlier releases of Kobe, which had no revisions, stored a pool's last working template. */
 export const workingTemplateSecretName = (pool: string): string => `pool-${pool}-working-template`
 
-/** Secret with the token that `/connect/<lease>` asks for. */
+/** Returns the name of the Secret that holds the token for `/connect/<lease>`. */
 export const connectTokenSecretName = (lease: string): string => `${lease}-connect-token`
 
-/** Name of a lease from 12 random hex digits. */
+/** Returns the name for a new lease. `hex` is 12 random hex digits. */
 export const leaseName = (hex: string): string => `lease-${hex}`

@@ -1,4 +1,7 @@
-/** What ties a lease to an instance, written on both sides, and what a verified cleanup leaves behind as proof. */
+/**
+ * Defines the binding, which ties a lease to an instance and is stored on both, and the teardown receipt, which records
+ * the evidence that a leased cluster was destroyed.
+ */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,

@@ -1,6 +1,7 @@
 /**
- * `status` of a ManagedCluster. `operation` holds the current operation's claim and progress. It is written with
- * compare-and-set before each side effect, so that a restarted operator can resume.
+ * Defines the `status` of a ManagedCluster. `status.operation` is the current operation's lock on the cluster, and also
+ * records its progress. It is written with compare-and-set before each side effect, so that a restarted operator can
+ * resume.
  */
 
 import type { Static } from '@sinclair/typebox'
@@ -22,10 +23,10 @@ import { PROOF_FIELDS, UNPROVEN_FIELDS } from './proof-status.ts'
 import { ReplacementSchema, SurgeSchema } from './replacement-status.ts'
 import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 
-/** Maximum batch size, which keeps the status small. */
+/** The maximum number of nodes in a batch. The limit keeps the status small. */
 export const MAX_BATCH = 250
 
-/** How many pods are named for a node that has lost its cordon. */
+/** The maximum number of pods that are listed for a node that somebody uncordoned during its restart or upgrade. */
 export const MAX_EXPOSED_PODS = 5
 
 const FAILURE = {

@@ -1,4 +1,4 @@
-/** ManagedCluster: an existing cluster whose nodes Kobe updates a few at a time. */
+/** Defines the ManagedCluster kind, which represents an existing cluster whose nodes Kobe updates a few at a time. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import {
@@ -106,7 +106,7 @@ export const DEFAULT_JOB_TIMEOUT = '24h'
 
 export const DEFAULT_LOAD_BALANCER_DELAY = '60s'
 
-/** Other durations must be positive. */
+/** The constraints of a duration field that may be zero, such as `0s`. Fields that are declared with `duration` must be positive. */
 const DURATION_OR_ZERO = { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLength: 15 }
 
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const

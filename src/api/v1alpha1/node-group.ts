@@ -19,10 +19,10 @@ import {
 export const NODE_TYPES = ['control', 'worker', 'etcd'] as const
 export type NodeType = (typeof NODE_TYPES)[number]
 
-/** As text: a whole number of at least 1, or a percentage from 1 % to 100 %. */
+/** The pattern of a string that holds a whole number of at least 1, or a percentage from 1% to 100%. */
 const AMOUNT = '^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$'
 
-/** A node count or a percentage of a group: `2` or `10%`. */
+/** Declares a field for a number of nodes or a percentage of a node group, such as `2` or `10%`. */
 export const amount = (description: string) =>
   Type.Unsafe<number | string>({
     'x-kubernetes-int-or-string': true,

@@ -1,4 +1,4 @@
-/** The containers that operations run on nodes: upgrades of provider `reboot`, and hooks. */
+/** Defines the schemas of the Jobs that node operations run on nodes: hooks, and the upgrade Job of the `reboot` provider. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,

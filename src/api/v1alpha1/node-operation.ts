@@ -1,4 +1,7 @@
-/** NodeOperation: one operation on the nodes of a ManagedCluster. Its status records the history. */
+/**
+ * Defines the NodeOperation kind, which requests one operation on the nodes of a ManagedCluster. Its status records the
+ * progress and the result.
+ */
 
 import type { Static } from '@sinclair/typebox'
 import {
@@ -36,7 +39,7 @@ const onlyFor = (field: string, types: readonly string[]): Rule => ({
   fieldPath: `.${field}`,
 })
 
-/** Makes a field immutable, even when it is absent. */
+/** Returns a CEL rule that forbids changing, adding or removing a field of the spec. */
 const fixed = (field: string): Rule => ({
   rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   message: `${field} is immutable: cancel this operation and create another`,
@@ -215,7 +218,7 @@ const NodeOperationSpecSchema = withRules(
   ],
 )
 
-/** The steps of a node in a batch, in order. */
+/** The steps that a node can go through while it is in a batch, in order. */
 export const NODE_STEPS = [
   'Claimed',
   'Provisioning',

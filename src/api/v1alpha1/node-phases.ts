@@ -1,11 +1,14 @@
 /** The states of a ManagedCluster and the phases of a NodeOperation. */
 
-/** Changed only by compare-and-set, which gives an operation exclusive use of the cluster. */
+/**
+ * The values of a ManagedCluster's `status.state`. The state is changed only by compare-and-set, so that only one
+ * operation at a time can take the cluster.
+ */
 export const ClusterState = {
-  /** Registered, not yet observed. */
+  /** The cluster is registered, but Kobe has not observed it yet. */
   Created: 'Created',
   Running: 'Running',
-  /** Needs attention: a run failed, or the cluster is not healthy. */
+  /** The cluster needs attention, because an operation has failed or the cluster is not healthy. */
   Alert: 'Alert',
   Updating: 'Updating',
   Upgrading: 'Upgrading',
@@ -13,9 +16,9 @@ export const ClusterState = {
   Starting: 'Starting',
   Stopping: 'Stopping',
   Stopped: 'Stopped',
-  /** Healthy again after Alert, pending one more check. */
+  /** The cluster is healthy again after `Alert`, and needs to pass one more check. */
   Recovering: 'Recovering',
-  /** Could not be started. */
+  /** The cluster could not be started. */
   Error: 'Error',
   Destroying: 'Destroying',
 } as const
@@ -42,7 +45,7 @@ export type OperationType = (typeof OPERATION_TYPES)[number]
 export const OperationPhase = {
   Pending: 'Pending',
   Running: 'Running',
-  /** Keeps its claim on the cluster and starts nothing new. */
+  /** The operation keeps its lock on the cluster, but starts no new work. */
   Frozen: 'Frozen',
   Succeeded: 'Succeeded',
   Failed: 'Failed',
@@ -62,7 +65,7 @@ export const OPERATION_PHASES = [
   'Superseded',
 ] as const
 
-/** How an operation can end. */
+/** The phases in which an operation can end. */
 export const OPERATION_OUTCOMES = ['Succeeded', 'Failed', 'Cancelled', 'Superseded'] as const
 export type OperationOutcome = (typeof OPERATION_OUTCOMES)[number]
 

@@ -1,17 +1,17 @@
-/** Stable, public reason codes of node operations; see also `reasons.ts`. */
+/** Defines the reason codes of node operations, which are stable and public. The codes of pools and leases are in `reasons.ts`. */
 export const NodeReason = {
   // Taking and giving back the cluster
-  /** The operation claimed the cluster. */
+  /** The operation has locked the cluster for its own use. */
   Entered: 'Entered',
-  /** Another operation holds the cluster. */
+  /** Another operation is already running on the cluster. */
   ClusterBusy: 'ClusterBusy',
-  /** A run of `kobe node maintain` holds the cluster or the node. */
+  /** An unfinished run of `kobe node maintain` has locked the cluster or the node. */
   MaintenanceUnfinished: 'MaintenanceUnfinished',
   /** The ManagedCluster that the operation names does not exist. */
   ClusterMissing: 'ClusterMissing',
   /** The operation cannot start from the cluster's current state. */
   StateRefused: 'StateRefused',
-  /** The settings break a rule: a disk would shrink or cannot be resized, or a group dedicates hosts. */
+  /** The requested settings are not allowed: a disk would shrink or cannot be resized, or an affinity group dedicates hosts to an account. */
   SettingsRefused: 'SettingsRefused',
   /** The provider or this operator does not support the request. */
   Unsupported: 'Unsupported',
@@ -19,27 +19,27 @@ export const NodeReason = {
   SelectorRefused: 'SelectorRefused',
   /** Another ManagedCluster refers to the same Kubernetes cluster. */
   RegisteredTwice: 'RegisteredTwice',
-  /** The settings in the spec changed after the rollout started; it continues with the earlier ones. */
+  /** The settings in the spec changed after the rollout started. The rollout continues with the earlier settings. */
   SettingsChanged: 'SettingsChanged',
-  /** The operation holds the cluster while its requester stores the settings. */
+  /** The operation has locked the cluster, and waits for its requester to store the new settings in the ManagedCluster. */
   StoringSettings: 'StoringSettings',
-  /** The operation sets a safety rule aside, as its `overrides` ask. */
+  /** The operation ignores a safety rule, because its `spec.overrides` asks for that. */
   Overridden: 'Overridden',
-  /** Everything the run held is released. */
+  /** The operation has released its nodes and its lock on the cluster. */
   Released: 'Released',
-  /** The operation that held the cluster is gone. */
+  /** The NodeOperation that had locked the cluster no longer exists. */
   OperationGone: 'OperationGone',
-  /** The state has no operation and is left alone, because an older operator may be running one. */
+  /** The cluster's state shows work in progress, but names no operation. Kobe leaves the state unchanged, because an older operator may be doing that work. */
   LeftAlone: 'LeftAlone',
 
   // Notifications
   /** A notification could not be delivered and will be retried. */
   NotificationFailed: 'NotificationFailed',
-  /** A notification was rejected, expired or displaced by newer ones. */
+  /** A notification will not be delivered, because it was rejected, has expired or was displaced by newer ones. */
   NotificationDropped: 'NotificationDropped',
 
   // What is done next
-  /** A batch was claimed. */
+  /** The operation has chosen the next batch of nodes to change. */
   BatchClaimed: 'BatchClaimed',
   /** A node is verified and back in service. */
   NodeDone: 'NodeDone',
@@ -47,7 +47,7 @@ export const NodeReason = {
   NodeGone: 'NodeGone',
   /** Every node of the batch is done. */
   BatchDone: 'BatchDone',
-  /** Nothing is left to do. */
+  /** No node is left for the operation to change. */
   UpToDate: 'UpToDate',
   /** A node left cordoned by an earlier operation is back in service. */
   LeftoverReleased: 'LeftoverReleased',
@@ -55,9 +55,9 @@ export const NodeReason = {
   // One node
   /** A hook is running, or an image is being pulled for a later Job. */
   RunningHook: 'RunningHook',
-  /** Outdated nodes are being labelled and tainted, or those marks are being removed. */
+  /** Outdated nodes are being labelled and tainted, or those labels and taints are being removed. */
   Labelling: 'Labelling',
-  /** Waiting for a replacement to be created and become Ready. */
+  /** The operation waits for a replacement node to be created and become Ready. */
   Provisioning: 'Provisioning',
   /** The machine's member is being removed from etcd. */
   LeavingEtcd: 'LeavingEtcd',
@@ -65,7 +65,7 @@ export const NodeReason = {
   Marking: 'Marking',
   /** The node is being cordoned. */
   Cordoning: 'Cordoning',
-  /** A problem that a drain is expected to run into, reported before the first batch. */
+  /** Before the first batch, Kobe has found a problem that a drain is expected to run into. */
   DrainPreview: 'DrainPreview',
   /** The node's pods are being evicted. */
   Draining: 'Draining',
@@ -81,7 +81,7 @@ export const NodeReason = {
   PodsReturned: 'PodsReturned',
   /** The machine is being terminated. */
   Terminating: 'Terminating',
-  /** Waiting for the node to be Ready with a new boot ID. */
+  /** The operation waits for the node to be Ready with a new boot ID. */
   Verifying: 'Verifying',
   /** The node is being returned to service. */
   Uncordoning: 'Uncordoning',
@@ -89,27 +89,27 @@ export const NodeReason = {
   Restoring: 'Restoring',
   /** Someone else cordoned the node, so it stays cordoned. */
   ForeignCordon: 'ForeignCordon',
-  /** Someone uncordoned the node before it was back, so Kobe cordons it again. */
+  /** Someone uncordoned the node before its change was finished, so Kobe cordons it again. */
   CordonLost: 'CordonLost',
 
   // Why nothing new starts
-  /** A freeze object exists, or `policy.freeze` is set. */
+  /** No further node is taken down, because a freeze object exists or `policy.freeze` is set. */
   Frozen: 'Frozen',
-  /** The freeze that a failure caused was deleted; the rotation continues. */
+  /** The freeze that was created after a failure has been deleted, so the rotation continues. */
   Resumed: 'Resumed',
   /** The remaining nodes run pods that are allowed to finish first. */
   WaitingForJobs: 'WaitingForJobs',
   /** A node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
-  /** The group has reached `maxUnavailable`. */
+  /** The node group already has as many unavailable nodes as its `maxUnavailable` allows. */
   BudgetSpent: 'BudgetSpent',
   /** etcd might lose its quorum without this node. */
   QuorumAtRisk: 'QuorumAtRisk',
   /** A health check does not pass, or has no data. */
   HealthCheckFailing: 'HealthCheckFailing',
-  /** A service check has no result yet, or has not passed often enough in a row. */
+  /** A health check with the role `Service` has no result yet, or has not passed often enough in a row. */
   HealthCheckPending: 'HealthCheckPending',
-  /** A recovery check has not passed yet. The next batch waits for up to its `recoveryTimeout`. */
+  /** A health check with the role `Recovery` has not passed yet. The next batch waits for up to the check's `recoveryTimeout`. */
   RecoveryCheckFailing: 'RecoveryCheckFailing',
   /** A `--next-if` check of `kobe node maintain` has not passed for a node that is back in service. */
   NodeCheckFailing: 'NodeCheckFailing',
@@ -127,35 +127,35 @@ export const NodeReason = {
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
-  /** A node runs a pod that must stay: it keeps a majority, it is the last of a sick workload, or its successor would be refused or would fail. */
+  /** A node runs a pod that must not be evicted yet: its database would lose its majority, it is the only Ready pod of a workload that has a failing pod, or the pod that replaces it would be refused or would fail. */
   PodMustStay: 'PodMustStay',
   /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. */
   BudgetClosed: 'BudgetClosed',
   /** A DaemonSet's pod that was Ready before its node was restarted or upgraded is not Ready again. */
   DaemonSetsNotReady: 'DaemonSetsNotReady',
-  /** A workload or DaemonSet that an earlier operation left with too few Ready pods holds further operations. */
+  /** An earlier operation left a workload or DaemonSet with too few Ready pods, which blocks further operations. */
   DamageRemains: 'DamageRemains',
   /** A workload will be, or was, without a Ready pod, or a running Job loses its pod. */
   Interruption: 'Interruption',
-  /** A Deployment is restarted so that its new pod is Ready before the old one stops, or the reason why it cannot be. */
+  /** A Deployment is restarted instead of evicted, so that its new pod is Ready before the old one stops. If that is not possible, the message says why. */
   StartFirst: 'StartFirst',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
   /** The cluster does not fit in the operator's memory. No operation starts, and a running one returns its nodes and fails. */
   TooLarge: 'TooLarge',
-  /** Waiting for `bakeTime` after the last batch, or for the soak time. */
+  /** The operation waits for `bakeTime` after the last batch, or for a moved pod to stay Ready for `soakTime`. */
   Baking: 'Baking',
   /** The nodes or the machines could not be read. */
   NoData: 'NoData',
 
   // What is left out
-  /** The type has too few nodes to lose one. */
+  /** The cluster has too few nodes of this node's type to take one down. */
   CannotLoseNode: 'CannotLoseNode',
-  /** Its machine holds the only copy of a volume. */
+  /** The node's machine holds the only copy of a volume. */
   LocalData: 'LocalData',
-  /** Its machine has the new settings, but the node has not booted since. */
+  /** The node's machine has the new settings, but the node has not booted since. */
   NotRestarted: 'NotRestarted',
-  /** It is the only schedulable worker, and `allowLastWorker` is not set. */
+  /** The node is the only schedulable worker, and `allowLastWorker` is not set. */
   LastWorker: 'LastWorker',
   /** The node, or a pod on it, is annotated `do-not-disrupt`. */
   DoNotDisrupt: 'DoNotDisrupt',
@@ -175,7 +175,7 @@ export const NodeReason = {
   DrainFailed: 'DrainFailed',
   /** The batch took longer than `nodeTimeout`. */
   NodeTimeout: 'NodeTimeout',
-  /** The provider could not apply or start the new settings; the machine runs with its previous ones. */
+  /** The provider could not apply the new settings, or could not start the machine with them. The machine runs with its previous settings. */
   Restored: 'Restored',
   /** The machine could not be started, even with its previous settings. */
   StartFailed: 'StartFailed',
@@ -183,11 +183,11 @@ export const NodeReason = {
   ProviderRefused: 'ProviderRefused',
   /** The command of `kobe node maintain` failed or was ended. Its node stays cordoned. */
   CommandFailed: 'CommandFailed',
-  /** A node that `kobe node maintain` had finished rebooted afterwards. */
+  /** A node rebooted after `kobe node maintain` had finished with it. */
   LateReboot: 'LateReboot',
-  /** A node that `kobe node maintain` had finished turned NotReady, and has not reported a new boot ID. */
+  /** A node became NotReady after `kobe node maintain` had finished with it, and has not reported a new boot ID. */
   NodeUnreachable: 'NodeUnreachable',
-  /** A node rebooted during `kobe node maintain` although it was not its turn. */
+  /** A node rebooted during `kobe node maintain` while the command was not working on it. */
   StrayReboot: 'StrayReboot',
   /** A change has probably broken a node. The node stays cordoned, unless a pod can run nowhere else. */
   NodeSuspect: 'NodeSuspect',
@@ -205,7 +205,7 @@ export const NodeReason = {
   BatchFailed: 'BatchFailed',
   /** Machines that match no group remain and are not terminated. */
   MachinesLeft: 'MachinesLeft',
-  /** Too many nodes were skipped to remember them all. */
+  /** More nodes were skipped than the operation can record in its status. */
   TooManySkipped: 'TooManySkipped',
 
   // Scale and Upgrade
@@ -213,13 +213,13 @@ export const NodeReason = {
   ScaleRefused: 'ScaleRefused',
   /** Workers are being added. */
   ScalingUp: 'ScalingUp',
-  /** The target is not a full version, or is older than a node. */
+  /** The target version is not a full version, or is older than the version of a node. */
   VersionRefused: 'VersionRefused',
   /** The upgrade would break the Kubernetes version skew policy. */
   VersionSkew: 'VersionSkew',
   /** An upgrade to another version has to be finished first. */
   UpgradeUnfinished: 'UpgradeUnfinished',
-  /** The cluster uses API versions that the target no longer serves. */
+  /** The cluster uses API versions that the target Kubernetes version no longer serves. */
   RemovedApis: 'RemovedApis',
   /** The control plane is too small to stay available during an upgrade. */
   ApiDowntime: 'ApiDowntime',
@@ -227,7 +227,7 @@ export const NodeReason = {
   Upgrading: 'Upgrading',
 
   // Ends
-  /** Every selected node is done, or was skipped and is named. */
+  /** Every selected node is done, or was skipped and is named in the result. */
   Succeeded: 'Succeeded',
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
@@ -245,7 +245,7 @@ export const NodeReason = {
   TriggerIgnored: 'TriggerIgnored',
   /** The trigger's data is invalid, or the cluster cannot be rotated as it asks. */
   TriggerRefused: 'TriggerRefused',
-  /** Nodes differ from the target. */
+  /** Some nodes differ from their desired settings, image or version. */
   Drifted: 'Drifted',
   /** No maintenance window is open, or the open one closes within `nodeTimeout`. */
   WindowClosed: 'WindowClosed',
@@ -253,11 +253,11 @@ export const NodeReason = {
   WindowTooShort: 'WindowTooShort',
   /** The policy has an unknown time zone or an unusable duration, so nothing starts automatically. */
   PolicyInvalid: 'PolicyInvalid',
-  /** A cluster of an earlier wave is off target, unhealthy, restarting or baking. */
+  /** A cluster in an earlier wave of the fleet is not up to date, is unhealthy, is restarting, or is within its bake time. */
   WaveWaiting: 'WaveWaiting',
   /** A cluster of an earlier wave is frozen. */
   WaveFrozen: 'WaveFrozen',
-  /** The last restart of this cluster failed, which holds the later waves of its fleet. */
+  /** The last restart of this cluster failed, which blocks the later waves of its fleet. */
   LastRestartFailed: 'LastRestartFailed',
   /** As many clusters of the fleet as `policy.maxUnavailableClusters` allows are rolling or unhealthy. */
   FleetLimit: 'FleetLimit',
@@ -271,9 +271,9 @@ export const NodeReason = {
   Unhealthy: 'Unhealthy',
   /** An operation is in progress. */
   Operating: 'Operating',
-  /** The ManagedCluster is being deleted, and Kobe first takes off what it has set on the nodes. */
+  /** The ManagedCluster is being deleted, and Kobe first removes what it has set on the nodes. */
   Unregistering: 'Unregistering',
-  /** Stopped on purpose. */
+  /** The cluster was stopped on purpose. */
   Stopped: 'Stopped',
 } as const
 export type NodeReason = (typeof NodeReason)[keyof typeof NodeReason]

@@ -1,4 +1,4 @@
-/** `spec.notifications` of a ManagedCluster. */
+/** Defines the schema of `spec.notifications` in a ManagedCluster. */
 import type { Static } from '@sinclair/typebox'
 import { choice, DNS_LABEL, keyedList, list, name, object, optional, type Rule, withRules } from '../field.ts'
 import { secretKey, url } from './health-check.ts'

@@ -1,9 +1,9 @@
-/** Why a NodeOperation makes no progress, and what it has done to the workloads of its cluster. */
+/** Defines the status fields that say why a NodeOperation makes no progress, and how it has affected the cluster's workloads. */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, list, name, object, optional, text, timestamp } from '../field.ts'
 import { MAX_RECORDED } from './availability-status.ts'
 
-/** Maximum length of the lists of a result. */
+/** The maximum length of each list in a NodeOperation's `status.result`. */
 export const MAX_LISTED = 50
 
 const title = name('Its kind, namespace and name.', { maxLength: 400 })

@@ -1,4 +1,4 @@
-/** The safety rules that one NodeOperation may set aside. */
+/** Defines `spec.overrides` of a NodeOperation, which turns off individual safety rules for that operation. */
 import type { Static } from '@sinclair/typebox'
 import { flag, list, name, object, optional } from '../field.ts'
 

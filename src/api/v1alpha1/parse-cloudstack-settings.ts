@@ -4,7 +4,11 @@ import { type CloudStackSettings, CloudStackSettingsSchema } from './cloudstack-
 
 const parse = strictParser<CloudStackSettings>(toStructural(CloudStackSettingsSchema))
 
-/** Checks what the API server does not: required and unknown fields. @throws the error that `refuse` makes */
+/**
+ * Validates a `spec.provider.cloudstack` block, and fills in its defaults. This includes the checks for required and
+ * unknown fields, which the API server does not make for this block.
+ * @throws the error that `refuse` creates, if the block is invalid.
+ */
 export function parseCloudStackSettings(block: unknown, refuse: (message: string) => Error): CloudStackSettings {
   const parsed = parse(block ?? {})
   if (parsed.ok && URL.canParse(parsed.value.url)) return parsed.value

@@ -1,4 +1,7 @@
-/** The phases of each kind: for display and for public clients. Decisions are made from what is observed, not from these. */
+/**
+ * Defines the values of `status.phase` for ClusterPools, ClusterInstances and ClusterLeases. They are shown to users,
+ * and clients depend on them.
+ */
 
 export const PoolPhase = {
   Healthy: 'Healthy',

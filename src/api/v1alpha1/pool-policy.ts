@@ -1,9 +1,12 @@
-/** How many members a pool keeps, when they count as ready, how they are probed, rolled, and restored. */
+/** Defines the fields of a ClusterPool for scaling, readiness gates, health probes, upgrades, diagnostics and snapshots. */
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
 import { MAX_REVISIONS } from './pool-revisions.ts'
 
-/** What a member offers, from least to most: an API, workloads that come up (perhaps simulated), real containers. */
+/**
+ * The levels of what a member can run, from least to most: only an API server, workloads that become Ready but may be
+ * simulated, and real containers.
+ */
 const MEMBER_RUNTIMES = ['api', 'workloads', 'containers'] as const
 type MemberRuntime = (typeof MEMBER_RUNTIMES)[number]
 
@@ -13,7 +16,10 @@ interface GateDefinition {
   readonly needs: MemberRuntime
 }
 
-/** The schema, the docs and the gates of each backend derive from this; the checks are in `controllers/instance/setup/gates`. */
+/**
+ * The readiness gates that a pool can use. The schema, the docs and the gates that each backend supports are derived
+ * from this table. The checks themselves are in `controllers/instance/setup/gates`.
+ */
 export const GATE_DEFINITIONS = {
   AddonsReady: { passes: 'every addon is applied', required: [], needs: 'api' },
   CRDExists: { passes: 'the CustomResourceDefinition exists', required: ['name'], needs: 'api' },
@@ -34,7 +40,7 @@ export const GATE_DEFINITIONS = {
 export type GateType = keyof typeof GATE_DEFINITIONS
 export const GATE_TYPES = Object.keys(GATE_DEFINITIONS) as readonly GateType[]
 
-/** The gates that can pass on members with this runtime. */
+/** Returns the readiness gates that can pass on members with the given runtime. */
 export function gatesFor(runtime: MemberRuntime): ReadonlySet<GateType> {
   const offered = MEMBER_RUNTIMES.slice(0, MEMBER_RUNTIMES.indexOf(runtime) + 1)
   return new Set(GATE_TYPES.filter((type) => offered.includes(GATE_DEFINITIONS[type].needs)))
@@ -127,7 +133,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   ),
 })
 
-/** Unsupported options are rejected rather than ignored, so that nobody relies on them. */
+/** The schema of a pool's `spec.diagnostics`. It rejects unsupported options instead of ignoring them, so that nobody relies on them. */
 export const DiagnosticsSchema = withRules(
   object('Keeps logs and state of a member when its lease ends.', {
     enabled: defaulted(flag('Whether diagnostics are captured.'), false),

@@ -1,10 +1,13 @@
-/** The history of a pool's template, and what people have asked for with `kobe pool`. Both are part of the pool's status. */
+/**
+ * Defines the status fields of a ClusterPool that hold the history of its template and the effects of `kobe pool undo`
+ * and `kobe pool pause`.
+ */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 
 export const SPEC_HASH = { pattern: '^[0-9a-f]{16}$' }
 
-/** A pool keeps this many revisions, and the older ones that it still needs. */
+/** The number of recent revisions that a pool keeps. It also keeps older revisions that it still needs. */
 export const MAX_REVISIONS = 10
 
 export const JOB_RESULTS = ['passed', 'failed'] as const

@@ -1,4 +1,4 @@
-/** `status` of a ClusterPool. */
+/** Defines the `status` of a ClusterPool. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -20,7 +20,10 @@ import { PauseSchema, PinSchema, RevisionSchema, SPEC_HASH, TrialSchema } from '
 
 const digest = (description: string) => text(description, SPEC_HASH)
 
-/** Says which of the four sources of a spec hash changed, also after a restart of the operator. */
+/**
+ * The digests of the four inputs of a pool's spec hash. They are stored so that Kobe can tell which input changed, even
+ * after the operator restarts.
+ */
 export const SpecHashSourcesSchema = object('A digest of each source of the spec hash.', {
   version: count('Version of the digest algorithm; digests of different versions are not comparable.', { minimum: 1 }),
   spec: digest("The pool's cluster template."),

@@ -1,4 +1,7 @@
-/** What an operation stores to prove that its change is harmless, and about the nodes that the change may have broken. */
+/**
+ * Defines the status fields in which a node operation tracks whether changed nodes still run pods correctly, and which
+ * nodes its change may have broken.
+ */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, name, object, optional, text, timestamp } from '../field.ts'
 import { LIMIT, MAX_EVICTED, nodeName, uids } from './availability-status.ts'
@@ -31,7 +34,7 @@ const SuspicionSchema = object('Set once the change seems to have broken nodes. 
   concluded: optional(flag('The culprit is final.')),
 })
 
-/** A node's record has at most this many taints. */
+/** The maximum number of taints that are recorded for one node. */
 export const MAX_TAINTS = 64
 
 const WatchedNodeSchema = object('One node.', {
@@ -47,7 +50,7 @@ const WatchedNodeSchema = object('One node.', {
   verified: optional(flag('It has taken pods, and passed its checks, since the change.')),
 })
 
-/** Fields of `status.operation`. */
+/** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
   changed: optional(list('The latest nodes that this operation has changed in place.', nodeName, LIMIT)),
   soakingPod: optional(name('UID of the moved pod that is Ready on a changed node.', { maxLength: 64 })),
@@ -80,7 +83,7 @@ export const PROOF_FIELDS = {
   suspicion: optional(SuspicionSchema),
 }
 
-/** Fields of `status` from which the next operation starts. */
+/** The fields of a ManagedCluster's `status` that tell the next operation which changed nodes have not yet been shown to work. */
 export const UNPROVEN_FIELDS = {
   unverifiedNodes: optional(
     keyedList(

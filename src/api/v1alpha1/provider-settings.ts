@@ -1,4 +1,4 @@
-/** The blocks of `spec.provider` of a ManagedCluster. */
+/** Defines the schemas of `spec.provider.reboot` and `spec.provider.webhook` in a ManagedCluster. */
 
 import type { Static } from '@sinclair/typebox'
 import { applyDefaults } from '../defaults.ts'
@@ -51,7 +51,10 @@ export const RebootSettingsSchema = object(
 )
 export type RebootSettings = Static<typeof RebootSettingsSchema>
 
-/** The API server fills in no defaults if the block is left out as a whole. */
+/**
+ * The settings to use if `spec.provider.reboot` is omitted. The API server does not fill in the defaults of a block
+ * that is missing altogether.
+ */
 export const DEFAULT_REBOOT_SETTINGS = applyDefaults(toStructural(RebootSettingsSchema), {}) as RebootSettings
 
 export const WebhookSettingsSchema = object(
@@ -92,7 +95,10 @@ export type WebhookSettings = Static<typeof WebhookSettingsSchema>
 export const WEBHOOK_SECRET_FORMAT =
   'whsec_ and 24 to 64 random bytes in base64; make one with: echo "whsec_$(openssl rand -base64 32)"'
 
-/** The base64 keys of a signing secret; undefined when any is malformed. The prefix keeps other credentials from being used as one. */
+/**
+ * Returns the base64 keys in a webhook signing secret, or undefined if any of them is malformed. Each key must begin
+ * with `whsec_`, so that a Secret with some other credential cannot be used for signing.
+ */
 export function parseWebhookSecret(text: string): readonly string[] | undefined {
   const keys = text
     .trim()

@@ -1,19 +1,19 @@
-/** Stable reason codes of conditions, Events and notes. They are public: never reuse one with another meaning. */
+/** Defines the reason codes of the conditions and Events of pools, members and leases. The codes are public, so never reuse one with another meaning. */
 export const Reason = {
   // Pool: size
-  /** A member is created because the pool is below its warm target. */
+  /** A member is created because the pool has fewer members than it should keep Ready. */
   ScalingUp: 'ScalingUp',
   /** A surplus member is removed for lack of demand. */
   ScalingDown: 'ScalingDown',
-  /** The pool is at its warm target. */
+  /** The pool has as many members as it should keep Ready. */
   AtTarget: 'AtTarget',
-  /** The pool has reached its limit. */
+  /** The pool has reached its maximum number of members, `maxClusters`. */
   AtCeiling: 'AtCeiling',
   /** The limit of concurrent creations, `spec.maxConcurrentCreates`, is reached. */
   CreatesLimited: 'CreatesLimited',
-  /** The operator's own writes are not in its cache yet; nothing new starts. */
+  /** The operator's cache does not show its own latest writes yet, so it starts nothing new until it does. */
   WaitingForCache: 'WaitingForCache',
-  /** Scaled to zero, with no pending leases. */
+  /** The pool is scaled to zero, and no lease is pending. */
   Idle: 'Idle',
   /** Members are being created and none is free yet. */
   Warming: 'Warming',
@@ -23,7 +23,7 @@ export const Reason = {
   Failing: 'Failing',
   /** Creation pauses after a failure. */
   Backoff: 'Backoff',
-  /** A member failed to come up and was counted. */
+  /** A member failed to come up, and the failure was added to the pool's count. */
   CreateFailed: 'CreateFailed',
   /** A member did not become Ready in time. */
   CreatingTimeout: 'CreatingTimeout',
@@ -43,11 +43,11 @@ export const Reason = {
   DriftedReady: 'DriftedReady',
   /** An outdated member that was still being created is replaced at once. */
   DriftedCreating: 'DriftedCreating',
-  /** An outdated member has to stay, or too few would be Ready. */
+  /** An outdated member is not replaced yet, because fewer than `minReadyDuringUpgrade` members would be Ready. */
   HoldingForFloor: 'HoldingForFloor',
-  /** An outdated member has to stay until the surge member is Ready. */
+  /** An outdated member is not replaced until the extra member that was created for the upgrade is Ready. */
   HoldingForSurge: 'HoldingForSurge',
-  /** The limit of concurrent recycles is reached. */
+  /** As many outdated members are being recycled as `upgradePolicy.maxRecycling` allows. */
   RecyclingLimited: 'RecyclingLimited',
   /** The upgrade is paused, by `kobe pool pause` or because `maxRecycling` is 0. */
   UpgradePaused: 'UpgradePaused',
@@ -57,39 +57,39 @@ export const Reason = {
   AddonsStarting: 'AddonsStarting',
   /** A workload of an addon does not start; the message names the pod and the cause. */
   AddonNotStarted: 'AddonNotStarted',
-  /** A member is created from an earlier revision, because of a fallback or a pause. */
+  /** A member is created from an earlier revision of the template, because of `upgradePolicy.fallback` or because the upgrade is paused. */
   FallingBack: 'FallingBack',
-  /** The template that a fallback or a pause needs cannot be stored, or members cannot be made from it any more. */
+  /** The earlier template that a fallback or a paused upgrade needs cannot be stored, or members cannot be made from it any more. */
   FallbackFailed: 'FallbackFailed',
   /** Members are being replaced because the template changed. */
   Upgrading: 'Upgrading',
   /** The new template has not worked: three members in a row failed, or its addons did not start within `creatingTimeout`. */
   UpgradeFailed: 'UpgradeFailed',
-  /** The new template has not been tried, because the pool needs no member or has no place for one. */
+  /** The new template has not been tried, because the pool needs no new member or has no room for one. */
   UpgradeUntried: 'UpgradeUntried',
   /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. It serves leases, but is `Stalled` for GitOps tools. */
   Pinned: 'Pinned',
-  /** The edit that ended a pin still has a change that was undone, so jobs get that change again. */
+  /** An edit has returned the pool to its spec after `kobe pool undo`, but the spec still contains a change that was undone, so jobs get that change again. */
   UndoneChangeReapplied: 'UndoneChangeReapplied',
-  /** A pinned pool is being deleted. A pool that is created from the same manifest uses the undone template. */
+  /** A pool that uses an earlier revision after `kobe pool undo` is being deleted. A pool that is created from the same manifest will use the template that was undone. */
   PinLost: 'PinLost',
   /** The history of a restored pool was read from its template Secrets. */
   HistoryRestored: 'HistoryRestored',
   /** A template Secret without an owner appeared after its pool had a history, so it is not used. */
   TemplateNotAdopted: 'TemplateNotAdopted',
-  /** Edited readiness gates wait for a new member to pass them. */
+  /** The readiness gates were edited, and no new member has passed them yet. */
   GatesUntested: 'GatesUntested',
-  /** An idle member is recycled because its revision was undone, or a pause needs its place. */
+  /** An idle member is recycled because its revision was undone, or because the pool needs the room for a member of the revision at which it is paused. */
   Withdrawn: 'Withdrawn',
   /** The API server refused the Secret for a template, so no undo can return to its revision. */
   TemplateNotStored: 'TemplateNotStored',
   /** Far more jobs fail on the current revision than on the one before. */
   JobsFailing: 'JobsFailing',
-  /** A new pool relies on a default that few users want. */
+  /** A new pool relies on a default that few users want. The message names the setting. */
   RiskyDefault: 'RiskyDefault',
   /** The current template has worked, and no free member is outdated. */
   UpgradeComplete: 'UpgradeComplete',
-  /** The floor can never be kept with `maxSurge` 0: no outdated member can ever be replaced. */
+  /** No outdated member can ever be replaced, because with `maxSurge: 0` that would leave fewer than `minReadyDuringUpgrade` members Ready. */
   FloorNeverSatisfied: 'FloorNeverSatisfied',
   /** A surplus member is removed because the upgrade is over. */
   SurgeSurplus: 'SurgeSurplus',
@@ -97,7 +97,7 @@ export const Reason = {
   RecyclingStuck: 'RecyclingStuck',
 
   // Pool: snapshots
-  /** A golden member is being set up and saved. */
+  /** A golden member, which exists only to become the pool's snapshot, is being set up and saved. */
   SnapshotSaving: 'SnapshotSaving',
   /** The snapshot of a golden member is complete. */
   SnapshotSaved: 'SnapshotSaved',
@@ -113,7 +113,7 @@ export const Reason = {
   SnapshotObsolete: 'SnapshotObsolete',
 
   // Pool: end
-  /** The pool is being deleted; its members go when their leases end. */
+  /** The pool is being deleted. Its leased members are removed when their leases end. */
   PoolDeleting: 'PoolDeleting',
 
   // Instance
@@ -191,15 +191,15 @@ export const Reason = {
   Destroyed: 'Destroyed',
   /** Deletion waits for the lease to end. */
   WaitingForLease: 'WaitingForLease',
-  /** The lease of the instance is gone although it was never ended; the instance is recycled. */
+  /** The instance's lease was deleted without having been ended, so the instance is recycled. */
   LeaseVanished: 'LeaseVanished',
-  /** The binding on the instance cannot be verified; the instance is never offered again. */
+  /** The instance's binding to a lease cannot be verified, so the instance is never offered to a lease again. */
   BindingUnverified: 'BindingUnverified',
-  /** Someone else changed the status of an instance or a lease; it is restored from the other one, or the instance is recycled. */
+  /** Someone else changed the status of an instance or of its lease. Kobe restores it from the other object, or recycles the instance. */
   StatusChanged: 'StatusChanged',
   /** The pool of the instance does not exist. */
   PoolNotFound: 'PoolNotFound',
-  /** A verified cleanup could not be proven. */
+  /** A verified cleanup could not prove that everything of the cluster is gone, so the instance is quarantined. */
   Quarantined: 'Quarantined',
   /** An administrator released a quarantined instance. */
   QuarantineReleased: 'QuarantineReleased',
@@ -221,7 +221,7 @@ export const Reason = {
   Expired: 'Expired',
   /** The lease waited in the queue for too long. */
   QueueTimeout: 'QueueTimeout',
-  /** For longer than `idleTimeout` the cluster was not used and no heartbeat arrived. */
+  /** The lease was released, because for longer than `idleTimeout` its cluster was not used and no heartbeat arrived. */
   IdleTimeout: 'IdleTimeout',
   /** The requested diagnostics are stored. */
   DiagnosticsStored: 'DiagnosticsStored',
@@ -235,13 +235,13 @@ export const Reason = {
   Forking: 'Forking',
   /** The cluster of the lease in `spec.from` cannot be copied; the message says why. */
   ForkFailed: 'ForkFailed',
-  /** Another write won; the next candidate is tried. */
+  /** The chosen member changed before it could be reserved for the lease, so Kobe tries the next one. */
   BindLost: 'BindLost',
   /** The cluster of the lease is lost; the message says why. */
   InstanceVanished: 'InstanceVanished',
-  /** A stopping replica cut a session of the lease, and its client got an error. */
+  /** An operator replica that was shutting down cut a session of the lease, and the client got an error. */
   ReplicaStopped: 'ReplicaStopped',
-  /** A stopping replica cut an `exec` or `attach` session, and could not tell its client. */
+  /** An operator replica that was shutting down cut an `exec` or `attach` session and could not tell the client, so the command's result is unknown. */
   ExitCodeLost: 'ExitCodeLost',
   /** The lease stays until somebody acknowledges its teardown receipt. */
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',
@@ -255,11 +255,11 @@ export const Reason = {
   QuotaReached: 'QuotaReached',
   /** The host has no room for another member. */
   HostFull: 'HostFull',
-  /** Members are held back to keep the floor of an upgrade. */
+  /** The lease needs an up-to-date member, but the free members are outdated and cannot be replaced yet, because `minReadyDuringUpgrade` of them must stay Ready. */
   UpgradeFloor: 'UpgradeFloor',
   /** The pool creates nothing: it is being deleted, is paused, or lacks something that the message names. */
   Paused: 'Paused',
-  /** Only outdated members are free, and the lease refuses them. */
+  /** Only outdated members are free, and the lease does not accept outdated members. */
   OnlyStale: 'OnlyStale',
   /** The pool has no free members and cannot create any. */
   PoolExhausted: 'PoolExhausted',
@@ -281,7 +281,7 @@ export const Reason = {
   BackendError: 'BackendError',
   /** The API server refused to create a ClusterInstance. */
   CreateRefused: 'CreateRefused',
-  /** Computed for the first time; nothing is known yet. */
+  /** The operator has not observed the object yet, so nothing is known about it. */
   NotObserved: 'NotObserved',
   /** The spec is invalid. */
   InvalidSpec: 'InvalidSpec',

@@ -1,6 +1,7 @@
 /**
- * What a rotation has asked its provider for. It is stored before the request and outlives the operation, so that the next
- * rotation restores the size of a group that was left with a node too many or too few.
+ * Defines the record of the new machines that a rotation, which is a rollout that replaces nodes, has requested from
+ * its provider. The record is stored before each request and outlives the operation. The next rotation can therefore
+ * restore the size of a group that was left with a node too many or too few.
  */
 import type { Static } from '@sinclair/typebox'
 import { count, flag, list, name, object, optional, stringMap, text, timestamp } from '../field.ts'

@@ -1,4 +1,4 @@
-/** The kinds of this group, as they are addressed on the wire. */
+/** Declares the `ResourceType` of each of Kobe's kinds, which identifies the kind in API requests. */
 import { kindsOf } from '../resource.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import type { BootstrapConfig } from './bootstrap-config.ts'

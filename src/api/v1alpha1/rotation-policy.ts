@@ -1,4 +1,4 @@
-/** `spec.policy` of a ManagedCluster, and the status fields that report on it. */
+/** Defines `spec.policy` of a ManagedCluster, which says when node operations may run, and the status fields that report on it. */
 
 import type { Static } from '@sinclair/typebox'
 import {

@@ -1,6 +1,9 @@
 import type { Backend } from './backend.ts'
 
-/** Whether members are privileged containers on the operator's own machine. This file loads no schema. */
+/**
+ * Reports whether a pool's members run as privileged containers on the operator's own machine. The function has its own
+ * file so that importing it loads no schema.
+ */
 export const runsContainers = (backend: Backend | undefined): boolean =>
   backend?.type === 'embedded' && backend.embedded?.workloads === 'containers'
 
