@@ -1,4 +1,7 @@
-/** The audit log: one line per event, with its name in the field `audit`. docs/reference/audit-log.md describes them. */
+/**
+ * Writes the audit log, which has one line for each event, with the event's name in the field `audit`.
+ * docs/reference/audit-log.md describes the events.
+ */
 import type { Log } from './log.ts'
 
 export type AuditEvent =
@@ -13,7 +16,7 @@ export type AuditEvent =
   | 'request.refused'
   | 'refused.summary'
 
-/** `fields` must hold no credential, query string or lease metadata. */
+/** Writes one audit event to the log. `fields` must not contain credentials, query strings or lease metadata. */
 export function audit(log: Log, event: AuditEvent, fields: object, message: string = event): void {
   const write = log.audit ?? log.info
   write.call(log, { audit: event, ...fields }, message)

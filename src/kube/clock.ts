@@ -2,11 +2,11 @@
 import { performance } from 'node:perf_hooks'
 
 export interface Clock {
-  /** Wall time, epoch milliseconds: what is written into objects. May be stepped by the system. */
+  /** Returns the wall-clock time in epoch milliseconds, for timestamps in objects. It can jump when the system time is adjusted. */
   now(): number
-  /** Monotonic milliseconds from an arbitrary origin; use it for durations. */
+  /** Returns monotonic milliseconds since an arbitrary origin. Use it to measure durations. */
   monotonic(): number
-  /** Resolves after `ms` or on abort. Never rejects; the caller checks its signal. */
+  /** Resolves after `ms`, or earlier if the signal aborts. It never rejects, so the caller must check its signal. */
   after(ms: number, signal?: AbortSignal): Promise<void>
   /** Calls `fn` once after `ms`. Returns an idempotent cancel function. */
   setTimer(ms: number, fn: () => void): () => void

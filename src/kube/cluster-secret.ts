@@ -1,4 +1,7 @@
-/** The only way to read a Secret that a ManagedCluster names. Messages name the Secret, never what it holds. */
+/**
+ * Reads the Secrets that a ManagedCluster refers to, and refuses those that hold Kobe's own credentials. All such reads
+ * must go through this file. Its error messages name the Secret, but never its content.
+ */
 
 import { SECRETS } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
@@ -13,16 +16,27 @@ export class UnusableSecret extends Error {
 }
 
 export interface ClusterSecret {
-  /** It came with the registration, from a caller of the HTTP API. */
+  /** Whether a caller of the HTTP API uploaded this Secret when registering the cluster. */
   readonly isUpload: boolean
-  /** @throws UnusableSecret if the Secret is reserved, or if the key is missing and there is no fallback */
+  /**
+   * Returns the value of a key, or `fallback` if the key is missing.
+   * @throws UnusableSecret if the Secret holds Kobe's own credentials, or if the key is missing and there is no
+   * fallback.
+   */
   text(key: string, fallback?: string): string
 }
 
-/** A CA certificate is public, also beside a private key. */
+/**
+ * The only key that may be read from a Secret with Kobe's own credentials. A CA certificate is public, even if it is
+ * stored beside a private key.
+ */
 const PUBLIC_KEY = 'ca.crt'
 
-/** Reads all keys at once, so that a rotation never mixes old and new values. @throws KubeError */
+/**
+ * Reads a Secret that a ManagedCluster refers to. All keys are read at once, so that a credential rotation never mixes
+ * old and new values.
+ * @throws KubeError if the Secret or the AccessPolicies cannot be read.
+ */
 export async function readClusterSecret(client: KubeClient, cluster: ObjectRef, name: string): Promise<ClusterSecret> {
   const { namespace = '' } = cluster
   const [secret, policies] = await Promise.all([
@@ -42,8 +56,11 @@ export async function readClusterSecret(client: KubeClient, cluster: ObjectRef, 
   }
 }
 
-/** Reads past the cache, which may not have a new policy yet. */
+/**
+ * Lists the AccessPolicies from the API server instead of the cache, which may not yet have a new policy whose Secret
+ * must be protected.
+ */
 async function listPolicies(client: KubeClient, namespace: string): Promise<readonly AccessPolicy[]> {
-  // Without the CRD there are no policies.
+  // `NotFound` means that the AccessPolicy CRD is not installed, so there are no policies.
   return (await ignoreNotFound(client.list(ACCESS_POLICIES, { namespace })))?.items ?? []
 }

@@ -1,10 +1,12 @@
-/** Deletes one object by UID; its dependents follow in the background. */
 import type { ResourceType } from '../api/resource.ts'
 import type { KubeClient, ObjectRef } from './client/client.ts'
 import { ignoreLostRace } from './errors.ts'
 
-/** Succeeds if it is gone already. */
+/**
+ * Deletes the object only if it has the given UID, and succeeds if that object is already gone. Its dependents are
+ * deleted in the background.
+ */
 export async function deleteExact(client: KubeClient, type: ResourceType, ref: ObjectRef, uid: string): Promise<void> {
-  // A conflict means that the name has passed to another object.
+  // A `Conflict` is ignored, because it means that the name now belongs to another object, so the one with this UID is gone.
   await ignoreLostRace(() => client.delete(type, ref, { uid, propagationPolicy: 'Background' }))
 }

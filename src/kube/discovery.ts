@@ -15,7 +15,7 @@ interface DiscoveryDocument {
   versions?: { version: string }[]
 }
 
-/** Returns undefined if the server does not serve the kind. */
+/** Looks up a kind's plural name and scope in the server's discovery document. Returns undefined if the server does not serve the kind. */
 export async function discoverKind(
   client: KubeClient,
   apiVersion: string,
@@ -29,7 +29,10 @@ export async function discoverKind(
   return resource && { group, version, plural: resource.name, kind, namespaced: resource.namespaced }
 }
 
-/** A v1beta2 reference of Cluster API names no version, so the first one that serves the kind is taken. */
+/**
+ * Looks up the kind that a Cluster API reference points to. A v1beta2 reference names no version, so the group's first
+ * version that serves the kind is used.
+ */
 export async function discoverReferencedKind(
   client: KubeClient,
   { apiVersion, apiGroup, kind }: ProviderReference,
@@ -45,8 +48,10 @@ export async function discoverReferencedKind(
 export class UnknownClusterApiError extends KubeError {}
 
 /**
- * Returns undefined if Cluster API is not installed, which means that it has no objects.
- * @throws UnknownClusterApiError if it may have objects that Kobe cannot read
+ * Returns the Cluster API kinds in a version that the server serves, or undefined if Cluster API is not installed and
+ * so has no objects.
+ * @throws UnknownClusterApiError if it is served only in versions that Kobe does not know, so that it may have objects
+ * that Kobe cannot read.
  */
 export async function discoverClusterApi(client: KubeClient): Promise<ClusterApiKinds | undefined> {
   const { versions = [] } = await read(client, `/apis/${CLUSTER_API_GROUP}`)

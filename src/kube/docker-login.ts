@@ -1,7 +1,7 @@
-/** The login for a registry in the key `.dockerconfigjson` of a Secret. */
+/** Finds the login for a registry in the `.dockerconfigjson` value of a Secret. */
 import { isRecord } from '../base/is-record.ts'
 
-/** Docker Hub has several names, and containerd connects to this one. */
+/** Maps Docker Hub's alternative host names to `registry-1.docker.io`, which is the one that containerd connects to. */
 export const canonicalHost = (host: string): string => host.replace(/^(index\.)?docker\.io$/, 'registry-1.docker.io')
 
 interface Login {
@@ -9,7 +9,7 @@ interface Login {
   readonly password: string
 }
 
-/** Returns undefined if the text has no login for the host, or is not JSON. */
+/** Returns the login for `host` from a Docker config, or undefined if the config has none or is not valid JSON. */
 export function dockerLogin(text: string | undefined, host: string): Login | { readonly auth: string } | undefined {
   const hostOf = (key: string): string => canonicalHost(key.replace(/^https?:\/\//, '').replace(/\/.*/, ''))
   const entry = Object.entries(loginsIn(text)).find(([key]) => hostOf(key) === canonicalHost(host))?.[1]
@@ -23,7 +23,7 @@ function loginsIn(text: string | undefined): object {
   try {
     return JSON.parse(text ?? '{}').auths ?? {}
   } catch {
-    // The parser's message would quote the password. The caller reports that there is no login.
+    // The parse error is dropped, because its message could quote the password. The caller reports that there is no login.
     return {}
   }
 }

@@ -1,4 +1,4 @@
-/** Kubernetes API errors. Distinguish them by `code`, never by message. */
+/** Defines the errors of Kubernetes API requests. Tell them apart by `code`, never by their message. */
 import { CodedError } from '../base/error-code.ts'
 
 export type KubeErrorCode =
@@ -12,7 +12,7 @@ export type KubeErrorCode =
   | 'Invalid'
   | 'TooManyRequests'
   | 'Timeout'
-  /** No response: connection refused or reset, or a TLS failure. A write may or may not have been applied. */
+  /** No response arrived, because the connection was refused or reset, or TLS failed. A write may or may not have been applied. */
   | 'Unreachable'
   /** The response exceeded the client's size limit. */
   | 'TooLarge'
@@ -20,16 +20,16 @@ export type KubeErrorCode =
   | 'Unknown'
 
 export interface KubeErrorDetails {
-  /** HTTP status; absent if there was no response. */
+  /** The HTTP status code. It is absent if there was no response. */
   readonly status?: number
-  /** `reason` of the Status object. */
+  /** The `reason` in the server's Status object. */
   readonly reason?: string
-  /** `message` of the Status object, without the request that the error's own message begins with. */
+  /** The `message` in the server's Status object. Unlike the error's own message, it is not prefixed with the request. */
   readonly message?: string
   /** The resource that the error is about, such as `pods`. The API server names it; admission webhooks do not. */
   readonly kind?: string
   readonly causes?: ReadonlyArray<{ reason?: string; message?: string; field?: string }>
-  /** Seconds the server asks to wait. */
+  /** The number of seconds that the server asks the client to wait before it retries. */
   readonly retryAfterSeconds?: number
 }
 
@@ -47,7 +47,10 @@ export function isKubeError(error: unknown, ...codes: KubeErrorCode[]): error is
   return error instanceof KubeError && (codes.length === 0 || codes.includes(error.code))
 }
 
-/** Awaits a conditional write. Returns false if the object was changed or deleted first; the next reconcile decides again. */
+/**
+ * Runs a write that has preconditions, and reports whether it succeeded. It returns false instead of throwing if the
+ * object was changed or deleted first, so that the next reconcile can decide again.
+ */
 export async function ignoreLostRace(write: () => Promise<unknown>): Promise<boolean> {
   try {
     await write()

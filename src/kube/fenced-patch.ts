@@ -1,18 +1,22 @@
 /**
- * Patches that apply only to the observed version of an object. They carry its UID and resourceVersion, so a concurrent
- * write or a recreated object gives 409 (`Conflict`). If nothing differs, there is no patch.
+ * Builds "fenced" patches, which apply only to the version of an object that was observed. They carry its UID and
+ * resourceVersion, so the server answers 409 (`Conflict`) after a concurrent write or if the object was recreated. The
+ * functions return no patch if nothing differs.
  */
 import type { KubeObject } from '../api/resource.ts'
 import type { Patch } from './client/client.ts'
 import { mergeDiff } from './merge-diff.ts'
 
-/** What identifies the observed state of an object. */
+/** The preconditions of a write: the UID and resourceVersion that the object had when it was observed. */
 export interface Fence {
   readonly uid: string
   readonly resourceVersion: string
 }
 
-/** @throws TypeError if the object did not come from a server; an unfenced write is always a bug. */
+/**
+ * Returns the UID and resourceVersion of an observed object, for use as preconditions of a write.
+ * @throws TypeError if the object did not come from a server, because a write without preconditions would be a bug.
+ */
 export function fenceOf(observed: KubeObject): Fence {
   const { uid, resourceVersion, name } = observed.metadata
   if (uid === undefined || resourceVersion === undefined) {
@@ -21,7 +25,10 @@ export function fenceOf(observed: KubeObject): Fence {
   return { uid, resourceVersion }
 }
 
-/** For `client.patch(type, ref, patch, { subresource: 'status' })`. */
+/**
+ * Returns a merge patch that changes the observed status to `nextStatus`, or undefined if they are equal. Send it with
+ * `{ subresource: 'status' }`.
+ */
 export function fencedStatusPatch<Status extends object>(
   observed: KubeObject & { readonly status?: Status | undefined },
   nextStatus: Status,
@@ -35,8 +42,9 @@ export function fencedStatusPatch<Status extends object>(
 export type DesiredMetadata = Pick<KubeObject['metadata'], 'labels' | 'annotations' | 'finalizers' | 'ownerReferences'>
 
 /**
- * For changes outside the status. Only the fields given in `changes` are compared and written; each replaces the observed
- * one wholly (labels that are missing in it are removed).
+ * Returns a merge patch for an object's metadata or spec, or undefined if nothing differs. Only the fields in `changes`
+ * are compared and written. Each replaces the observed value as a whole, so a label that `changes` lacks is removed if
+ * `labels` is given.
  */
 export function fencedPatch<T extends KubeObject & { spec?: unknown }>(
   observed: T,

@@ -1,6 +1,6 @@
 /**
- * Adds and removes our finalizer. The write is fenced, so a concurrent change gives 409 instead of losing someone else's
- * finalizer.
+ * Adds and removes a finalizer. Each write has the observed resourceVersion as a precondition, so a concurrent change
+ * gives a 409 instead of losing someone else's finalizer.
  */
 
 import type { KubeObject, ResourceType } from '../api/resource.ts'
@@ -13,20 +13,26 @@ export function hasFinalizer(object: KubeObject, finalizer: string): boolean {
   return object.metadata.finalizers?.includes(finalizer) ?? false
 }
 
-/** Undefined if it is already present, or if the object is being deleted and cannot take new finalizers. */
+/**
+ * Returns the patch that adds the finalizer. Returns undefined if the object already has it, or is being deleted and so
+ * cannot take new finalizers.
+ */
 export function addFinalizerPatch(object: KubeObject, finalizer: string): Patch | undefined {
   if (hasFinalizer(object, finalizer) || object.metadata.deletionTimestamp !== undefined) return undefined
   return fencedPatch(object, { metadata: { finalizers: [...(object.metadata.finalizers ?? []), finalizer] } })
 }
 
-/** Undefined if it is absent. */
+/** Returns the patch that removes the finalizer, or undefined if the object does not have it. */
 export function removeFinalizerPatch(object: KubeObject, finalizer: string): Patch | undefined {
   if (!hasFinalizer(object, finalizer)) return undefined
   const others = object.metadata.finalizers?.filter((name) => name !== finalizer) ?? []
   return fencedPatch(object, { metadata: { finalizers: others } })
 }
 
-/** Returns the updated object. @throws KubeError `Conflict` if the object changed since it was observed. */
+/**
+ * Adds the finalizer if needed, and returns the resulting object.
+ * @throws KubeError `Conflict` if the object has changed since it was observed.
+ */
 export async function addFinalizer<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -37,7 +43,10 @@ export async function addFinalizer<T extends KubeObject>(
   return patch === undefined ? object : client.patch(type, refOf(object), patch)
 }
 
-/** Succeeds if the object is already gone. @throws KubeError `Conflict` if the object changed since it was observed. */
+/**
+ * Removes the finalizer, and succeeds if the object is already gone.
+ * @throws KubeError `Conflict` if the object has changed since it was observed.
+ */
 export async function removeFinalizer<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

@@ -1,4 +1,4 @@
-/** Requests for an object that may not exist. */
+/** Helpers for requests about an object that may or may not exist. */
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, ObjectRef } from './client/client.ts'
 import { isKubeError } from './errors.ts'
@@ -13,7 +13,10 @@ export async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefi
   }
 }
 
-/** Returns undefined if the object does not exist. @throws KubeError for any other failure */
+/**
+ * Returns the object, or undefined if it does not exist.
+ * @throws KubeError if the request fails for any other reason.
+ */
 export async function getIfPresent<T extends KubeObject>(
   client: Pick<KubeClient, 'get'>,
   type: ResourceType<T>,

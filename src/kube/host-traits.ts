@@ -1,4 +1,7 @@
-/** Recognises hosts on which members must differ, by the kinds that they serve. Every user may ask that. */
+/**
+ * Detects host clusters on which members need different settings, such as OpenShift. It checks which kinds the host
+ * serves, because every user may read the discovery API.
+ */
 import { CILIUM_POLICIES } from '../api/builtin/networking.ts'
 import { apiVersionOf } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'

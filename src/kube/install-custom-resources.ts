@@ -10,8 +10,9 @@ import { isKubeError, KubeError } from './errors.ts'
 const ESTABLISH_TIMEOUT_MS = 30_000
 
 /**
- * Creates what is missing and updates what has changed; never deletes. An update keeps labels and annotations of others.
- * Throws when a definition is not Established within 30 s, naming it.
+ * Creates the CRDs that are missing and updates those that have changed. It never deletes one, and an update keeps the
+ * labels and annotations that others have set.
+ * @throws KubeError `Timeout` if a CRD is not Established within 30 seconds. The message names the CRD.
  */
 export async function installCustomResources(
   client: KubeClient,
@@ -27,7 +28,10 @@ export async function installCustomResources(
   )
 }
 
-/** A read is much cheaper than a write that changes nothing, for which the server compiles every validation rule. */
+/**
+ * Reports whether the CRD is already Established with the wanted spec. This read is much cheaper than a write that
+ * changes nothing, for which the server would compile every validation rule.
+ */
 async function isInstalled(client: KubeClient, { metadata, spec }: Draft<CustomResourceDefinition>): Promise<boolean> {
   try {
     const present = await client.get(CUSTOM_RESOURCE_DEFINITIONS, { name: metadata.name ?? '' })
@@ -37,7 +41,8 @@ async function isInstalled(client: KubeClient, { metadata, spec }: Draft<CustomR
       isDeepStrictEqual(present.spec, JSON.parse(JSON.stringify(patched)))
     )
   } catch (error) {
-    // The embedded host returns a server error for a damaged object, and creating it again repairs it.
+    // Kobe's embedded API server returns a server error for a corrupt stored object. It counts as not installed,
+    // because creating it again repairs it.
     if (isKubeError(error, 'NotFound', 'ServerError')) return false
     throw error
   }

@@ -6,7 +6,10 @@ import type { KubeClient, ObjectRef } from './client/client.ts'
 import { deleteExact } from './delete-exact.ts'
 import { createIfMissing } from './get-if-present.ts'
 
-/** Pod Security and most policies accept a Job and then deny its pods. A dry run gets their reason at once. */
+/**
+ * Creates a Job, after creating its pod in a dry run. Pod Security and most policy engines accept a Job and only deny
+ * its pods later, so the dry run reveals their reason at once.
+ */
 export async function createJob(client: KubeClient, job: Draft<Job>): Promise<void> {
   const { metadata, spec = { containers: [] } } = job.spec?.template ?? {}
   await client.create(PODS, { metadata: { ...job.metadata, ...metadata }, spec }, { dryRun: true })

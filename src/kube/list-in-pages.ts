@@ -1,4 +1,7 @@
-/** Lists a whole kind in pages. Only what `keep` returns outlives a page, so a large cluster is never in memory in full. */
+/**
+ * Lists all objects of a kind in pages. Each object is reduced to what the caller's `keep` function returns, so the
+ * full objects of a large cluster are never in memory at once.
+ */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient, ListOptions, ListResult } from './client/client.ts'
@@ -6,12 +9,18 @@ import { isKubeError } from './errors.ts'
 import { ignoreNotFound } from './get-if-present.ts'
 
 const PAGE_SIZE = 500
-/** A token expires at the server's next compaction, so a list that starts again right then has minutes. */
+/**
+ * How often a list is started when its continue token expires. A token expires at the server's next compaction, so a
+ * list that restarts right after one has minutes to finish, and few attempts are enough.
+ */
 const MAX_ATTEMPTS = 3
 
 export type Selectors = Pick<ListOptions, 'labelSelector' | 'fieldSelector'>
 
-/** Returns a function that reads the list. After a failure, the next call continues at the page that failed. */
+/**
+ * Returns a function that reads the whole list. If it fails with `Unreachable`, `Timeout` or `TooManyRequests`, the
+ * next call continues at the page that failed.
+ */
 export function resumableList<T extends KubeObject, R>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -33,7 +42,8 @@ export function resumableList<T extends KubeObject, R>(
   }
   const read = (attempt = 1): Promise<ListResult<R>> =>
     readPages().catch((error: unknown) => {
-      // Any other answer may be about the token, as after a restore of etcd.
+      // After these errors, the continue token is kept for the next call. Any other error may mean that the token is
+      // invalid, as after a restore of etcd, so the list starts again.
       if (isKubeError(error, 'Unreachable', 'Timeout', 'TooManyRequests')) throw error
       items = []
       next = undefined
@@ -52,7 +62,7 @@ export async function listInPages<T extends KubeObject, R>(
   return (await resumableList(client, type, keep, options)()).items
 }
 
-/** A cluster that does not serve the kind has no such objects. */
+/** Lists all objects of a kind like `listInPages`, but returns an empty list if the cluster does not serve the kind. */
 export async function listIfServed<T extends KubeObject, R>(
   client: KubeClient,
   type: ResourceType<T>,

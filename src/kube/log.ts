@@ -4,13 +4,13 @@ export interface Log {
   info(fields: object, message: string): void
   warn(fields: object, message: string): void
   error(fields: object, message: string): void
-  /** A logger that adds `fields` to every line. */
+  /** Returns a logger that adds `fields` to every line. */
   child(fields: object): Log
-  /** Writes an audit line, whatever the log level. Without it, they go to `info`. */
+  /** Writes an audit line regardless of the log level. If a logger lacks this method, audit lines are written with `info`. */
   audit?(fields: object, message: string): void
 }
 
 const ignore = (): undefined => undefined
 
-/** Discards every line. */
+/** A logger that discards every line. */
 export const silentLog: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore, child: () => silentLog }

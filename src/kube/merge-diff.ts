@@ -1,9 +1,9 @@
-/** JSON merge patches (RFC 7396): what to send so that one value becomes another. */
+/** Computes the JSON merge patch (RFC 7396) that turns one value into another. */
 import { isRecord } from '../base/is-record.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** In a merge patch null removes, so a field that is null or undefined is a field that is absent. */
+/** Reports whether a value is null or undefined. Both count as an absent field, because null removes a field in a merge patch. */
 function isAbsent(value: unknown): boolean {
   return value === null || value === undefined
 }
@@ -18,7 +18,7 @@ function isEqual(a: unknown, b: unknown): boolean {
   return [...Object.keys(a), ...Object.keys(b)].every((key) => isEqual(a[key], b[key]))
 }
 
-/** Lists are replaced as a whole: the elements of a merge patch have no identity. */
+/** Returns the patch for one field that has changed. A list is replaced as a whole, because a merge patch cannot address its elements. */
 function diffValue(from: unknown, to: unknown): unknown {
   if (isAbsent(to)) return null
   if (!isRecord(to)) return to
@@ -31,7 +31,7 @@ function withoutAbsent(fields: Fields): Fields {
   return Object.fromEntries(present.map(([key, value]) => [key, isRecord(value) ? withoutAbsent(value) : value]))
 }
 
-/** The smallest merge patch that turns `from` into `to`; undefined when they are equal. Cleared fields are null in it. */
+/** Returns the smallest merge patch that turns `from` into `to`, or undefined if they are equal. Removed fields are null in the patch. */
 export function mergeDiff(from: object, to: object): Fields | undefined {
   const before: Fields = { ...from }
   const after: Fields = { ...to }

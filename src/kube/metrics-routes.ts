@@ -1,4 +1,4 @@
-/** The routes of `metrics.k8s.io`, for any source of measurements. */
+/** Serves the HTTP routes of the `metrics.k8s.io` API, with measurements from any `MetricsSource`. */
 
 import type { IncomingMessage } from 'node:http'
 import { METRICS_GROUP, METRICS_VERSION } from '../api/aggregated-api.ts'
@@ -33,7 +33,7 @@ export const failure = (code: number, reason: string, message: string): Answer =
   { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message },
 ]
 
-/** Returns an item for each selected object, which is undefined if that has not been measured. */
+/** The functions that return the metrics of the selected pods or nodes. An item is undefined if its object has not been measured. */
 export type MetricsSource = Readonly<
   Record<Route['plural'], (selection: ListOptions) => Promise<(object | undefined)[]>>
 >

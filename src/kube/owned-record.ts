@@ -1,6 +1,7 @@
 /**
- * History that belongs to one object, as compressed JSON in a ConfigMap that is deleted with it. Unlike a status field, it needs no newer
- * CRD, wakes no controller and is in no cache. No decision may depend on it.
+ * Stores the history of one object, such as an operation's timeline, as compressed JSON in a ConfigMap that is deleted
+ * with the object. Unlike a status field, such a record needs no newer CRD, triggers no reconcile and is in no cache.
+ * It is only for reports, so no decision may depend on it.
  */
 
 import { gunzipSync, gzipSync } from 'node:zlib'
@@ -20,7 +21,7 @@ interface RecordRef {
 export const timelineOf = (owner: KubeObject): RecordRef => ({ topic: 'timeline', type: NODE_OPERATIONS, owner })
 export const usageOf = (owner: KubeObject): RecordRef => ({ topic: 'usage', type: CLUSTER_POOLS, owner })
 
-/** A record of another format gets another key. */
+/** The ConfigMap key that holds the record. A new record format must use a new key. */
 const KEY = 'v1.json.gz'
 const MAX_JSON_BYTES = 16 << 20
 
@@ -38,16 +39,23 @@ export function unpackJson<T>(packed: string | undefined): T | undefined {
   try {
     return JSON.parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString())
   } catch {
-    // A damaged record counts as missing, so recording starts again. Every report says what it covers.
+    // A corrupt record is treated as missing, so recording starts again. That misleads nobody, because every report
+    // says which period it covers.
     return undefined
   }
 }
 
-/** @throws KubeError */
+/**
+ * Returns the stored record, or undefined if it is missing or corrupt.
+ * @throws KubeError if the ConfigMap cannot be read.
+ */
 export const readRecord = async <T>(client: KubeClient, ref: RecordRef): Promise<T | undefined> =>
   decode<T>(await getIfPresent(client, CONFIG_MAPS, configMapOf(ref)))
 
-/** Writes nothing if `next` returns what is stored. @throws KubeError */
+/**
+ * Replaces the record with what `next` returns. Nothing is written if that equals the stored record.
+ * @throws KubeError if the ConfigMap cannot be read or written.
+ */
 export async function updateRecord<T>(
   client: KubeClient,
   ref: RecordRef,

@@ -1,4 +1,4 @@
-/** Detects status fields that the API server accepted and dropped because its CRD does not have them. */
+/** Detects status fields that the API server has silently pruned from a write, because the installed CRD is too old to have them. */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 
 type WithStatus = KubeObject & { readonly status?: object }
@@ -9,7 +9,7 @@ export class StatusPrunedError extends Error {
   readonly type: ResourceType
   /** The status that was sent. */
   readonly status: object
-  /** The server's response. */
+  /** The object that the server returned after the write. */
   readonly stored: WithStatus
 
   constructor(type: ResourceType, status: object, stored: WithStatus) {
@@ -23,12 +23,18 @@ export class StatusPrunedError extends Error {
   }
 }
 
-/** @throws StatusPrunedError */
+/**
+ * Checks that the server has stored every field of the status that was sent.
+ * @throws StatusPrunedError if a field is missing from `stored`.
+ */
 export function assertStatusStored(type: ResourceType, status: object, stored: WithStatus): void {
   if (prunedFields(status, stored).length > 0) throw new StatusPrunedError(type, status, stored)
 }
 
-/** Values are not compared: defaults and webhooks may add or change some. */
+/**
+ * Returns the paths of the fields in `status` that the stored object lacks. Values are not compared, because defaults
+ * and webhooks may add or change some.
+ */
 export function prunedFields(status: object, stored: WithStatus): string[] {
   const paths = new Set<string>()
   collectMissing(status, stored.status ?? {}, 'status', paths)

@@ -3,7 +3,10 @@ import type { TokenRequest, TokenRequestSpec } from '../api/builtin/generated/ty
 import type { KubeClient, ObjectRef } from './client/client.ts'
 import { objectPath } from './client/request-path.ts'
 
-/** Resolves with a new token of a ServiceAccount; it is empty if the server made none. @throws KubeError */
+/**
+ * Requests a new token for a ServiceAccount. Returns an empty string if the response has no token.
+ * @throws KubeError if the request fails.
+ */
 export async function requestToken(client: KubeClient, account: ObjectRef, spec: TokenRequestSpec): Promise<string> {
   const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec }
   const answer = await client.raw('POST', objectPath(SERVICE_ACCOUNTS, account, 'token'), request)

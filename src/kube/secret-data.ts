@@ -1,7 +1,7 @@
-/** The base64 encoding of a Secret's values. */
+/** Encodes and decodes the base64 values in a Secret's `data`. */
 import type { Secret } from '../api/builtin/core.ts'
 
-/** Undefined if the Secret or the key is missing, or the value is empty. */
+/** Returns the decoded value of a key, or undefined if the Secret or the key is missing, or the value is empty. */
 export function secretText(secret: Pick<Secret, 'data'> | undefined, key: string): string | undefined {
   const encoded = secret?.data?.[key]
   return encoded ? Buffer.from(encoded, 'base64').toString('utf8') : undefined

@@ -1,4 +1,7 @@
-/** Every status write of a controller goes through here. The response is recorded in the cache of its kind. */
+/**
+ * Writes the status of an object, and records the response in its informer's cache. The operator's controllers write
+ * their statuses with these functions.
+ */
 
 import type { KubeObject } from '../api/resource.ts'
 import type { Informer } from './cache/informer.ts'
@@ -9,9 +12,10 @@ import { ignoreNotFound } from './get-if-present.ts'
 import { assertStatusStored } from './pruned-status.ts'
 
 /**
- * The write is fenced with the object that was planned from. Returns the stored object, or `planned` itself if nothing differs.
- * @throws KubeError `Conflict` after a concurrent write, `NotFound` after a deletion
- * @throws StatusPrunedError when the server dropped a field
+ * Patches the status, provided that the object has not changed since it was read as `planned`. Returns the stored
+ * object, or `planned` itself if nothing differs.
+ * @throws KubeError `Conflict` if the object was written concurrently, or `NotFound` if it was deleted.
+ * @throws StatusPrunedError if the server dropped a field.
  */
 export async function patchStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
   client: KubeClient,

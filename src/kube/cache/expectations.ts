@@ -1,11 +1,11 @@
 /**
- * Tracks writes that a controller has made but its informer has not shown yet. Planning without them would create duplicates
- * or count deleted objects.
+ * Tracks the writes that a controller has made but that its informer does not show yet. A controller that ignored them
+ * would create duplicates, or count objects that it has deleted.
  *
- * - expectCreated, expectDeleted: call BEFORE the write, because the event can arrive before the response
- * - settled: call with the response, whose UID and version identify the object
- * - withdraw: the write definitely failed
- * - pending, satisfied: drop what is visible in the cache or has timed out
+ * - Call `expectCreated` or `expectDeleted` BEFORE the write, because the watch event can arrive before the response.
+ * - Call `settled` with the response to a create, whose UID and resourceVersion identify the object.
+ * - Call `withdraw` if the write has definitely failed.
+ * - `pending` and `satisfied` first drop the writes that the cache shows or that have timed out.
  *
  * A write whose response was lost (`Unreachable`, `Timeout`) stays expected until it appears or times out.
  */
@@ -14,25 +14,25 @@ import type { Clock } from '../clock.ts'
 import { keyOf } from '../object-key.ts'
 import { compareResourceVersions } from './resource-version.ts'
 
-/** The part of an informer that expectations use. */
+/** The part of an informer that is needed to check whether a write is visible. */
 export interface ExpectationCache {
   get(namespace: string | undefined, name: string): Readonly<KubeObject> | undefined
   lastResourceVersion(): string
 }
 
 interface ExpectedObject {
-  /** Selects the cache to check. */
+  /** The object's kind, which selects the cache to check. */
   readonly kind: string
   readonly namespace?: string | undefined
   readonly name: string
-  /** Always set for a delete; for a create, once the response arrives. */
+  /** The object's UID. A delete always has it, and a create has it once the response has arrived. */
   readonly uid?: string | undefined
 }
 
 export interface Expectation extends ExpectedObject {
   readonly change: 'created' | 'deleted'
   readonly resourceVersion?: string
-  /** When it times out, on the monotonic clock. */
+  /** The time at which the expectation times out, on the monotonic clock. */
   readonly deadline: number
 }
 
@@ -41,19 +41,22 @@ export interface Expectations {
   expectDeleted(owner: string, object: ExpectedObject & { readonly uid: string }): void
   settled(owner: string, kind: string, answer: KubeObject): void
   withdraw(owner: string, object: ExpectedObject): void
-  /** What the cache does not show yet. */
+  /** Returns the owner's writes that the cache does not show yet. */
   pending(owner: string): readonly Expectation[]
   satisfied(owner: string): boolean
-  /** Time until the first pending write times out; the requeue delay if no event arrives. */
+  /**
+   * Returns the time until the owner's first pending write times out. A controller uses it as its requeue delay, in
+   * case no event arrives.
+   */
   waitMs(owner: string): number | undefined
-  /** The owner is gone. */
+  /** Drops all expectations of an owner that has been deleted. */
   forget(owner: string): void
 }
 
 interface ExpectationsOptions {
   readonly caches: Readonly<Record<string, ExpectationCache>>
   readonly clock: Clock
-  /** After this, the cache is trusted again. Default 60000. */
+  /** How long a write stays expected before the controller trusts its cache again. The default is 60 seconds. */
   readonly timeoutMs?: number
 }
 
@@ -66,12 +69,13 @@ const entryKey = (object: ExpectedObject): string => `${object.kind}/${keyOf(obj
 function createdIsVisible(expected: Expectation, cache: ExpectationCache): boolean {
   const seen = cache.get(expected.namespace, expected.name)
   if (seen !== undefined && (expected.uid === undefined || seen.metadata.uid === expected.uid)) return true
-  // Created and deleted before the cache caught up; its resourceVersion shows that it is past both.
+  // The object may have been created and deleted again before this check. The create has still been seen if the cache
+  // has reached the resourceVersion of its response.
   const order = compareResourceVersions(cache.lastResourceVersion(), expected.resourceVersion)
   return order !== undefined && order >= 0
 }
 
-/** A finalizer may keep the object, so a deletionTimestamp is enough. */
+/** Reports whether the cache shows the deletion. A deletionTimestamp is enough, because a finalizer may keep the object for a long time. */
 function deletedIsVisible(expected: Expectation, cache: ExpectationCache): boolean {
   const seen = cache.get(expected.namespace, expected.name)
   return seen?.metadata.uid !== expected.uid || seen?.metadata.deletionTimestamp !== undefined

@@ -1,8 +1,10 @@
 /**
- * The indexed objects of one kind: what the watch has delivered, overlaid with the writes of this process that it has not
- * delivered yet. Reads and indexes include those writes; the returned changes are only those of the watch.
+ * Stores and indexes an informer's objects. It holds what the watch has delivered, overlaid with "own writes": the
+ * writes of this process that the watch has not delivered yet. Reads and indexes include own writes, but the returned
+ * changes come only from watch events and lists.
  *
- * An own write needs no timer. It is newer than the watch's position, so an event for its object or a new list must follow.
+ * An own write needs no timeout. It is newer than the watch's position, so an event for its object or a new list must
+ * follow and replace it.
  */
 import type { KubeObject } from '../../api/resource.ts'
 import { objectKey } from '../object-key.ts'
@@ -10,9 +12,9 @@ import { compareResourceVersions, isNewer } from './resource-version.ts'
 
 export interface Change<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
-  /** For `DELETED` the last state that was seen. */
+  /** The object after the change. For `DELETED`, it is the last state that was seen. */
   readonly object: Readonly<T>
-  /** The state that was reported before, if any. */
+  /** The previously reported state of the object, if there is one. */
   readonly old?: Readonly<T>
 }
 
@@ -21,11 +23,11 @@ export type IndexFunction<T> = (object: Readonly<T>) => readonly string[]
 interface OwnWrite<T> {
   readonly object: T
   readonly isDeleted: boolean
-  /** How many lists had been requested when it was recorded. */
+  /** The number of list requests that had begun when this write was recorded. A list that begins later always replaces the write. */
   readonly lists: number
 }
 
-/** Cached objects are shared, so mutating one must fail immediately. */
+/** Freezes an object deeply. Cached objects are shared between readers, so an attempt to modify one must fail immediately. */
 function freeze<V>(value: V): V {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value)
@@ -34,7 +36,7 @@ function freeze<V>(value: V): V {
   return value
 }
 
-/** Drops managedFields, which is unused here and as large as the rest of the object. */
+/** Removes `managedFields`, which readers of the cache do not use and which is as large as the rest of the object. */
 function slim<T extends KubeObject>(object: T): T {
   if (object.metadata.managedFields !== undefined && !Object.isFrozen(object.metadata))
     delete object.metadata.managedFields
@@ -44,7 +46,7 @@ function slim<T extends KubeObject>(object: T): T {
 class Index<T> {
   readonly #objects = new Map<string, Map<string, T>>()
   readonly #valuesOf: IndexFunction<T>
-  /** The last result of `groups`, and the values that have changed since. */
+  /** The cached result of `groups`, and the index values whose objects have changed since it was computed. */
   #grouped: { readonly groups: ReadonlyMap<string, readonly T[]>; readonly changed: Set<string> } | undefined
 
   constructor(valuesOf: IndexFunction<T>) {
@@ -61,7 +63,7 @@ class Index<T> {
     }
   }
 
-  /** An object keeps its place under the values that it still has. */
+  /** Removes the object from its index entries, except those in `except`. It keeps its position in the entries that it still belongs to. */
   #remove(key: string, object: T, except: readonly string[]): void {
     for (const value of this.#valuesOf(object)) {
       if (except.includes(value)) continue
@@ -73,7 +75,8 @@ class Index<T> {
   }
 
   #touch(value: string): void {
-    // Values come and go, so the set would grow for as long as nobody asks.
+    // Drop the cached groups once more values have changed than the index has. Otherwise `changed` would grow without
+    // limit while nobody calls `groups`.
     if ((this.#grouped?.changed.add(value).size ?? 0) > this.#objects.size) this.#grouped = undefined
   }
 
@@ -146,12 +149,16 @@ export class InformerStore<T extends KubeObject> {
     this.#indexes.set(name, index)
   }
 
-  /** `position` is the resourceVersion up to which the watch has delivered every change, or empty before the first list. */
+  /**
+   * Records an object that this process has written or read directly, so that reads return it until the watch catches
+   * up. `position` is the resourceVersion up to which the watch has delivered every change, or empty before the first
+   * list.
+   */
   record(object: T, position: string): void {
     const key = objectKey(object)
     const own = this.#own.get(key)
     const { uid, resourceVersion } = object.metadata
-    // Responses can arrive out of order, after their event, and even after the object's deletion.
+    // A stale response is ignored. Responses can arrive out of order, after their watch event, and even after the object's deletion.
     if (own?.isDeleted && own.object.metadata.uid === uid) return
     const known = (own?.object ?? this.#watched.get(key))?.metadata.resourceVersion ?? ''
     if ([position, known].some((version) => version !== '' && !isNewer(resourceVersion, version))) return
@@ -182,18 +189,24 @@ export class InformerStore<T extends KubeObject> {
     return [this.#drop(key, held, freeze(object))]
   }
 
-  /** Call before a list is requested. Its result replaces every earlier write, even if a restore has undone that write. */
+  /**
+   * Notes that a list is about to be requested. That list's result will replace every write that was recorded earlier,
+   * even a write with a newer resourceVersion, which a restore from backup may have undone.
+   */
   beginList(): void {
     this.#lists += 1
   }
 
-  /** Returns the cached copy if the object has not changed, so that a second list does not double the memory. */
+  /**
+   * Returns the object to keep for an item of a list. This is the cached copy if the object has not changed, so that a
+   * relist does not double the memory.
+   */
   listed(object: T): T {
     const held = this.#watched.get(objectKey(object))
     return held !== undefined && isSame(held, object) ? held : freeze(slim(object))
   }
 
-  /** Applies a full list; objects missing from it were deleted. */
+  /** Replaces the contents with a full list, and returns the changes. Objects that the list lacks are reported as deleted. */
   replaceAll(objects: readonly T[], resourceVersion: string): Change<T>[] {
     const listed = new Map(objects.map((object) => [objectKey(object), object]))
     const ended = [...this.#own].flatMap(([key, own]) => this.#endOwnWrite(own, listed.get(key), resourceVersion))
@@ -206,7 +219,10 @@ export class InformerStore<T extends KubeObject> {
     return [...ended, ...gone, ...changed]
   }
 
-  /** Reports the deletion of an object that readers have seen only as an own write, so that they forget it. */
+  /**
+   * Drops a write of this process that a list has made obsolete. If readers knew the object only from that write and
+   * the list lacks it, this returns a `DELETED` change so that they forget it.
+   */
   #endOwnWrite({ object, isDeleted, lists }: OwnWrite<T>, listed: T | undefined, listedAt: string): Change<T>[] {
     const key = objectKey(object)
     const { uid, resourceVersion } = object.metadata
@@ -216,7 +232,7 @@ export class InformerStore<T extends KubeObject> {
     return isListed || this.#watched.get(key)?.metadata.uid === uid ? [] : [{ type: 'DELETED', object }]
   }
 
-  /** Runs a change of one key, and keeps the indexes in step with what `get` returns for it. */
+  /** Runs `change`, which modifies the entry for `key`, and then updates the indexes to match what `get` returns for that key. */
   #update<R>(key: string, change: () => R): R {
     const before = this.get(key)
     const result = change()
@@ -227,7 +243,7 @@ export class InformerStore<T extends KubeObject> {
     return result
   }
 
-  /** A new UID under the same name is reported as a delete and an add. */
+  /** Stores an object from the API server. If it has a new UID under a known name, the change is reported as a deletion and an addition. */
   #put(key: string, object: T): Change<T>[] {
     const held = this.#watched.get(key)
     if (held !== undefined && held.metadata.uid !== object.metadata.uid) {
@@ -243,7 +259,7 @@ export class InformerStore<T extends KubeObject> {
   }
 }
 
-/** Whether the watch has caught up with an own write. */
+/** Reports whether a watch event has caught up with a write of this process, so that the recorded write can be dropped. */
 function supersedes<T extends KubeObject>({ type, object }: Change<T>, own: OwnWrite<T>): boolean {
   const isSameObject = object.metadata.uid === own.object.metadata.uid
   if (isSameObject && (type === 'DELETED' || own.isDeleted)) return type === 'DELETED'

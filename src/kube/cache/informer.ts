@@ -1,6 +1,7 @@
 /**
- * A cache of one kind, kept in sync with the API server, with change notifications. Reads also show the writes that this process
- * has recorded, so that a lagging watch causes neither repeated writes nor stale counts.
+ * Provides the informer: a cache of one kind that is kept in sync with the API server and notifies listeners of
+ * changes. Reads also show the writes that this process has recorded, so that a lagging watch causes neither repeated
+ * writes nor stale counts.
  */
 import { LRUCache } from 'lru-cache'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
@@ -16,62 +17,75 @@ import { createReflector, type Reflector, type ReflectorHooks } from './reflecto
 export type { Change, IndexFunction } from './informer-store.ts'
 
 export interface InformerOptions<T extends KubeObject> {
-  /** Default: all namespaces. */
+  /** The namespace to watch. By default, all namespaces are watched. */
   readonly namespace?: string
   readonly labelSelector?: string
   readonly fieldSelector?: string
-  /** Index name -> the values under which an object is found by `byIndex`. */
+  /** The indexes by name. Each function returns the values under which `byIndex` finds an object. */
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
-  /** How many UIDs of deleted objects `isGone` remembers. Default: none. */
+  /** How many UIDs of deleted objects `isGone` remembers. By default, it remembers none. */
   readonly tombstones?: number
-  /** Reopens a watch after this long without an event or bookmark. Default 90000. */
+  /** How long a watch may deliver no event or bookmark before it is reopened. The default is 90 seconds. */
   readonly idleTimeoutMs?: number
-  /** Objects per page of a list. Default 500. */
+  /** The number of objects in each page of a list. The default is 500. */
   readonly pageSize?: number
   readonly clock?: Clock
   readonly random?: Random
   readonly log?: Log
-  /** For counters. */
+  /** Callbacks for relists, reconnects and failures, which callers use to count them in metrics. */
   readonly hooks?: ReflectorHooks
 }
 
 export type InformerListener<T> = (event: Change<T>) => void
 
-/** Its objects are shared, and most are deeply frozen. Copy before changing. */
+/**
+ * A cache of the objects of one kind. The objects are shared between readers and most are deeply frozen, so copy one
+ * before changing it.
+ */
 export interface Informer<T extends KubeObject> {
   readonly type: ResourceType<T>
   /**
-   * Call once. Syncs until the signal aborts, and resolves after the first list or on abort. Never rejects: errors are
-   * logged and retried.
+   * Starts syncing, which continues until the signal aborts. Call it only once. The promise resolves after the first
+   * list or on abort. It never rejects, because errors are logged and retried.
    */
   start(signal: AbortSignal): Promise<void>
   hasSynced(): boolean
-  /** `namespace` is undefined for cluster-scoped kinds. */
+  /** Returns the cached object with this name. Pass undefined as `namespace` for a cluster-scoped kind. */
   get(namespace: string | undefined, name: string): Readonly<T> | undefined
-  /** In no particular order. */
+  /** Returns all cached objects, in no particular order. */
   list(): Readonly<T>[]
-  /** Like `list`, but returns the same array until an object changes, so that results can be kept with it. */
+  /**
+   * Returns all cached objects like `list`, but as the same array until an object changes. Callers can therefore
+   * memoize results by that array.
+   */
   snapshot(): readonly Readonly<T>[]
-  /** The whole index. Each array stays the same until one of its objects changes. */
+  /** Returns a whole index, as a map from each value to its objects. Each array keeps its identity until one of its objects changes. */
   groups(index: string): ReadonlyMap<string, readonly Readonly<T>[]>
-  /** @throws RangeError for an index that was not declared. */
+  /**
+   * Returns the objects that have `value` in an index.
+   * @throws RangeError if the index was not declared.
+   */
   byIndex(index: string, value: string): Readonly<T>[]
   /** Declares an index, or replaces the one of that name. */
   addIndex(index: string, valuesOf: IndexFunction<T>): void
-  /** Records the response to a create, an update or an uncached read. Reads show it until the watch has caught up. */
+  /** Records the response to a create, an update or an uncached read. Reads return that version until the watch has caught up. */
   record(written: T): void
   /** Records that the object no longer exists. Reads hide it until the watch has caught up. */
   recordDeletion(deleted: KubeObject): void
-  /** Whether the deletion was recorded or watched. False does not imply that the object exists. Needs `tombstones`. */
+  /**
+   * Reports whether the deletion of the object with this UID has been recorded or watched. False does not imply that
+   * the object exists. The result is always false unless the `tombstones` option is set.
+   */
   isGone(uid: string | undefined): boolean
-  /** Every change up to this version is in the cache. Empty before the first list. */
+  /** Returns the resourceVersion up to which the cache has every change, or an empty string before the first list. */
   lastResourceVersion(): string
   /**
-   * Reports the changes that the watch delivers, in server order, starting with an `ADDED` for each object delivered so far. Reads
-   * may be ahead of them. Listener errors are logged and ignored. Returns the unsubscribe function.
+   * Calls `listener` with the changes that the watch delivers, in server order, starting with an `ADDED` for each
+   * object that it has delivered so far. Reads may already show newer states. Errors of the listener are logged and
+   * ignored. Returns a function that unsubscribes.
    */
   on(listener: InformerListener<T>): () => void
-  /** Resolves when the informer has ended after the abort of its signal. */
+  /** Resolves once the informer has stopped after its signal was aborted. */
   stopped(): Promise<void>
 }
 
@@ -148,7 +162,7 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
 
   record(written: T): void {
     const { namespace = written.metadata.namespace, labelSelector, fieldSelector } = this.#options
-    // No event would ever end the record of an object that the watch does not select.
+    // Only record an object that the watch selects. For any other object, no event would ever arrive to replace the recorded copy.
     const isSelected =
       (labelSelector ?? fieldSelector) === undefined
         ? namespace === written.metadata.namespace

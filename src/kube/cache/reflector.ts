@@ -1,12 +1,13 @@
 /**
- * Keeps a consumer in step with the objects of one kind: list, then watch, for as long as it runs.
+ * Lists and then watches the objects of one kind, and passes them on to a consumer such as an informer. The "position"
+ * is the resourceVersion up to which everything has been delivered.
  *
- *   list    -> the whole state at one resourceVersion (in pages; a list that fails continues at its page)
- *   watch   -> events after it; bookmarks move the position on
- *   ended   -> watch again from the position
- *   silent  -> no event and no bookmark for `idleTimeoutMs`: the connection may be dead, watch again from the position
- *   Gone, ERROR event, or refused three times in a row -> list again
- *   failed  -> wait (100 ms growing to 30 s, jittered), then as above
+ * - A list fetches all objects at one resourceVersion, in pages. After a failure, it continues at the page that failed.
+ * - A watch delivers the events after the position. Bookmarks also advance the position.
+ * - A watch that ends is reopened from the position. So is one without any event or bookmark for `idleTimeoutMs`,
+ *   because its connection may be dead.
+ * - `Gone`, an `ERROR` event, or three refused watches in a row cause a new list.
+ * - After a failure, the next attempt waits for a jittered backoff that grows from 100 ms to 30 s.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { type Backoff, createBackoff, type Random } from '../../base/backoff.ts'
@@ -24,18 +25,21 @@ interface ReflectorOptions<T extends KubeObject> {
   readonly namespace?: string | undefined
   readonly labelSelector?: string | undefined
   readonly fieldSelector?: string | undefined
-  /** Objects per page of a list. Default 500. */
+  /** The number of objects in each page of a list. The default is 500. */
   readonly pageSize?: number | undefined
-  /** Reopens a watch after this much silence. Default 90000; servers send a bookmark every minute. */
+  /**
+   * How long a watch may deliver nothing before it is reopened. The default is 90 seconds, because API servers send a
+   * bookmark every minute.
+   */
   readonly idleTimeoutMs?: number | undefined
   readonly clock: Clock
   readonly random: Random
 }
 
 interface ReflectorSink<T> {
-  /** Called before a list is first requested. */
+  /** The reflector calls this before it requests the first page of a list. */
   beginList?(): void
-  /** Returns what to keep of a listed object until the list is complete. */
+  /** Returns the copy of a listed object that the reflector should hold until all pages have arrived. */
   listed?(object: T): T
   replaceAll(objects: readonly T[], resourceVersion: string): void
   event(event: Exclude<WatchEvent<T>, { type: 'BOOKMARK' }>): void
@@ -47,29 +51,32 @@ type RelistReason = 'start' | 'gone' | 'error-event' | 'refused'
 /** Why a reflector opens a watch again. */
 type ReconnectReason = 'ended' | 'idle' | 'failed'
 
-/** Called as things happen; for counters and logs. */
+/** Callbacks through which a reflector reports what it does, for metrics and logs. */
 export interface ReflectorHooks {
   relist?(reason: RelistReason): void
   reconnect?(reason: ReconnectReason): void
-  /** A list or watch failed and is tried again after `retryInMs`. */
+  /** Reports that a list or watch has failed, and will be retried after `retryInMs`. */
   failed?(error: unknown, retryInMs: number): void
-  /** An event at or before the position was dropped. */
+  /** Reports that an event was dropped, because it was not newer than what had already been delivered. */
   stale?(): void
 }
 
 export interface Reflector {
-  /** Runs until the signal aborts; never rejects. */
+  /** Lists and watches until the signal aborts. The promise never rejects. */
   run(signal: AbortSignal): Promise<void>
-  /** The position: everything up to it has been delivered. Empty before the first list. */
+  /** Returns the resourceVersion up to which every change has been delivered, or an empty string before the first list. */
   lastResourceVersion(): string
 }
 
 const IDLE_TIMEOUT_MS = 90_000
-/** A watch that lasted this long counts as healthy. */
+/** A watch that has lasted this long counts as healthy, which resets the backoff. */
 const HEALTHY_AFTER_MS = 10_000
-/** After this many consecutive rejections, suspect the resourceVersion (for example, after a restore from backup). */
+/**
+ * The number of refused watches in a row after which the reflector lists again. Its resourceVersion may have become
+ * invalid, for example after a restore from backup.
+ */
 const REFUSALS_BEFORE_RELIST = 3
-/** Randomized as in client-go, so that watches do not all reconnect at once. */
+/** The range from which each watch's timeout is chosen at random, as in client-go, so that watches do not all reconnect at once. */
 const WATCH_SECONDS = { least: 290, most: 580 }
 
 type WatchEnd = { readonly reason: ReconnectReason; readonly error?: unknown }
@@ -140,7 +147,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
     if (!healthy || end.error !== undefined) await this.#wait(end.error, signal)
   }
 
-  /** Decides whether the position can still be used. */
+  /** Schedules a new list if the way in which a watch ended suggests that its resourceVersion cannot be used again. */
   #judge({ error }: WatchEnd): void {
     if (error === undefined || isKubeError(error, 'Unreachable', 'TooManyRequests')) return
     this.#refusals++
@@ -156,7 +163,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
     parent.addEventListener('abort', abort, { once: true })
     const idleTimeoutMs = this.#options.idleTimeoutMs ?? IDLE_TIMEOUT_MS
     let heardAt = clock.monotonic()
-    // Setting a new timer for each event would be a large share of its cost.
+    // One timer checks when the last event arrived. Resetting a timer for each event would be a large share of the cost of handling it.
     const checkIdle = (): void => {
       const leftMs = heardAt + idleTimeoutMs - clock.monotonic()
       if (leftMs > 0) cancelIdle = clock.setTimer(leftMs, checkIdle)
@@ -204,7 +211,8 @@ class ListWatch<T extends KubeObject> implements Reflector {
     const version = event.object.metadata.resourceVersion ?? ''
     const newer = !isNewer(this.#position, version) && version !== this.#position
     if (event.type !== 'BOOKMARK') {
-      // A deletion may carry the version of the last write, so the store decides; other events are duplicates.
+      // An event that is not newer than the position is a duplicate. A deletion is passed on regardless, because it may
+      // carry the resourceVersion of the object's last write.
       if (newer || event.type === 'DELETED') this.#sink.event(event)
       else this.#sink.hooks.stale?.()
     }

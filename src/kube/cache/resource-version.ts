@@ -2,12 +2,15 @@
 
 const DECIMAL = /^(0|[1-9]\d*)$/
 
-/** Below zero when `a` is older, above when newer, 0 when equal, `undefined` when they cannot be compared. */
+/**
+ * Returns a negative number if `a` is older than `b`, a positive one if it is newer, 0 if they are equal, and undefined
+ * if they cannot be compared.
+ */
 export function compareResourceVersions(a: string | undefined, b: string | undefined): number | undefined {
   if (a === undefined || b === undefined) return undefined
   if (a === b) return 0
   if (!DECIMAL.test(a) || !DECIMAL.test(b)) return undefined
-  // Longer than a double holds exactly: compare as text.
+  // The versions are compared as text, because they can have more digits than a JavaScript number holds exactly.
   return a.length === b.length ? (a < b ? -1 : 1) : a.length - b.length
 }
 

@@ -3,18 +3,18 @@ import { systemClock } from '../clock.ts'
 import { KubeError } from '../errors.ts'
 import { unreachable } from './response-error.ts'
 
-/** A lightweight substitute for a per-request AbortSignal, which would be a large share of the request's cost. */
+/** Cancels one request. It is a lightweight substitute for an AbortSignal, whose creation would be a large share of a request's cost. */
 export class Cancellation {
   #destroy: ((reason: Error) => void) | undefined
   #reason: Error | undefined
-  /** The transport calls it for each part of a response. */
+  /** The callback that the transport calls for each chunk of the response that arrives. */
   readonly onData: () => void
 
   constructor(onData: () => void) {
     this.onData = onData
   }
 
-  /** Replaces any earlier callback. Runs immediately if already cancelled. */
+  /** Sets the callback that tears down the request, replacing any earlier one. It runs immediately if the request is already cancelled. */
   onCancel(destroy: (reason: Error) => void): void {
     this.#destroy = destroy
     if (this.#reason !== undefined) destroy(this.#reason)
@@ -30,7 +30,10 @@ export class Cancellation {
   }
 }
 
-/** The connection failed before a response. If it was reused, the server may just have closed it while idle. */
+/**
+ * The error for a connection that failed before any response arrived. If `reusedSocket` is true, the server may only
+ * have closed an idle keep-alive connection.
+ */
 export class ConnectionFailure extends Error {
   readonly reusedSocket: boolean
   constructor(cause: unknown, reusedSocket: boolean) {
@@ -49,13 +52,17 @@ interface Limits {
   /** The request's name, for messages. */
   readonly name: string
   readonly timeoutMs: number
-  /** The deadline is extended for as long as data arrives. */
+  /** If true, the timeout starts again whenever data has arrived during it, so that a long response can finish. */
   readonly isExtended: boolean
   readonly onData: () => void
   readonly signal?: AbortSignal | undefined
 }
 
-/** @throws KubeError `Timeout`, `TooLarge` or `Unreachable`, or the reason of the signal. */
+/**
+ * Runs `exchange`, and cancels it when the timeout passes or the signal aborts.
+ * @throws KubeError with the code `Timeout`, `TooLarge` or `Unreachable` if the request fails, or the signal's reason
+ * if it is aborted.
+ */
 export async function underDeadline<R>(
   { name, timeoutMs, signal, isExtended, onData }: Limits,
   exchange: (cancellation: Cancellation) => Promise<R>,
@@ -91,8 +98,9 @@ export async function underDeadline<R>(
 }
 
 /**
- * Only reads are resent, because a write may have been applied. A cancelled request also looks like a broken connection, and
- * resending it would loop forever.
+ * Calls `send`, and repeats a read that failed on a reused connection, which the server may have closed while it was
+ * idle. A write is never resent, because it may have been applied. A cancelled request also looks like a broken
+ * connection, and is not resent because that would loop forever.
  */
 export async function sendAgain<R>(
   send: () => Promise<R>,

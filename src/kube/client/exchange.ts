@@ -8,7 +8,7 @@ import { errorOfAnswer } from './response-error.ts'
 import { readAnswer } from './stream-transport.ts'
 import type { Transport } from './transport.ts'
 
-/** Longer waits are left to the caller. */
+/** The longest `Retry-After` that the client waits for. If the server asks for a longer wait, the error is thrown to the caller. */
 const MAX_RETRY_AFTER_SECONDS = 10
 const MIN_RETRY_MS = 50
 const MAX_REFUSAL_BYTES = 1 << 20
@@ -21,7 +21,7 @@ function parsed(text: string, slim = false): unknown {
   }
 }
 
-/** Retry-After plus jitter. */
+/** Returns the server's `Retry-After` plus up to 25% of jitter, or undefined if the request must not be retried. */
 function retryDelayMs(request: HttpRequest, error: KubeError): number | undefined {
   const { status, retryAfterSeconds } = error.details
   const asked = (status === 429 || status === 503) && retryAfterSeconds !== undefined
@@ -47,8 +47,9 @@ function accepted(request: HttpRequest, answer: HttpAnswer): unknown {
 }
 
 /**
- * @throws KubeError for a non-2xx response or none. Reads are retried on 429 and 503, if the wait is at
- * most 10 s.
+ * Sends a request and returns the parsed body. A read is retried after a 429 or 503 with a `Retry-After` of at most 10
+ * seconds.
+ * @throws KubeError if there is no response, or its status is not 2xx.
  */
 export async function exchange(transport: Transport, request: HttpRequest): Promise<unknown> {
   for (let attempt = 1; ; attempt++) {
@@ -62,14 +63,17 @@ export async function exchange(transport: Transport, request: HttpRequest): Prom
   }
 }
 
-/** For responses that must be a JSON object. */
+/** Sends a request like `exchange`, and throws unless the response is a JSON object. */
 export async function exchangeObject<R>(transport: Transport, request: HttpRequest): Promise<R> {
   const body = await exchange(transport, request)
   if (typeof body === 'object' && body !== null) return body as R
   throw new KubeError('ServerError', `${requestName(request)}: the answer is no JSON object: is this an API server?`)
 }
 
-/** Opens a watch. @throws KubeError when the server refuses it. */
+/**
+ * Opens the response stream of a watch.
+ * @throws KubeError if the server refuses the request.
+ */
 export async function openStream(transport: Transport, request: HttpRequest): Promise<IncomingMessage> {
   const response = await transport.open(request)
   if (response.statusCode === 200) return response

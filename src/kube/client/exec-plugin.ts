@@ -1,4 +1,4 @@
-/** Runs the credential plugin of a kubeconfig's user, by the protocol `client.authentication.k8s.io`. */
+/** Runs the exec credential plugin of a kubeconfig user, following the `client.authentication.k8s.io` protocol. */
 import { once } from 'node:events'
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
@@ -6,19 +6,22 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../clock.ts'
 import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
 
-/** Set where a person runs the client. Without it, a plugin's messages are dropped, because they must not reach a log or a status. */
+/**
+ * Connects a plugin to the terminal when a person runs the client. Without a console, the plugin's stderr is discarded,
+ * because it must not reach a log or a status.
+ */
 export interface PluginConsole {
   /** Whether stdin is a terminal. */
   readonly isInteractive: boolean
-  /** Ends a plugin that is still waiting for a login. */
+  /** A signal that kills a plugin that is still waiting for a login. */
   readonly signal?: AbortSignal
 }
 
 interface ExecPlugin {
   readonly command: string
-  /** `users[].user.exec`. */
+  /** The `users[].user.exec` block of the kubeconfig. */
   readonly exec: Readonly<Record<string, unknown>>
-  /** What the plugin is told with `provideClusterInfo`. */
+  /** The description of the cluster that the plugin receives if it sets `provideClusterInfo`. */
   readonly cluster: object
   readonly console: PluginConsole | undefined
 }
@@ -72,7 +75,7 @@ function statusOf(output: string): Record<string, unknown> {
   try {
     return { ...JSON.parse(output).status }
   } catch {
-    // The parser's message would quote the output, which may hold a token.
+    // The parse error is dropped, because its message would quote the plugin's output, which may contain a token.
     return {}
   }
 }
@@ -89,14 +92,17 @@ function issuedBy(plugin: ExecPlugin, output: string): Issued {
   }
 }
 
-/** Adds the plugin's credentials to `others`, which win. The plugin runs again when they expire or the server rejects them. */
+/**
+ * Returns credentials that combine those of the plugin with those from `others`, which take precedence. The plugin runs
+ * again when its credentials expire or the server rejects them.
+ */
 export function withExecPlugin(
   plugin: ExecPlugin,
   others: Connection['credentials'],
   clock: Clock,
 ): Pick<Connection, 'credentials' | 'rejected'> {
   let issued: Issued | undefined
-  /** Requests that come together share one run of the plugin. */
+  /** The plugin run that is in progress. Concurrent requests share it, so that the plugin starts only once. */
   let pending: Promise<Issued> | undefined
   return {
     async credentials() {

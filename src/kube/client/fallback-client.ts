@@ -1,13 +1,16 @@
 /**
- * One client for several API servers of a cluster, preferring the one that last responded. An unreachable read fails over to
- * the others. A write is never repeated, because it may have been applied; it fails, and the next request fails over.
+ * Combines the clients for several API servers of one cluster into one client, which uses the server that last
+ * responded. A read that gets no answer is retried on the other servers. A write is never repeated, because it may have
+ * been applied: it fails, and the next request goes to another server.
  *
- * A server that dies silently leaves watches and requests hanging, so the current one is probed while any are open:
- * - serves: any response but 5xx
- * - sick: 5xx, as during shutdown; switch if another server is healthy
- * - silent: a timeout while no other response arrives; switch, or without another server wait longer and then close open requests
+ * A server that dies silently leaves watches and requests hanging, so the current server is probed while any are open.
+ * A probe has one of three results:
+ * - `serves`: the server sent any response other than a 5xx.
+ * - `sick`: the server sent a 5xx, as it does during shutdown. The client switches if another server is healthy.
+ * - `silent`: the probe timed out, and no other response arrived. The client switches. If no other server answers, it
+ *   waits longer and then fails the open requests.
  *
- * On a switch, watches and pending requests fail as `Unreachable`.
+ * When the client switches, open watches and pending requests fail with `Unreachable`.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { type Clock, systemClock } from '../clock.ts'
@@ -16,35 +19,41 @@ import type { KubeClient, WatchEvent, WatchOptions } from './client.ts'
 
 export interface ClosableKube extends KubeClient {
   close(): void
-  /** Ends every connection; the next request opens a new one. */
+  /** Closes every connection. The next request opens a new one. */
   disconnect?(): void
-  /** Grows whenever a part of a response arrives. */
+  /** Returns a counter that grows whenever response data arrives, which shows that a slow server is still alive. */
   arrivals?(): number
 }
 
 export interface FallbackOptions {
-  /** Default: the system clock. */
+  /** The clock for the probe timers. The default is the system clock. */
   readonly clock?: Clock
-  /** Probe interval; default 5000. */
+  /** The interval between probes of the current server. The default is 5 seconds. */
   readonly probeEveryMs?: number
-  /** Probe timeout; default 4000. */
+  /** How long a probe waits for an answer. The default is 4 seconds. */
   readonly probeTimeoutMs?: number
 }
 
 const PROBE_EVERY_MS = 5_000
 const PROBE_TIMEOUT_MS = 4_000
-/** How many more timeouts a silent server gets if there is none to switch to. Reconnecting only adds to the load of a slow one. */
+/**
+ * How many more probe timeouts to wait for a silent server if there is no other to switch to. The server may only be
+ * slow, and reconnecting would add to its load.
+ */
 const LAST_SERVER_TIMEOUTS = 4
 
 type Health = 'serves' | 'sick' | 'silent'
 
 interface Server {
   readonly client: ClosableKube
-  /** Callbacks to run when switching away from this server. */
+  /** One callback for each open request or watch, which fails it when the client gives up on this server. */
   readonly waiting: Set<(error: KubeError) => void>
 }
 
-/** @throws RangeError if the list is empty */
+/**
+ * Returns a client that fails over between `clients`, starting with the first.
+ * @throws RangeError if the list is empty.
+ */
 export function createFallbackClient(clients: readonly ClosableKube[], options: FallbackOptions = {}): ClosableKube {
   const servers = clients.map((client): Server => ({ client, waiting: new Set() }))
   const [first] = servers
@@ -136,21 +145,24 @@ class Fallback implements ClosableKube {
     return this.#servers[(this.#servers.indexOf(server) + 1) % this.#servers.length] ?? server
   }
 
-  /** A no-op if already switched, or if there is no other server. */
+  /**
+   * Switches from `server` to `next`, and fails the requests that are open on `server`. It does nothing if the client
+   * has already switched, or if `next` is the same server.
+   */
   #leave(server: Server, next: Server): void {
     if (this.#current !== server || next === server) return
     this.#current = next
     this.#end(server)
   }
 
-  /** Idle pooled connections are dead too. */
+  /** Fails all open requests to a server. It also closes the server's idle pooled connections, which must be assumed dead as well. */
   #end({ client, waiting }: Server): void {
     const error = new KubeError('Unreachable', 'the API server does not answer any more')
     for (const fail of [...waiting]) fail(error)
     client.disconnect?.()
   }
 
-  /** One probe at a time; stops when nothing is open. */
+  /** Schedules the next probe, unless one is already scheduled or running. Probing stops once no request or watch is open. */
   #probeLater(): void {
     if (this.#cancelProbe !== undefined || this.#isClosed) return
     const { clock, probeEveryMs } = this.#options
@@ -176,7 +188,7 @@ class Fallback implements ClosableKube {
     else if ((await healthWithin(LAST_SERVER_TIMEOUTS)) === 'silent') this.#end(server)
   }
 
-  /** Sends one probe, and returns a function that waits a number of timeouts for its result. */
+  /** Sends one `/readyz` probe. The returned function waits for the result for at most `timeouts` times the probe timeout. */
   #probe({ client }: Server): (timeouts: number) => Promise<Health> {
     const { clock, probeTimeoutMs } = this.#options
     const arrivals = client.arrivals?.()
@@ -197,6 +209,9 @@ function healthOf(error: unknown): Health {
   return isKubeError(error, 'ServerError') ? 'sick' : 'serves'
 }
 
-/** Excludes a timeout that the server itself reports. */
+/**
+ * Reports whether the server did not answer at all. A timeout that the server itself reports has an HTTP status, and so
+ * counts as an answer.
+ */
 const isNoAnswer = (error: unknown): boolean =>
   isKubeError(error, 'Unreachable', 'Timeout') && error.details.status === undefined

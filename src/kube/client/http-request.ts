@@ -9,15 +9,18 @@ import type { Credentials } from './connection.ts'
 
 export interface HttpRequest {
   readonly method: string
-  /** Starts with a slash; may hold a query. */
+  /** The request's path, which starts with a slash and may include a query string. */
   readonly path: string
   readonly body?: string
   readonly contentType?: string
   readonly signal?: AbortSignal | undefined
   readonly onWarning?: ((message: string) => void) | undefined
-  /** The caller does not read `managedFields`. */
+  /** Allows the client to drop `managedFields` from the response, because the caller does not read it. */
   readonly slim?: boolean | undefined
-  /** The response may be long, so it is compressed, and may take any time while data arrives. */
+  /**
+   * Whether this is a page of a list. A page may be large, so it is requested with gzip, and does not time out while
+   * data keeps arriving.
+   */
   readonly isPage?: boolean
 }
 
@@ -26,18 +29,21 @@ export interface HttpAnswer {
   readonly contentType: string
   readonly text: string
   readonly retryAfterSeconds?: number
-  /** The `Warning` headers, joined. */
+  /** The values of all `Warning` headers, joined with commas. */
   readonly warning?: string
 }
 
 type Headers = Readonly<Record<string, string | string[] | undefined>>
 
-/** `GET /api/v1/pods` without the query, for messages. */
+/** Returns the method and the path without its query, such as `GET /api/v1/pods`, for use in messages. */
 export function requestName(request: Pick<HttpRequest, 'method' | 'path'>): string {
   return `${request.method} ${request.path.split('?', 1)[0]}`
 }
 
-/** The path under which the API is served, before that of a request. */
+/**
+ * Returns the path in the server's URL, which must be put before the path of each request. It is empty if the API is
+ * served at the root.
+ */
 export function pathPrefix(server: string): string {
   const { pathname } = new URL(server)
   return pathname === '/' ? '' : pathname
@@ -59,7 +65,10 @@ export function headersOf(
   return { accept: 'application/json', 'user-agent': userAgent, ...encoding, ...body, ...credentials.headers }
 }
 
-/** @throws ResponseTooLarge */
+/**
+ * Builds an `HttpAnswer` from a raw response, and decompresses a gzipped body.
+ * @throws ResponseTooLarge if the decompressed body exceeds `maxBytes`.
+ */
 export function answerOf(
   status: number,
   headers: Headers,
@@ -76,7 +85,7 @@ export function answerOf(
   )
 }
 
-/** Each chunk takes a turn of the event loop. */
+/** The chunk size for decompression. It is large because each chunk takes one turn of the event loop. */
 const GUNZIP_CHUNK_BYTES = 1 << 20
 
 export function plainAnswer(status: number, headers: Headers, text: string): HttpAnswer {

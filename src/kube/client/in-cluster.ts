@@ -1,4 +1,4 @@
-/** The connection of a program that runs in a pod: the mounted service account. */
+/** Builds the connection of a program that runs in a pod, from the pod's mounted service account. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Clock } from '../clock.ts'
@@ -6,10 +6,13 @@ import { type Connection, createTokenFile, KubeconfigError } from './connection.
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
-/** Every cluster serves its API under this name, and its certificate carries it. */
+/** The API server's address inside every cluster. The server's certificate is valid for this name. */
 export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'
 
-/** By address where the kubelet gives one, as client-go does: DNS may be down, or run on the node that is being drained. */
+/**
+ * Returns the API server's URL for a pod. Like client-go, it prefers the IP address in the pod's environment, because
+ * the cluster's DNS may be down or may run on the node that is being drained.
+ */
 export function inClusterServer(env: Readonly<Record<string, string | undefined>>): string {
   const host = env['KUBERNETES_SERVICE_HOST']
   if (!host) return IN_CLUSTER_SERVER
@@ -17,9 +20,9 @@ export function inClusterServer(env: Readonly<Record<string, string | undefined>
 }
 
 interface InClusterOptions {
-  /** Default `https://kubernetes.default.svc`. */
+  /** The API server's URL. The default is `https://kubernetes.default.svc`. */
   readonly server?: string
-  /** Folder with `token`, `ca.crt` and `namespace`. Default the kubelet's. */
+  /** The folder with the files `token`, `ca.crt` and `namespace`. The default is the folder that the kubelet mounts. */
   readonly serviceAccountDir?: string
 }
 
@@ -34,7 +37,10 @@ function read(dir: string, file: string): string {
   }
 }
 
-/** @throws KubeconfigError when the service account is not mounted. */
+/**
+ * Returns a connection that authenticates as the pod's service account.
+ * @throws KubeconfigError if the service account is not mounted.
+ */
 export function inClusterConnection(clock: Clock, options: InClusterOptions = {}): Connection {
   const dir = options.serviceAccountDir ?? SERVICE_ACCOUNT_DIR
   const ca = read(dir, 'ca.crt')

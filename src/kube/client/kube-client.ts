@@ -1,4 +1,4 @@
-/** The real `KubeClient`: JSON over HTTPS. */
+/** Implements `KubeClient` by sending JSON over HTTPS to an API server. */
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -27,32 +27,38 @@ import { createTransport, type Transport } from './transport.ts'
 import { readWatch } from './watch-stream.ts'
 
 export interface KubeClientOptions {
-  /** Path of a kubeconfig; its current context is used. */
+  /** The path of a kubeconfig file, whose current context is used. */
   readonly kubeconfigPath?: string
-  /** Kubeconfig content, YAML or JSON. Overrides `kubeconfigPath`. */
+  /** The content of a kubeconfig, as YAML or JSON. It takes precedence over `kubeconfigPath`. */
   readonly kubeconfig?: string
-  /** Use the pod's service account. Overrides both kubeconfig options. */
+  /** If true, the client uses the pod's service account, and ignores both kubeconfig options. */
   readonly inCluster?: boolean
-  /** Another API server of the same cluster, instead of the one the kubeconfig names. */
+  /** The URL of another API server of the same cluster, to use instead of the one in the kubeconfig. */
   readonly server?: string
-  /** For HTTPS_PROXY, NO_PROXY and KUBERNETES_SERVICE_HOST. Default: none, as pool members are reached directly. */
+  /**
+   * The environment from which HTTPS_PROXY, NO_PROXY and KUBERNETES_SERVICE_HOST are read. It is empty by default, so
+   * that pool members are reached without a proxy.
+   */
   readonly env?: Readonly<Record<string, string | undefined>>
-  /** Default `kobe`. */
+  /** The `User-Agent` header. The default is `kobe`. */
   readonly userAgent?: string
-  /** Per attempt; for a watch, until the response headers. Default 30000. */
+  /** The timeout of each attempt at a request. For a watch, it covers only the wait for the response headers. The default is 30 seconds. */
   readonly requestTimeoutMs?: number
-  /** A larger response fails as `TooLarge`. It does not apply to watches. Default: no limit. */
+  /** The size above which a response fails with `TooLarge`. It does not apply to watches. By default, there is no limit. */
   readonly maxResponseBytes?: number
-  /** How often a read is sent while the server throttles it. Default 4. */
+  /** The maximum number of attempts at a read while the server throttles it. The default is 4. */
   readonly readAttempts?: number
   readonly console?: PluginConsole
 }
 
-/** A client that owns connections. */
+/** A `KubeClient` whose owner must close its connections. */
 export interface ClosableKubeClient extends KubeClient, Pick<Transport, 'arrivals'> {
-  /** Closes all connections; requests in flight fail as `Unreachable`. Abort informers first. */
+  /** Closes all connections for good. Requests in flight fail with `Unreachable`. Stop the informers that use the client first. */
   close(): void
-  /** Drops possibly dead connections; requests in flight fail as `Unreachable`, and the next one reconnects. */
+  /**
+   * Closes all connections, for example because they may be dead. Requests in flight fail with `Unreachable`, and the
+   * next request reconnects.
+   */
   disconnect(): void
   /** URL of the API server. */
   readonly server: string
@@ -62,14 +68,17 @@ const CONTENT_TYPES: Readonly<Record<Patch['type'], string>> = {
   merge: 'application/merge-patch+json',
   json: 'application/json-patch+json',
   strategic: 'application/strategic-merge-patch+json',
-  // JSON is YAML, and this name is understood by every server that knows server-side apply.
+  // The body is JSON, which is also valid YAML. Every server that supports server-side apply understands this content type.
   apply: 'application/apply-patch+yaml',
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000
 const DEFAULT_READ_ATTEMPTS = 4
 
-/** @throws KubeconfigError when the connection cannot be made out of the options. Nothing is sent yet. */
+/**
+ * Creates a client without sending any request yet.
+ * @throws KubeconfigError if the options do not describe a usable connection.
+ */
 export function createKubeClient(options: KubeClientOptions): ClosableKubeClient {
   const connection = withEnvironment(connectionOf(options), options)
   const transport = createTransport({
@@ -89,13 +98,19 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
 }
 
 const GUEST_RESPONSE_BYTES = {
-  /** An API server accepts objects of up to 3 MiB. */
+  /** The response limit for a leased member. It leaves room for the largest object that an API server accepts, which is 3 MiB. */
   leased: 4 << 20,
-  /** Only the pool's administrator has written to the member so far, and setup lists all Secrets of its charts. */
+  /**
+   * The response limit while a member is being set up. It can be higher because only the pool's administrator has
+   * written to the member so far, and it must be because setup lists all Secrets of the member's charts.
+   */
   setup: 64 << 20,
 }
 
-/** A client for a pool member. Its tenant decides what it returns, so every response is limited in size and time. */
+/**
+ * Creates a client for a pool member. Every response is limited in size and time, because the lease holder controls
+ * what the member returns.
+ */
 export function createGuestClient(
   kubeconfig: string,
   requestTimeoutMs: number,
@@ -117,7 +132,8 @@ function withEnvironment(
     ...clientCurves(url),
   }
   try {
-    // A pod's proxy is for the outside, and NO_PROXY rarely lists the address of its own API.
+    // An in-cluster connection never uses a proxy. A pod's proxy is meant for outside hosts, and NO_PROXY rarely lists
+    // the address of the pod's own API server.
     return omitUndefined({ ...connection, server, trust, proxy: inCluster ? undefined : proxyFor(url, env) })
   } catch (cause) {
     if (!(cause instanceof ProxyError)) throw cause
@@ -214,7 +230,7 @@ async function list<T extends KubeObject>(
     signal: options.signal,
   })
   return omitUndefined({
-    // List items lack the kind that watch events have; add it so that both look the same.
+    // The items of a list lack `apiVersion` and `kind`. They are added here, so that listed objects look the same as those from a watch.
     items: (items ?? []).map((item) => withKind(type, item)),
     resourceVersion: metadata?.resourceVersion ?? '',
     continue: metadata?.continue ? metadata.continue : undefined,

@@ -1,4 +1,7 @@
-/** Validates a kubeconfig that somebody else wrote. The operator will use it, so it must be self-contained: no programs and no file paths. */
+/**
+ * Validates a kubeconfig that comes from an untrusted source. The operator will use it, so it must be self-contained:
+ * it may neither run programs nor name files.
+ */
 
 import { Lexer } from 'yaml'
 import { isRecord } from '../../base/is-record.ts'
@@ -6,7 +9,7 @@ import { systemClock } from '../clock.ts'
 import { KubeconfigError } from './connection.ts'
 import { kubeconfigConnection, parseKubeconfig } from './kubeconfig.ts'
 
-/** Forbidden fields, and what to use instead. */
+/** The kubeconfig fields that are refused, each with the reason and what to use instead. */
 const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, string>>>> = {
   users: {
     exec: 'it would run a program: give a token or a client certificate',
@@ -23,19 +26,22 @@ const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, str
 
 const PARTS = { users: 'user', clusters: 'cluster' } as const
 
-/** The parser runs on the thread that serves every request. A context with its cluster and user takes about 100 tokens. */
+/**
+ * These two limits keep a large kubeconfig from blocking the event loop, which serves every request, while it is
+ * parsed. One context with its cluster and user takes about 100 YAML tokens.
+ */
 const MAX_KIB = 256
 const MAX_TOKENS = 5_000
 const SMALLER = '`kubectl config view --flatten --minify --raw` writes one with only the current context'
 
 export const isHttpsUrl = (text: string): boolean => URL.parse(text)?.protocol === 'https:'
 
-/** Returns why the kubeconfig is rejected, if it is. Never quotes the content. */
+/** Returns the reason why a kubeconfig is rejected, or undefined if it is acceptable. The reason never quotes credentials from it. */
 export function refuseKubeconfig(text: string): string | undefined {
   if (Buffer.byteLength(text) > MAX_KIB * 1024) return `it is larger than ${MAX_KIB} KiB; ${SMALLER}`
   if (hasTooManyTokens(text)) return `it has more than ${MAX_TOKENS} YAML tokens or lines; ${SMALLER}`
   try {
-    // The fields come first, because making the connection would read the files that they name.
+    // The fields are checked before the connection is built, because building it would read the files that they name.
     const refused = refusedField(parseKubeconfig({ text }))
     if (refused !== undefined) return refused
     const { server } = kubeconfigConnection({ text }, systemClock)
@@ -46,7 +52,10 @@ export function refuseKubeconfig(text: string): string | undefined {
   }
 }
 
-/** Each line counts too, because one token can be a scalar of many lines. */
+/**
+ * Reports whether the text has too many YAML tokens or lines. Lines are limited too, because a single token can be a
+ * scalar of many lines.
+ */
 function hasTooManyTokens(text: string): boolean {
   if (text.split('\n', MAX_TOKENS + 1).length > MAX_TOKENS) return true
   let count = 0
@@ -54,7 +63,10 @@ function hasTooManyTokens(text: string): boolean {
   return false
 }
 
-/** Returns the first field that would run a program or read a file, also in entries that no context uses. */
+/**
+ * Returns a message about the first field that would run a program or read a file, or undefined if there is none. It
+ * also checks entries that no context uses.
+ */
 export function refusedField(config: Readonly<Record<string, unknown>>): string | undefined {
   return (['users', 'clusters'] as const).flatMap((list) =>
     entriesOf(config[list]).flatMap((entry) => refusedFields(list, fieldsOf(entry[PARTS[list]]))),

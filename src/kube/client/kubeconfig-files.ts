@@ -1,4 +1,4 @@
-/** Several kubeconfig files as one, by kubectl's rules: missing files are skipped, and the first to define a name wins. */
+/** Merges several kubeconfig files by kubectl's rules: missing files are skipped, and the first file to define a name wins. */
 import { existsSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { stringify } from 'yaml'
@@ -7,7 +7,10 @@ import { parseKubeconfig, readKubeconfigFile } from './kubeconfig.ts'
 
 const PATH_FIELDS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile']
 
-/** Paths in the result are absolute, so it may be stored anywhere. @throws KubeconfigError, also when no file exists */
+/**
+ * Returns the merged kubeconfig as YAML. The paths in it are absolute, so it can be stored anywhere.
+ * @throws KubeconfigError if a file cannot be read or parsed, or if none of the files exists.
+ */
 export function mergeKubeconfigFiles(paths: readonly string[]): string {
   const existing = paths.filter((path) => existsSync(path))
   const files = (existing.length > 0 ? existing : paths).map((path) => ({
@@ -38,7 +41,7 @@ function withAbsolutePaths(value: unknown, directory: string): unknown {
   const fields = Object.entries(value).map(([key, field]) => {
     if (key === 'exec') return [key, withAbsolutePaths(field, directory)]
     if (typeof field !== 'string' || field === '') return [key, field]
-    // A bare command is looked up on the PATH.
+    // A command without a directory is left unchanged, because it is looked up on the PATH.
     const isPath = PATH_FIELDS.includes(key) || (key === 'command' && field !== basename(field))
     return [key, isPath ? resolve(directory, field) : field]
   })

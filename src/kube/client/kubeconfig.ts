@@ -1,6 +1,7 @@
 /**
- * Reads a kubeconfig. The plain cases (certificate, token, token file, user and password, impersonation) are read
- * here; auth providers and proxies go through client-node (plugin-credentials.ts), whose import takes most of a second.
+ * Reads a kubeconfig into a `Connection`. This file handles the common credentials itself: certificates, tokens, token
+ * files, passwords and impersonation. Only auth providers and proxies need `@kubernetes/client-node` (see
+ * `plugin-credentials.ts`), which takes most of a second to import.
  */
 import { readFileSync } from 'node:fs'
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
@@ -18,11 +19,14 @@ type Fields = Record<string, unknown>
 interface KubeconfigSource {
   /** The YAML or JSON text. */
   readonly text: string
-  /** Folder that relative file names start from. Default: the working directory. */
+  /** The folder against which relative file names are resolved. The default is the working directory. */
   readonly directory?: string
 }
 
-/** @throws KubeconfigError when the file cannot be read or used. */
+/**
+ * Reads a kubeconfig file, without parsing it.
+ * @throws KubeconfigError if the file cannot be read or is too large.
+ */
 export function readKubeconfigFile(path: string): KubeconfigSource {
   let bytes: Buffer
   try {
@@ -59,7 +63,8 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   try {
-    // Merge keys work in kubectl too. Comparing keys, and keys that are collections, would take quadratic time.
+    // YAML merge keys are enabled because kubectl accepts them. The check for duplicate keys is off, and keys must be
+    // strings, because comparing keys would take quadratic time.
     const document = parseDocument(source.text, {
       merge: true,
       uniqueKeys: false,
@@ -72,7 +77,7 @@ export function parseKubeconfig(source: KubeconfigSource): Fields {
     if (error !== undefined) throw error
     return fieldsOf(document.toJS())
   } catch (cause) {
-    // The parser's message quotes the offending line, which may contain a key.
+    // The parser's own message is not passed on, because it quotes the offending line, which may contain a private key or a token.
     const line = cause instanceof YAMLError ? ` (line ${source.text.slice(0, cause.pos[0]).split('\n').length})` : ''
     throw new KubeconfigError(`kubeconfig: neither YAML nor JSON${line}`, { cause: new Error((cause as Error).name) })
   }
@@ -80,7 +85,10 @@ export function parseKubeconfig(source: KubeconfigSource): Fields {
 
 interface Reader {
   path(file: string): string
-  /** The PEM text of `<name>-data` (base64) or of the file `<name>`; absent when neither is set. */
+  /**
+   * Returns the PEM text from the base64 field `<name>-data`, or from the file that the field `<name>` names. Returns
+   * undefined if neither is set.
+   */
   pem(fields: Fields, name: string): string | undefined
 }
 
@@ -142,7 +150,10 @@ function plainCredentials(user: Fields, reader: Reader, clock: Clock): () => Pro
   }
 }
 
-/** client-node gets only the entries in use, because it refuses a file in which any other is incomplete. */
+/**
+ * Returns credentials that `@kubernetes/client-node` obtains. The library gets only the current user and cluster,
+ * because it refuses a kubeconfig in which any other entry is incomplete.
+ */
 function libraryCredentials(
   source: KubeconfigSource,
   { exec: _ours, ...user }: Fields,
@@ -158,7 +169,7 @@ function libraryCredentials(
   return pluginCredentials({ ...source, text: JSON.stringify(config) })
 }
 
-/** The cluster as an ExecCredential describes it. */
+/** Returns the cluster's description in the form that an exec plugin receives in `spec.cluster` of an ExecCredential. */
 function clusterInfo(
   { extensions, 'certificate-authority': _file, ...cluster }: Fields,
   ca: string | undefined,
@@ -185,14 +196,21 @@ const contextOf = (config: Fields): Fields => named(config, 'contexts', text(con
 const userOf = (config: Fields, context: Fields): Fields =>
   text(context, 'user') === undefined ? {} : named(config, 'users', text(context, 'user'), 'user')
 
-/** Reads no file and runs no plugin. @throws KubeconfigError */
+/**
+ * Returns the PEM in `client-certificate-data` of the current context's user, if there is any. It reads no file and
+ * runs no plugin.
+ * @throws KubeconfigError if the kubeconfig is invalid.
+ */
 export function embeddedClientCertificate(kubeconfig: string): string | undefined {
   const config = parseKubeconfig({ text: kubeconfig })
   const data = text(userOf(config, contextOf(config)), 'client-certificate-data')
   return data && Buffer.from(data, 'base64').toString('utf8')
 }
 
-/** Whether two kubeconfigs share their server or their CA. True if one is too broken to tell. Reads no file and runs no plugin. */
+/**
+ * Reports whether two kubeconfigs have the same server or the same CA. It also returns true if either is too broken to
+ * tell. It reads no file and runs no plugin.
+ */
 export function mayBeSameCluster(one: string, other: string): boolean {
   const marksOf = (kubeconfig: string): string[] => {
     const config = parseKubeconfig({ text: kubeconfig })
@@ -211,7 +229,10 @@ export function mayBeSameCluster(one: string, other: string): boolean {
   }
 }
 
-/** @throws KubeconfigError naming the field that is missing or wrong. */
+/**
+ * Returns the connection for a kubeconfig's current context.
+ * @throws KubeconfigError if a field is missing or wrong. The message names the field.
+ */
 export function kubeconfigConnection(source: KubeconfigSource, clock: Clock, console?: PluginConsole): Connection {
   const config = parseKubeconfig(source)
   const context = contextOf(config)

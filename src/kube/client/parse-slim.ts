@@ -1,15 +1,19 @@
-/** Parses an object without its `managedFields`, which are as long as the rest of it and slower to parse. */
+/** Parses an object's JSON without its `managedFields`, which are as long as the rest of the object and slower to parse. */
 import type { DraftObject } from '../../api/resource.ts'
 
-/** Inside a JSON string the quotes would be escaped, so this matches only a field. Its entries contain no further lists. */
+/**
+ * Matches a `managedFields` array in compact JSON. It cannot match inside a JSON string, where the quotes would be
+ * escaped. It can stop at the first `]` outside a string, because the entries contain no arrays.
+ */
 const MANAGED_FIELDS = /,"managedFields":\[[^"[\]]*(?:"[^"\\]*(?:\\.[^"\\]*)*"[^"[\]]*)*\]/
-/** The expression keeps a stack that grows with the text. */
+/** Longer text is parsed in full, because the regular expression's backtracking stack grows with the text. */
 const MAX_TEXT_LENGTH = 256 * 1024
 const MARK = 0
 
 /**
- * `objectIn` finds the object in the parsed value. Text in another form is parsed whole, and may keep its `managedFields`.
- * @throws SyntaxError
+ * Parses JSON, and leaves out the `metadata.managedFields` of the object that `objectIn` selects from the parsed value.
+ * Text that is very long or not compact is parsed in full, and may keep its `managedFields`.
+ * @throws SyntaxError if the text is not JSON.
  */
 export function parseSlim<V>(text: string, objectIn: (value: V) => Partial<DraftObject> | undefined): V {
   const shorter = text.length > MAX_TEXT_LENGTH ? text : text.replace(MANAGED_FIELDS, `,"managedFields":${MARK}`)
@@ -17,7 +21,8 @@ export function parseSlim<V>(text: string, objectIn: (value: V) => Partial<Draft
   if (shorter === text) return value
   const object = objectIn(value)
   const { managedFields, ...metadata }: { managedFields?: unknown } = object?.metadata ?? {}
-  // The field belonged to something else, such as a template inside the object.
+  // The `managedFields` that was cut out belonged to something else, such as a template inside the object, so the
+  // original text is parsed instead.
   if (object === undefined || managedFields !== MARK) return JSON.parse(text)
   object.metadata = metadata
   return value

@@ -1,4 +1,4 @@
-/** Credentials that client-node knows how to get: those of an `auth-provider`, and the agent for a `proxy-url`. */
+/** Uses `@kubernetes/client-node` to get the credentials of a kubeconfig's `auth-provider`, and the HTTP agent for its `proxy-url`. */
 import type { Agent, RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -23,19 +23,22 @@ function pem(value: RequestOptions['cert'] | RequestOptions['key']): string | un
   return typeof value === 'string' || Buffer.isBuffer(value) ? value.toString() : undefined
 }
 
-/** An agent's options override those of a request even where they are undefined, which would drop an exec plugin's certificate. */
+/**
+ * Removes `cert` and `key` from an agent's options. An agent's options override those of a request even if they are
+ * undefined, which would drop the certificate from an exec plugin.
+ */
 function withoutIdentity(agent: Agent): Agent {
   const { cert: _cert, key: _key, ...options } = agent.options
   return Object.assign(agent, { options })
 }
 
-/** client-node keeps a token until it ends, and renews it then. */
+/** Returns the current credentials from client-node, which caches a token and renews it when it expires. */
 async function ask(config: KubeConfig): Promise<Credentials> {
   const options: RequestOptions = {}
   try {
     await config.applyToHTTPSOptions(options)
   } catch (cause) {
-    // A plugin's output may hold a token, so only the fact is told.
+    // The original message is left out, because it may quote the plugin's output, which may contain a token.
     throw new KubeconfigError('kubeconfig: the credential plugin of the user failed; run it by hand to see why', {
       cause: new Error((cause as Error).name),
     })
@@ -51,13 +54,16 @@ async function ask(config: KubeConfig): Promise<Credentials> {
   })
 }
 
-/** Imports client-node at the first request, not before. */
+/**
+ * Returns a function that gets credentials through client-node. The library is imported only at the first request,
+ * because importing it is slow.
+ */
 export function pluginCredentials(source: {
   readonly text: string
   readonly directory?: string
 }): Connection['credentials'] {
   let config: Promise<KubeConfig> | undefined
-  /** Requests that come together share one renewal. */
+  /** The credential lookup that is in progress. Concurrent requests share it, so that a token is renewed only once. */
   let pending: Promise<Credentials> | undefined
   return () => {
     config ??= load(source)

@@ -1,6 +1,6 @@
 /**
- * Short requests over pooled undici connections. They are most of an operator's traffic, and node:https needs over twice the
- * CPU for each. Watches and proxied requests use `own-connections.ts`.
+ * Sends short requests over pooled undici connections. They are most of an operator's traffic, and node:https needs
+ * more than twice the CPU for each. Watches and proxied requests use `stream-transport.ts` instead.
  */
 import { Client, type Dispatcher, Pool } from 'undici'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -9,15 +9,21 @@ import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 import type { SecureContextOf } from './secure-context.ts'
 
-/** Shorter than the idle timeout of servers and load balancers, which close silently. */
+/**
+ * How long an idle connection is kept. It is shorter than the idle timeouts of servers and load balancers, which close
+ * connections silently.
+ */
 const IDLE_CONNECTION_MS = 30_000
 const KEEP_ALIVE_PROBE_MS = 30_000
 const MAX_CONNECTIONS = 32
 
 interface KeptConnections {
-  /** Returns the full response. @throws ConnectionFailure if there was none. */
+  /**
+   * Sends a request and returns the full response.
+   * @throws ConnectionFailure if there was no response.
+   */
   send(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<HttpAnswer>
-  /** Closes all connections, failing requests in flight; the next request reconnects. */
+  /** Closes all connections, which fails the requests in flight. The next request reconnects. */
   disconnect(): void
 }
 
@@ -25,7 +31,7 @@ interface KeptConnectionsOptions {
   readonly connection: Connection
   readonly userAgent: string
   readonly secureContextOf: SecureContextOf
-  /** For opening a connection. Milliseconds. */
+  /** The timeout for opening a connection. */
   readonly connectTimeoutMs: number
   readonly maxResponseBytes: number
 }
@@ -47,7 +53,7 @@ class KeptClient extends Client {
   }
 }
 
-/** One request in flight. */
+/** The undici handler for one request in flight, which collects the response. */
 class Exchange implements Dispatcher.DispatchHandler {
   client: KeptClient | undefined
   readonly #answered = Promise.withResolvers<HttpAnswer>()
@@ -58,7 +64,10 @@ class Exchange implements Dispatcher.DispatchHandler {
   #isReused = false
   #head: { readonly status: number; readonly headers: Dispatcher.ResponseData['headers'] } | undefined
 
-  /** A request cancelled while waiting for a connection is never sent. */
+  /**
+   * Cancellation rejects the answer from the start, so a request that is cancelled while it waits for a connection
+   * fails at once and is never sent.
+   */
   constructor(cancellation: Cancellation, maxBytes: number) {
     this.#maxBytes = maxBytes
     this.#cancellation = cancellation
@@ -105,7 +114,10 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   const { connection, userAgent } = options
   const prefix = pathPrefix(connection.server)
   let current: { readonly cert: string | undefined; readonly pool: Pool } | undefined
-  /** A rotated client certificate needs new connections; the old ones close once their requests finish. */
+  /**
+   * Returns the connection pool for these credentials. A rotated client certificate gets a new pool, and the old pool
+   * closes once its requests have finished.
+   */
   const poolFor = (credentials: Credentials): Pool => {
     const { cert } = credentials
     if (current !== undefined && current.cert === cert) return current.pool
@@ -123,7 +135,8 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
         method: method as Dispatcher.HttpMethod,
         path: prefix + path,
         headers: headersOf(request, userAgent, credentials),
-        // undici would close the connection after each DELETE with a body, and every fenced delete has one.
+        // Without `reset: false`, undici would close the connection after each DELETE with a body, and Kobe's deletes
+        // always have one for their options and preconditions.
         reset: false,
         ...(body === undefined ? {} : { body }),
       }
@@ -137,7 +150,7 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   }
 }
 
-/** Errors from closing a pool have already reached its requests. */
+/** Ignores a failure to close a pool, because the pool's requests have already received that error. */
 function ended(end: Promise<void>): void {
   end.catch(() => undefined)
 }
@@ -153,7 +166,7 @@ function createPool(
     allowH2: false,
     keepAliveTimeout: IDLE_CONNECTION_MS,
     keepAliveMaxTimeout: IDLE_CONNECTION_MS,
-    // The caller enforces the deadline.
+    // undici's own timeouts are disabled, because `underDeadline` enforces the request's deadline.
     headersTimeout: 0,
     bodyTimeout: 0,
     connectTimeout: connectTimeoutMs,

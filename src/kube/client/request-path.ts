@@ -1,4 +1,4 @@
-/** The URL path and query of every request. */
+/** Builds the URL paths and query strings of API requests. */
 import type { DraftObject, ResourceType } from '../../api/resource.ts'
 import type { ListOptions, ObjectRef, WatchOptions, WriteOptions } from './client.ts'
 
@@ -8,13 +8,17 @@ function groupPath(type: ResourceType): string {
   return type.group === '' ? `/api/${type.version}` : `/apis/${type.group}/${type.version}`
 }
 
-/** The path of all objects of a kind, of one namespace when given. */
+/** Returns the path of a kind's objects in one namespace, or in all namespaces if none is given. */
 export function collectionPath(type: ResourceType, namespace: string | undefined): string {
   const scope = type.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : ''
   return `${groupPath(type)}${scope}/${type.plural}`
 }
 
-/** @throws TypeError when a name, or the namespace of a namespaced kind, is missing: the path would mean another object. */
+/**
+ * Returns the path of one object, or of its subresource.
+ * @throws TypeError if the name, or the namespace of a namespaced kind, is missing, because the path would then refer
+ * to something else.
+ */
 export function objectPath(type: ResourceType, ref: ObjectRef, subresource?: string): string {
   if (ref.name === '') throw new TypeError(`${type.kind}: a request for one object needs its name`)
   requireNamespace(type, ref.namespace)
@@ -56,7 +60,7 @@ export function watchQuery(options: WatchOptions): Record<string, QueryValue> {
     allowWatchBookmarks: options.allowBookmarks,
     timeoutSeconds: options.timeoutSeconds,
     sendInitialEvents: options.sendInitialEvents,
-    // The server refuses `sendInitialEvents` without saying how fresh the initial state must be.
+    // The API server refuses `sendInitialEvents` unless `resourceVersionMatch` says how fresh the initial state must be.
     resourceVersionMatch: options.sendInitialEvents === undefined ? undefined : 'NotOlderThan',
   }
 }

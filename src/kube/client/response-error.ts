@@ -1,11 +1,11 @@
-/** Converts error responses and connection failures to `KubeError`. Messages never include what we sent. */
+/** Converts error responses and connection failures to `KubeError`. Kobe never adds a request's body or headers to a message. */
 
 import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from '../errors.ts'
 
-/** An `ERROR` event in a watch; its resourceVersion can no longer be trusted. */
+/** The error for an `ERROR` event in a watch. After it, the watch's resourceVersion cannot be trusted, so the caller must list again. */
 export class WatchEventError extends KubeError {}
 
 const CODE_BY_REASON: Readonly<Record<string, KubeErrorCode>> = {
@@ -42,7 +42,7 @@ const CODE_BY_STATUS: Readonly<Record<number, KubeErrorCode>> = {
   504: 'Timeout',
 }
 
-/** The fields of a `Status` object (meta.k8s.io/v1) that are read. */
+/** The fields of a Kubernetes `Status` object that this file reads. */
 interface Status {
   code?: number
   reason?: string
@@ -58,7 +58,10 @@ function asStatus(body: unknown): Status {
   return isRecord(body) && body['kind'] === 'Status' ? body : {}
 }
 
-/** The reason is more exact than the status (409 is `AlreadyExists` or `Conflict`), so it goes first. */
+/**
+ * Returns the error code for a response. The Status reason takes precedence, because it is more exact: HTTP 409 can
+ * mean `AlreadyExists` or `Conflict`.
+ */
 function codeOf(httpStatus: number | undefined, reason: string | undefined): KubeErrorCode {
   const byReason = reason === undefined ? undefined : CODE_BY_REASON[reason]
   if (byReason !== undefined) return byReason
@@ -81,19 +84,19 @@ function detailsOf(status: Status, httpStatus: number | undefined, retryAfterSec
 
 interface ErrorAnswer {
   readonly status: number
-  /** Parsed JSON, or the text. */
+  /** The response body as parsed JSON, or as text if it is not JSON. */
   readonly body: unknown
-  /** From the `Retry-After` header. */
+  /** The value of the `Retry-After` header. */
   readonly retryAfterSeconds?: number
 }
 
-/** Health endpoints list every check; keep only the failing (`[-]`) ones. */
+/** Shortens a plain-text error body to 200 characters. A health endpoint lists every check, so only its failing (`[-]`) lines are kept. */
 function essenceOf(text: string): string {
   const failed = text.split('\n').filter((line) => line.startsWith('[-]'))
   return (failed.length === 0 ? text : failed.join('; ')).trim().slice(0, 200)
 }
 
-/** @param request such as `GET /api/v1/pods`, for the message. */
+/** Converts an error response to a `KubeError`. `request` names the request in the message, such as `GET /api/v1/pods`. */
 export function errorOfAnswer(request: string, answer: ErrorAnswer): KubeError {
   const status = asStatus(answer.body)
   const text = typeof answer.body === 'string' ? essenceOf(answer.body) : ''

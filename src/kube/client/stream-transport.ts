@@ -1,4 +1,4 @@
-/** Requests over node:https: watches, each on a dedicated connection, and requests that need a proxy agent. */
+/** Sends the requests that use node:https: watches, each of which has a dedicated connection, and requests that need a proxy agent. */
 
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
@@ -12,7 +12,10 @@ import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } fr
 import { MIN_TLS_VERSION, type SecureContextOf } from './secure-context.ts'
 
 interface OwnConnections {
-  /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
+  /**
+   * Sends a request, and resolves once the response headers have arrived. The body is a stream.
+   * @throws ConnectionFailure if there was no response.
+   */
   open(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<IncomingMessage>
   disconnect(): void
 }
@@ -32,7 +35,7 @@ export function createOwnConnections(
   const identityOf = (credentials: Credentials): ConnectionOptions => ({
     cert: credentials.cert,
     key: credentials.key,
-    // A context would override the TLS options of a given agent.
+    // The shared TLS context is not used if the credentials bring their own agent, because it would override that agent's TLS options.
     ...(credentials.agent === undefined && { secureContext: secureContextOf(credentials) }),
   })
   return {
@@ -59,7 +62,10 @@ export function createOwnConnections(
   }
 }
 
-/** Uses events, because an async iterator costs more than reading most responses. */
+/**
+ * Reads a whole response, up to `maxBytes`. It uses stream events, because setting up an async iterator costs more than
+ * reading most responses.
+ */
 export function readAnswer(response: IncomingMessage, maxBytes: number, onData?: () => void): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []

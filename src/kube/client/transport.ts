@@ -1,4 +1,4 @@
-/** HTTP transport to the API server. */
+/** Sends HTTP requests to one API server, adding credentials and a timeout, and choosing a pooled or a dedicated connection. */
 import type { IncomingMessage } from 'node:http'
 import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
@@ -10,13 +10,17 @@ import { createOwnConnections, readAnswer } from './stream-transport.ts'
 
 export interface Transport {
   readonly readAttempts: number
-  /** Grows whenever a part of a response arrives, except on streams. */
+  /** Returns a counter that grows whenever response data arrives. Data on watch streams is not counted. */
   arrivals(): number
-  /** Returns the full response. @throws KubeError `Unreachable`, `Timeout` or `TooLarge`, or the signal's reason. */
+  /**
+   * Sends a request and returns the full response.
+   * @throws KubeError with the code `Unreachable`, `Timeout` or `TooLarge` if the request fails, or the signal's reason
+   * if it is aborted.
+   */
   send(request: HttpRequest): Promise<HttpAnswer>
   /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
   open(request: HttpRequest): Promise<IncomingMessage>
-  /** Ends every connection; the next request opens a new one. */
+  /** Closes every connection. The next request opens a new one. */
   disconnect(): void
   close(): void
 }
@@ -24,7 +28,7 @@ export interface Transport {
 interface TransportOptions extends Pick<Transport, 'readAttempts'> {
   readonly connection: Connection
   readonly userAgent: string
-  /** For a whole exchange, milliseconds. */
+  /** The timeout for one request and its response. */
   readonly requestTimeoutMs: number
   readonly maxResponseBytes: number
 }
@@ -52,7 +56,8 @@ export function createTransport(options: TransportOptions): Transport {
   const onData = (): void => {
     arrivals += 1
   }
-  // A server whose responses are limited in size is not trusted with time either.
+  // A response size limit means that the server is not trusted. Its list requests then get no extra time either, so it
+  // cannot hold a request open by trickling data.
   const isTrusted = maxResponseBytes === Number.POSITIVE_INFINITY
   const limitsOf = (request: HttpRequest) => ({
     name: requestName(request),
@@ -61,7 +66,7 @@ export function createTransport(options: TransportOptions): Transport {
     onData,
     isExtended: isTrusted && request.isPage === true,
   })
-  // A plugin may wait for a person to log in, which must not use up the request's time.
+  // Credentials are fetched before the request's timeout starts, because a plugin may wait for a person to log in.
   const credentialsFor = (request: HttpRequest): Promise<Credentials> =>
     connection.credentials().catch((cause: unknown) => {
       request.signal?.throwIfAborted()
@@ -72,7 +77,7 @@ export function createTransport(options: TransportOptions): Transport {
     credentials: Credentials,
     cancellation: Cancellation,
   ): Promise<HttpAnswer> => {
-    // A retry or a slow credential lookup may get here after `close`.
+    // The check is repeated here, because the client may have been closed during a retry or a slow credential lookup.
     refuseWhenClosed(request)
     if (credentials.agent ?? connection.proxy)
       return await readAnswer(await own.open(request, credentials, cancellation), maxResponseBytes, cancellation.onData)
@@ -95,7 +100,7 @@ export function createTransport(options: TransportOptions): Transport {
       refuseWhenClosed(request)
       const { signal } = request
       const credentials = await credentialsFor(request)
-      // The deadline covers only the headers.
+      // The timeout covers only the wait for the response headers, because a watch's body stays open.
       const response = await underDeadline(limitsOf(request), (cancellation) =>
         own.open(request, credentials, cancellation),
       )

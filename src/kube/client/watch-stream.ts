@@ -1,4 +1,4 @@
-/** Parses a watch body: one JSON event per line, across arbitrary chunks. */
+/** Parses the body of a watch response, which has one JSON event on each line and arrives in chunks of any size. */
 import type { IncomingMessage } from 'node:http'
 import type { KubeObject } from '../../api/resource.ts'
 import { KubeError } from '../errors.ts'
@@ -6,14 +6,17 @@ import type { WatchEvent } from './client.ts'
 import { parseSlim } from './parse-slim.ts'
 import { errorOfWatchEvent, unreachable } from './response-error.ts'
 
-/** No object is near this (etcd takes 1.5 MiB): a longer line is not a watch. */
+/**
+ * The maximum length of one watch event. No real object comes near it (etcd accepts 1.5 MiB), so a longer line means
+ * that the response is not a watch.
+ */
 const MAX_LINE_BYTES = 32 * 1024 * 1024
 const NEWLINE = 0x0a
 
 /** Splits bytes into lines before decoding, so that multi-byte characters survive chunk boundaries. */
 export function createLineSplitter(longestLine: number = MAX_LINE_BYTES): {
   push(chunk: Buffer): string[]
-  /** What came after the last newline. */
+  /** Returns the text that has arrived after the last newline. */
   rest(): string
 } {
   let held: Buffer[] = []
@@ -48,7 +51,10 @@ interface RawEvent {
   object?: KubeObject
 }
 
-/** @throws KubeError for an `ERROR` event and for a line that is no event. */
+/**
+ * Parses one line of a watch.
+ * @throws KubeError if the line is an `ERROR` event, or is not an event at all.
+ */
 function parseEvent<T extends KubeObject>(line: string, request: string, slim: boolean): WatchEvent<T> {
   let event: RawEvent
   try {
@@ -67,8 +73,8 @@ function parseEvent<T extends KubeObject>(line: string, request: string, slim: b
 }
 
 /**
- * The events of one watch. Ends when the server ends it or `signal` aborts.
- * @throws KubeError `Unreachable` when the connection breaks, the code of the status for an `ERROR` event.
+ * Yields the events of one watch, until the server ends it or `signal` aborts.
+ * @throws KubeError `Unreachable` if the connection breaks, or with the code of the Status in an `ERROR` event.
  */
 export async function* readWatch<T extends KubeObject>(
   response: IncomingMessage,
@@ -77,7 +83,7 @@ export async function* readWatch<T extends KubeObject>(
   slim = false,
 ): AsyncGenerator<WatchEvent<T>, void, undefined> {
   const splitter = createLineSplitter()
-  // Not an async generator, because each one that an event passes through costs several turns of the microtask queue.
+  // This generator is synchronous for speed. Each async generator that an event passes through costs several turns of the microtask queue.
   function* eventsIn(lines: readonly string[]): Generator<WatchEvent<T>> {
     for (const line of lines) if (!signal?.aborted && line.trim() !== '') yield parseEvent<T>(line, request, slim)
   }

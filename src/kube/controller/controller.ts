@@ -1,4 +1,7 @@
-/** The shell of every controller: it subscribes to what triggers a reconcile, reads the subject from its cache, and reports metrics. */
+/**
+ * Provides the frame that every controller shares. It subscribes to the changes that trigger a reconcile, reads the
+ * object to reconcile (the "subject") from its cache, and reports metrics.
+ */
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Informer } from '../cache/informer.ts'
@@ -13,29 +16,32 @@ export type { Controller, ControllerMetrics, Reconcile, ReconcileResult } from '
 export interface ControllerRuntime {
   readonly clock: Clock
   readonly log: Log
-  /** Returns a number in [0, 1) that spreads retries. Default: `Math.random`. */
+  /** Returns a random number in [0, 1), which is used to spread out retries. The default is `Math.random`. */
   readonly jitter?: () => number
-  /** Returns the metrics of the controller with this name. Default: none are kept. */
+  /** Returns the metrics of the controller with this name. By default, no metrics are kept. */
   readonly controllerMetrics?: (name: string) => ControllerMetrics
 }
 
 type Outcome = Awaited<ReturnType<Reconcile>>
 
 export interface ControllerSpec<T extends KubeObject> {
-  /** Label of its metrics and log lines. */
+  /** The controller's name in metrics and log lines. */
   readonly name: string
-  /** The objects that it reconciles. Their keys are the keys of its queue. */
+  /** The informer of the objects that the controller reconciles. The work queue holds their `namespace/name` keys. */
   readonly subjects: Informer<T>
-  /** Concurrent reconciles, each of a different key. Default 4. */
+  /** The maximum number of concurrent reconciles, each for a different object. The default is 4. */
   readonly concurrency?: number
-  /** Set it if `sources` decides which changes of a subject trigger a reconcile. By default every change does. */
+  /** Set this to true if `sources` decides which changes of the reconciled objects trigger a reconcile. By default, every change does. */
   readonly filtersSubjects?: boolean
-  /** Subscribes when the controller starts to run. The returned functions are called when it has stopped. */
+  /**
+   * Subscribes to further events that trigger a reconcile, when the controller starts. It returns the functions that
+   * unsubscribe, which are called when the controller stops.
+   */
   readonly sources?: (controller: Controller) => readonly (() => void)[]
   /** Wraps every reconcile, for example to pause it while a CRD is outdated. */
   readonly guard?: (reconcile: Reconcile) => Reconcile
   readonly reconcile: (subject: T, key: string, signal: AbortSignal) => Outcome | Promise<Outcome>
-  /** Called instead of `reconcile` if the subject does not exist. */
+  /** This is called instead of `reconcile` if the cache has no object for the key. */
   readonly forget?: (key: string) => Outcome | Promise<Outcome>
 }
 
@@ -47,7 +53,8 @@ export function createController<T extends KubeObject>(
     const ref = splitKey(key)
     const subject = subjects.get(ref.namespace, ref.name)
     if (subject !== undefined) return await spec.reconcile(subject, key, signal)
-    // Every released lease would otherwise keep a timer until the time at which it would have expired.
+    // The object is gone, so its delayed reconcile is cancelled. Otherwise every released lease, for example, would
+    // keep a timer until the time at which it would have expired.
     loop.cancelDelay(key)
     return await spec.forget?.(key)
   })

@@ -1,11 +1,13 @@
 /**
- * Runs a reconcile function over keys: level-based, one pass per key at a time, several keys at once.
+ * Runs a level-based reconcile function for the keys in a work queue. Several keys are reconciled concurrently, but
+ * never the same key twice at once.
  *
- *   pass ends well          -> failures forgotten; reconciles again after `requeueAfterMs`, if given
- *   409 Conflict            -> again soon (10 ms growing to 1 s, jittered): the cache is about to show what changed
- *   anything else           -> reported, again with growing waits
+ * - After a success, the key's failures are forgotten. It is reconciled again after `requeueAfterMs`, if that is set.
+ * - After a 409 Conflict, the key is retried soon (10 ms growing to 1 s, with jitter), because the cache is about to
+ *   show what changed.
+ * - After any other error, the error is logged, and the key is retried with exponential backoff.
  *
- * This loop is the only place that reports a failed pass, with one line.
+ * This loop is the only place that logs a failed reconcile, so each failure gives one line.
  */
 import { backoffMs, type Random } from '../../base/backoff.ts'
 import type { Clock } from '../clock.ts'
@@ -23,7 +25,7 @@ export interface ControllerMetrics {
 }
 
 export interface ReconcileResult {
-  /** Reconcile again after this many milliseconds, even without an event. */
+  /** The delay after which the key is reconciled again, even if no event arrives. */
   readonly requeueAfterMs?: number | undefined
 }
 
@@ -32,48 +34,58 @@ export interface ReconcileResult {
 export type Reconcile = (key: string, signal: AbortSignal) => Promise<ReconcileResult | void>
 
 export interface LoopOptions {
-  /** Label of its metrics and log lines. */
+  /** The controller's name in metrics and log lines. */
   readonly name: string
   readonly reconcile: Reconcile
-  /** Concurrent reconciles, each of a different key. Default 4. */
+  /** The maximum number of concurrent reconciles, each for a different key. The default is 4. */
   readonly concurrency?: number
-  /** The longest wait after failures. Default: a minute. */
+  /** The maximum backoff after failed reconciles. The default is one minute. */
   readonly maxDelayMs?: number
   readonly clock: Clock
   readonly random?: Random
   readonly log: Log
   readonly metrics?: ControllerMetrics
-  /** Subscribes while the loop runs, so that leading a second time does not leave the listeners of the first. */
+  /**
+   * Subscribes to the events that trigger a reconcile, and returns the functions that unsubscribe. The subscriptions
+   * last only while the loop runs, so a replica that becomes the leader a second time has no listeners left from the
+   * first.
+   */
   readonly sources?: (controller: Controller) => readonly (() => void)[]
 }
 
 export interface Controller {
   /** Schedules a reconcile. May be called before `run`. */
   enqueue(key: string): void
-  /** Like `enqueue`, but at the front of the queue. */
+  /** Schedules a reconcile like `enqueue`, but ahead of the keys that were enqueued normally. */
   enqueueFirst(key: string): void
   enqueueAfter(key: string, ms: number): void
-  /** Whether it runs and has no work. A key that waits for a delay, or after an error, does not count. */
+  /**
+   * Reports whether the controller has started and has no work. A key that waits for a requeue delay or an error
+   * backoff does not count as work, but one that is being retried after a conflict does.
+   */
   isIdle(): boolean
-  /** Works until the signal aborts; resolves when the passes under way have ended. Called once. */
+  /** Reconciles keys until the signal aborts, and resolves once the reconciles in progress have ended. Call it only once. */
   run(signal: AbortSignal): Promise<void>
 }
 
 const DEFAULT_CONCURRENCY = 4
-/** Keeps a reconciler that always requeues at once from spinning. */
+/** The minimum requeue delay. It keeps a reconciler that always asks for an immediate requeue from spinning. */
 const MIN_REQUEUE_MS = 10
-/** Jittered so that conflicting writers do not collide again; separate from the backoff for failures. */
+/**
+ * The backoff after a write conflict, which is separate from the backoff after failures. It is jittered so that
+ * conflicting writers do not collide again.
+ */
 const CONFLICT_WAIT = { baseMs: 20, maxMs: 1_000 }
-/** Slower reconciles are logged, because a reconcile must not block. */
+/** A reconcile that takes longer than this is logged as a warning, because a reconcile must never block for long. */
 const SLOW_AFTER_MS = 60_000
 
 export class ReconcileLoop implements Controller {
   readonly #options: LoopOptions
   readonly #log: Log
   readonly #queue: WorkQueue
-  /** Conflicts in a row, by key. */
+  /** The number of consecutive write conflicts for each key. */
   readonly #conflicts = new Map<string, number>()
-  /** When the reconciles in progress started, oldest first, until they are logged as slow. */
+  /** The start time of each running reconcile, oldest first. An entry is removed when the reconcile ends or is logged as slow. */
   readonly #startedAt = new Map<string, number>()
   #cancelSlowCheck: (() => void) | undefined
   #hasStarted = false
@@ -149,7 +161,10 @@ export class ReconcileLoop implements Controller {
     this.#options.metrics?.reconciled(result, (clock.monotonic() - startedAt) / 1000)
   }
 
-  /** One timer serves all reconciles: a timer for each is a measurable part of the cost of a lease. */
+  /**
+   * Logs the reconciles that have become slow, and sets the timer for the next check. All reconciles share one timer,
+   * because a timer for each would be a measurable part of the cost of serving a lease.
+   */
   #logSlow(): void {
     const { clock } = this.#options
     this.#cancelSlowCheck = undefined
@@ -178,7 +193,7 @@ export class ReconcileLoop implements Controller {
     this.#queue.addRateLimited(key)
     const code = isKubeError(error) ? error.code : undefined
     const fields = { key, code, failures: this.#queue.failures(key), err: error }
-    // A pass that is interrupted by the stop is no failure.
+    // A reconcile that shutdown has interrupted is not logged as an error.
     if (signal.aborted) this.#log.debug(fields, 'reconcile interrupted by shutdown')
     else this.#log.error(fields, 'reconcile failed; retrying')
     return 'error'

@@ -1,15 +1,16 @@
-/** Connects informers with controllers: which change concerns which key. */
+/** Connects informers to controllers, by mapping each changed object to the keys that must be reconciled. */
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import type { Informer } from '../cache/informer.ts'
 import { keyOf, objectKey } from '../object-key.ts'
 import type { Controller } from './reconcile-loop.ts'
 
-/** The keys that a change of the object concerns. */
+/** A function that returns the keys to reconcile when the given object changes. */
 export type KeysOf<T> = (object: Readonly<T>) => readonly string[]
 
 /**
- * Enqueues the keys of the new state and of the old one: an object that moved from one owner to another concerns both.
- * Present objects count as changes too. Returns the function that unsubscribes.
+ * Enqueues keys whenever an object changes, and at once for the objects that the informer already has. It enqueues the
+ * keys of both the new and the old state, because an object that moves to another owner concerns both owners. Returns a
+ * function that unsubscribes.
  */
 export function enqueueOnChange<T extends KubeObject>(
   informer: Informer<T>,
@@ -22,7 +23,7 @@ export function enqueueOnChange<T extends KubeObject>(
   })
 }
 
-/** Keys of the owners of one kind; owners live in the namespace of what they own. */
+/** Returns a function that maps an object to the keys of its owners of one kind. The owners are taken to be in the object's namespace. */
 export function ownerKeys(kind: string): KeysOf<KubeObject> {
   const isOfKind = (owner: OwnerReference): boolean => owner.kind === kind
   return ({ metadata }) =>

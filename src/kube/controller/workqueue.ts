@@ -1,14 +1,12 @@
 /**
- * A deduplicating queue of keys for level-based controllers. Only one worker has a key at a time; a key added meanwhile is
- * requeued after `done`.
+ * Provides a deduplicating queue of keys for level-based controllers. Only one worker has a key at a time. A key that
+ * is added while a worker has it is queued again after `done`.
  *
- * - add: ready now
- * - addFirst: ready now, ahead of ordinary keys
- * - addAfter: ready after a delay; the earliest delay wins
- * - cancelDelay: drops what `addAfter` has scheduled
- * - addRateLimited: per-key backoff plus a global rate limit
- * - get, done: a worker takes and finishes a key
- * - forget: resets a key's backoff
+ * - `add` queues a key now, and `addFirst` queues it ahead of ordinary keys.
+ * - `addAfter` queues a key after a delay, and the earliest of several delays wins. `cancelDelay` cancels that.
+ * - `addRateLimited` queues a failed key after its own backoff and a rate limit for all keys. `forget` resets the
+ *   backoff.
+ * - A worker takes a key with `get`, and finishes it with `done`.
  */
 import { backoffMs, type Random } from '../../base/backoff.ts'
 import { createTokenBucket } from '../../base/token-bucket.ts'
@@ -21,36 +19,35 @@ export interface WorkQueue {
   cancelDelay(key: string): void
   addRateLimited(key: string): void
   forget(key: string): void
-  /** How often in a row `addRateLimited` was called for the key. */
+  /** Returns how often `addRateLimited` has been called for the key since its last `forget`. */
   failures(key: string): number
-  /** The next key, as soon as there is one; `undefined` once the signal has aborted. */
+  /** Resolves with the next key as soon as there is one, or with undefined once the signal has aborted. */
   get(signal: AbortSignal): Promise<string | undefined>
-  /** Must follow every `get`. */
+  /** Marks a key as processed. A worker must call it for every key that `get` has returned. */
   done(key: string): void
-  /** Keys that are ready and not yet taken. */
+  /** Returns the number of keys that are ready and that no worker has taken yet. */
   depth(): number
-  /** Whether no key is ready or taken. */
+  /** Reports whether no key is ready or being processed. Delayed keys do not count. */
   isEmpty(): boolean
-  /** Drops all waits and keys; later additions are ignored. */
+  /** Drops all queued and delayed keys. Keys that are added later are ignored. */
   close(): void
 }
 
 export interface WorkQueueOptions {
   readonly clock?: Clock
   readonly random?: Random
-  /** First wait of a failing key, milliseconds, default 5. */
+  /** The backoff after a key's first failure. The default is 5 ms. */
   readonly baseDelayMs?: number
-  /** Longest wait of a failing key, milliseconds, default 60 000. */
+  /** The maximum backoff of a failing key. The default is 60 seconds. */
   readonly maxDelayMs?: number
-  /** Retries per second of all keys together after the burst, default 20. */
+  /** The limit on retries per second for all keys together, once `retryBurst` is used up. The default is 20. */
   readonly retriesPerSecond?: number
-  /** Retries that may come at once, default 200. */
+  /** The number of retries that may happen at once before `retriesPerSecond` applies. The default is 200. */
   readonly retryBurst?: number
   /** Called when the number of ready keys changes. */
   readonly onDepth?: (ready: number) => void
 }
 
-/** A delayed key. */
 interface DelayedKey {
   readonly due: number
   readonly cancel: () => void
@@ -61,18 +58,18 @@ class KeyedQueue implements WorkQueue {
   readonly #onDepth: WorkQueueOptions['onDepth']
   readonly #delayOf: (failures: number) => number
   readonly #globalDelay: () => number
-  /** Ready keys in order. */
+  /** The ordinary keys that are ready for a worker, in the order in which they were added. */
   readonly #ready = new Set<string>()
-  /** The same for priority keys. */
+  /** The ready keys that were added with `addFirst`. Workers take them before the ordinary keys. */
   readonly #first = new Set<string>()
   readonly #processing = new Set<string>()
-  /** Added again while a worker has them, and whether they go first. */
+  /** The keys that were added again while a worker was processing them. The value is true if the key was added with `addFirst`. */
   readonly #again = new Map<string, boolean>()
   readonly #delayed = new Map<string, DelayedKey>()
   readonly #failures = new Map<string, number>()
-  /** How to wake each waiting worker, with the signal that ends its wait. */
+  /** Maps the function that wakes each idle worker to the abort signal that the worker waits with. */
   readonly #waiting = new Map<() => void, AbortSignal>()
-  /** Signals that have an abort listener. Workers wait often, so it is added only once. */
+  /** The signals that already have an abort listener. Workers wait very often, so the listener is added only once for each signal. */
   readonly #signals = new WeakSet<AbortSignal>()
   #closed = false
 
@@ -152,7 +149,7 @@ class KeyedQueue implements WorkQueue {
       if (key !== undefined) return key
       await this.#wake(signal)
     }
-    // This waiter may have been woken just as it was aborted, so wake another.
+    // This worker may have been woken for a key just as it was aborted. Another worker is woken so that the key is not left waiting.
     if (this.depth() > 0) this.#wakeOne()
     return undefined
   }
@@ -191,7 +188,7 @@ class KeyedQueue implements WorkQueue {
     return undefined
   }
 
-  /** Resolves when a key became ready for this waiter, or at abort. */
+  /** Resolves when this worker is woken for a ready key, or when its signal aborts. */
   #wake(signal: AbortSignal): Promise<void> {
     if (!this.#signals.has(signal)) {
       this.#signals.add(signal)

@@ -1,4 +1,7 @@
-/** Carries out the writes of one pass. Each is fenced by the observed object, or by this pass's earlier change of it. */
+/**
+ * Carries out the writes that one reconcile has planned. A change applies only if the object is still as the reconcile
+ * observed it, or as the same reconcile last wrote it.
+ */
 import { PODS } from '../../api/builtin/pod.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { BindPod, Change, DeleteObject, Write } from '../../api/write.ts'
@@ -10,8 +13,9 @@ import { ignoreNotFound } from '../get-if-present.ts'
 import { mergeDiff } from '../merge-diff.ts'
 
 /**
- * Resolves with the object that the server stored, for the caller's cache. A change that makes no difference is not sent, and
- * one whose object has gone is done. Every error of a creation or a deletion is left to the caller.
+ * Carries out one write, and resolves with the object that the server stored, so that the caller can record it in its
+ * cache. A patch that would change nothing is not sent, and a change to an object that has been deleted counts as done.
+ * All errors of a create or a delete are thrown to the caller.
  */
 export type Writer = (write: Write) => Promise<KubeObject | undefined>
 

@@ -1,4 +1,7 @@
-/** A client for the work of one term. A process that wakes from a pause would otherwise write before its timers tell it that it has lost. */
+/**
+ * Returns a client that refuses all writes once this replica has lost the leadership. Without the check, a process that
+ * resumes after being suspended could write before its timers notice that another replica leads.
+ */
 import type { KubeClient } from '../client/client.ts'
 import { KubeError } from '../errors.ts'
 
@@ -8,7 +11,7 @@ export function leaderClient(client: KubeClient, hasLost: () => boolean): KubeCl
   )
 }
 
-/** A client whose writes all go through `write`. */
+/** Returns a client that passes every write through the `write` wrapper, which may refuse to send it. Reads are not affected. */
 export function guardedClient(client: KubeClient, write: <T>(send: () => Promise<T>) => Promise<T>): KubeClient {
   return {
     get: (...args) => client.get(...args),

@@ -1,11 +1,12 @@
 /**
- * At most one of several processes leads.
+ * Elects at most one leader among several processes, using a Kubernetes Lease.
  *
- *   candidate -> tries every `retryPeriod` to take the Lease
- *   leading   -> renews every `retryPeriod`; when no renewal has succeeded for `renewDeadline`, or somebody else is seen
- *                holding the Lease, it has lost: the signal given to `onStarted` aborts and the run ends
- *   shutdown  -> the same signal aborts, the Lease is renewed until the work has ended, then released, so that the next
- *                leader starts at once and never beside work that is still ending
+ * - A candidate tries to take the Lease every `retryPeriodMs`.
+ * - The leader renews the Lease every `retryPeriodMs`. It has lost the leadership if no renewal has succeeded for
+ *   `renewDeadlineMs`, or if it sees another holder. The signal that was given to `onStarted` then aborts, and the run
+ *   ends.
+ * - On shutdown, the same signal aborts. The leader keeps renewing the Lease until its work has ended, and then
+ *   releases it. The next leader can therefore start at once, and never runs beside work that is still ending.
  */
 import type { Random } from '../../base/backoff.ts'
 import type { KubeClient } from '../client/client.ts'
@@ -21,27 +22,37 @@ export interface LeaderElectionOptions {
   readonly namespace: string
   /** Name of the Lease. */
   readonly name: string
-  /** Unique per process: a restarted one is another candidate. */
+  /** This candidate's name in the Lease. It must be unique for each process, so that a restarted process counts as a new candidate. */
   readonly identity: string
   readonly clock: Clock
   readonly random?: Random
   readonly log?: Log
   /**
-   * Called on becoming the leader. The work must stop when the signal aborts, and settle the promise. A rejection ends the
-   * election with that error. `hasLost` reads the clock, so it knows of a missed deadline before the signal does.
+   * Runs the leader's work when this process becomes the leader. When `leading` aborts, the work must stop and the
+   * promise must settle. A rejection ends the election with that error. `hasLost` reads the clock, so it notices a
+   * missed renewal deadline before the signal aborts.
    */
   onStarted(leading: AbortSignal, hasLost: () => boolean): void | Promise<void>
-  /** Called once when leadership ends: after the signal aborts, before the work has stopped. */
+  /** This is called once when the leadership ends, right after the signal aborts and before the work has stopped. */
   onStopped?(reason: StopReason): void
-  /** Proof that a holder's process has ended, which lets a candidate take over before the Lease expires. */
+  /**
+   * Reports whether the holder's process is known to have exited. If so, a candidate takes over without waiting for the
+   * Lease to expire.
+   */
   readonly hasExited?: (holder: string) => Promise<boolean>
-  /** How long others wait after the last renewal they saw. Milliseconds, default 15 000. */
+  /** How long other candidates wait after the last renewal that they saw before they take over. The default is 15 seconds. */
   readonly leaseDurationMs?: number
-  /** How long the leader relies on its last renewal. Milliseconds, default 10 000; less than `leaseDurationMs`. */
+  /**
+   * How long the leader keeps leading after its last successful renewal. It must be less than `leaseDurationMs`. The
+   * default is 10 seconds.
+   */
   readonly renewDeadlineMs?: number
-  /** Milliseconds between two attempts, default 2 000. */
+  /** The interval between attempts to take or renew the Lease. The default is 2 seconds. */
   readonly retryPeriodMs?: number
-  /** How long to wait for the work to stop; after that, the Lease is left to expire. Default 30000. */
+  /**
+   * How long to wait for the leader's work to stop. If it takes longer, the Lease is not released but left to expire.
+   * The default is 30 seconds.
+   */
   readonly drainTimeoutMs?: number
 }
 
@@ -80,7 +91,10 @@ class Election {
     }
   }
 
-  /** After an abort, waits briefly for the response, because there may be a Lease to release. */
+  /**
+   * Makes one attempt to take the Lease. If the signal aborts meanwhile, it still waits briefly for the response,
+   * because the attempt may have taken a Lease that must then be released.
+   */
   async #attemptWhile(signal: AbortSignal): Promise<boolean | undefined> {
     const answered = new AbortController()
     const attempt = this.#attempt().finally(() => answered.abort())
@@ -89,12 +103,15 @@ class Election {
     return held
   }
 
-  /** Undefined if the attempt failed and the holder is unknown. */
+  /**
+   * Tries to take or renew the Lease. Returns whether this process holds it, or undefined if the request failed and the
+   * holder is unknown.
+   */
   async #attempt(): Promise<boolean | undefined> {
     try {
       return await this.#lock.tryHold()
     } catch (error) {
-      // Expected when two candidates race.
+      // These errors are expected when two candidates try to take the Lease at the same time.
       const isRace = isKubeError(error, 'Conflict', 'AlreadyExists')
       const fields = { err: error, code: isKubeError(error) ? error.code : undefined }
       if (isRace) this.#log.debug(fields, 'lost a race for the Lease')
@@ -103,7 +120,7 @@ class Election {
     }
   }
 
-  /** Jittered, so that candidates do not retry in lockstep. */
+  /** Returns the delay before the next attempt, with jitter so that candidates do not retry in lockstep. */
   #pause(): number {
     return this.#options.retryPeriodMs * (1 + this.#options.random() / 5)
   }
@@ -121,8 +138,8 @@ class Election {
   }
 
   /**
-   * Keeps renewing while the work shuts down, so that no other replica starts early. Never waits for a response after the
-   * term.
+   * Renews the Lease until the term is closed or the leadership is lost. Renewal continues while the work shuts down,
+   * so that no other replica starts early. Once the term is closed, a pending response is not waited for.
    */
   async #renewUntil(term: Term): Promise<void> {
     const { clock, retryPeriodMs } = this.#options
@@ -167,17 +184,17 @@ class Term {
     })
   }
 
-  /** Resolves when leadership ends. */
+  /** A promise that resolves when the leadership ends. */
   get ended(): Promise<void> {
     return this.#ended.promise
   }
 
-  /** Aborts when the work has ended. */
+  /** A signal that aborts when the leader's work has ended. */
   get workEnded(): AbortSignal {
     return this.#workEnded.signal
   }
 
-  /** Aborts when renewal should stop. */
+  /** A signal that aborts when the Lease should no longer be renewed. */
   get closed(): AbortSignal {
     return this.#closed.signal
   }
@@ -187,7 +204,8 @@ class Term {
   }
 
   end(reason: StopReason): void {
-    // If it is lost during shutdown, another replica may hold it, so do not release it.
+    // `lost` overrides an earlier `shutdown`. A Lease that was lost during shutdown must not be released, because
+    // another replica may hold it.
     if (reason === 'lost') this.reason = 'lost'
     if (this.#leading.signal.aborted) return
     this.reason = reason
@@ -218,9 +236,9 @@ function untilAborted<R>(promise: Promise<R>, signal: AbortSignal): Promise<R | 
 }
 
 /**
- * Runs as a candidate, then as the leader. Resolves when the signal has aborted, or when leading was lost: run it again
- * to be a candidate again, or end the process.
- * @throws what `onStarted` rejects with.
+ * Runs as a candidate, and then as the leader. Resolves when the signal has aborted or the leadership was lost. After a
+ * loss, call it again to become a candidate again, or end the process.
+ * @throws the error with which `onStarted` rejects, if it does.
  */
 export function runLeaderElection(options: LeaderElectionOptions, signal: AbortSignal): Promise<void> {
   return new Election(options).run(signal)

@@ -1,9 +1,9 @@
 /**
- * One candidate's view of a `coordination.k8s.io/v1` Lease.
+ * Takes, renews and releases a `coordination.k8s.io/v1` Lease for one candidate in a leader election.
  *
- * Clocks of different machines are never compared. A candidate measures how long it has seen the record unchanged; the
- * holder counts from BEFORE it sent its last successful write. So the holder's term always ends before another can start.
- * Each write is fenced by resourceVersion.
+ * Clocks of different machines are never compared. A candidate measures how long it has seen the Lease unchanged, while
+ * the holder counts from BEFORE it sent its last successful write. The holder's term therefore always ends before
+ * another can start. Each write has the Lease's resourceVersion as a precondition.
  */
 import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
 import type { Draft } from '../../api/resource.ts'
@@ -15,34 +15,34 @@ interface LeaseLockOptions {
   readonly client: KubeClient
   readonly namespace: string
   readonly name: string
-  /** Unique per process. */
+  /** This candidate's name in the Lease, which must be unique for each process. */
   readonly identity: string
   readonly clock: Clock
-  /** How long others wait after the last renewal they saw. */
+  /** How long other candidates wait after the last renewal that they saw before they take over. */
   readonly leaseDurationMs: number
-  /** How long the holder relies on its last renewal. Shorter than `leaseDurationMs`. */
+  /** How long the holder may keep leading after its last renewal. It must be shorter than `leaseDurationMs`. */
   readonly renewDeadlineMs: number
   readonly hasExited?: (holder: string) => Promise<boolean>
 }
 
-/** Both clocks are kept and the larger elapsed time counts, because suspending a machine stops the monotonic one. */
+/** One moment, as read from both clocks. The larger elapsed time counts, because the monotonic clock stops while a machine is suspended. */
 interface ClockReading {
   readonly wall: number
   readonly monotonic: number
 }
 
-/** RFC 3339 with microseconds, as the API wants it. */
+/** Formats a time as RFC 3339 with microseconds, which the API server requires for `MicroTime` fields. */
 export function microTime(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, -1)}000Z`
 }
 
 export class LeaseLock {
   readonly #options: LeaseLockOptions
-  /** The last record that was read or written. */
+  /** The Lease as it was last read or written. */
   #record: CoordinationLease | undefined
-  /** When the current record was first seen (monotonic). */
+  /** The monotonic time at which the current version of the Lease was first seen. */
   #seenAt = 0
-  /** False after any failure, when the server's state is unknown. */
+  /** Whether `#record` matches the server as of the last request. It is false after a failed attempt, so that the Lease is read again. */
   #isCurrent = false
   #renewedAt: ClockReading | undefined
 
@@ -50,7 +50,7 @@ export class LeaseLock {
     this.#options = options
   }
 
-  /** For how long this candidate may act as the holder without another renewal; 0 when it may not. */
+  /** Returns how much longer this candidate may act as the holder without another renewal, or 0 if it may not. */
   validForMs(): number {
     if (this.#renewedAt === undefined) return 0
     const { clock, renewDeadlineMs } = this.#options
@@ -58,12 +58,16 @@ export class LeaseLock {
     return Math.max(0, renewDeadlineMs - past)
   }
 
-  /** The last seen holder; empty if there is none. */
+  /** Returns the identity of the holder that was last seen, or an empty string if there is none. */
   holder(): string {
     return this.#record?.spec?.holderIdentity ?? ''
   }
 
-  /** Acquires or renews the Lease; false if someone else holds it. @throws KubeError if the outcome is unknown */
+  /**
+   * Takes or renews the Lease. Returns false if another candidate holds it, or if the write took longer than the
+   * renewal deadline.
+   * @throws KubeError if a request fails, so that the outcome is unknown.
+   */
   async tryHold(): Promise<boolean> {
     const { clock } = this.#options
     try {
@@ -84,7 +88,11 @@ export class LeaseLock {
     }
   }
 
-  /** Lets the next candidate take over immediately. Call only after all work has stopped. @throws KubeError */
+  /**
+   * Releases the Lease, so that the next candidate can take over immediately. Call it only after all of the leader's
+   * work has stopped.
+   * @throws KubeError if the write fails.
+   */
   async release(): Promise<void> {
     this.#renewedAt = undefined
     if (this.holder() !== this.#options.identity) return
@@ -99,14 +107,18 @@ export class LeaseLock {
       this.#record = lease
     } catch (error) {
       if (!isKubeError(error, 'NotFound')) throw error
-      // The Lease was deleted, but its holder does not know yet, so its term continues.
+      // The Lease was deleted, but its holder may not know that yet. The old record is kept until it expires, so that
+      // two processes never lead at once.
       if (this.#isHeldByOther()) return
       this.#record = undefined
     }
     this.#isCurrent = true
   }
 
-  /** Asks only about a holder that has not renewed since the previous attempt. */
+  /**
+   * Reports whether the holder's process has exited. `hasExited` is asked only if the holder has not renewed the Lease
+   * since the previous attempt.
+   */
   async #isAbandoned(seen: string | undefined): Promise<boolean> {
     return seen === this.#record?.metadata.resourceVersion && (await this.#options.hasExited?.(this.holder())) === true
   }
@@ -137,7 +149,7 @@ export class LeaseLock {
     const transitions = before?.leaseTransitions ?? 0
     return {
       holderIdentity: holder,
-      // A released lease ends at once for candidates that look at its duration only.
+      // A released Lease gets a duration of one second, so that candidates that ignore the empty holder also see it expire at once.
       leaseDurationSeconds: holder === '' ? 1 : Math.ceil(this.#options.leaseDurationMs / 1000),
       acquireTime: isSame ? (before?.acquireTime ?? now) : now,
       renewTime: now,

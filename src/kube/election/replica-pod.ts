@@ -1,4 +1,4 @@
-/** The name of the pod behind a replica's identity in the leader election, which is `<hostname>-<pid>-<start time>`. */
+/** Extracts the pod's name and the start time from a replica's leader election identity, which is `<hostname>-<pid>-<start time>`. */
 export function parseReplicaIdentity(
   identity: string,
 ): { readonly pod: string; readonly startedAt: number } | undefined {

@@ -1,18 +1,24 @@
 /**
- * Paces Event writes so that they do not compete with real work: they wait briefly for a quiet moment, then go one at a
- * time, in small groups.
+ * Paces the writes of Kubernetes Events so that they do not compete with the operator's real work. Events wait briefly
+ * for a quiet moment, and are then written one at a time, in small bursts.
  */
 
 import { createTokenBucket } from '../../base/token-bucket.ts'
 import type { Clock } from '../clock.ts'
 
-/** This long without a new Event counts as quiet. */
+/** The operator counts as quiet once no new Event has been recorded for this long. */
 const CALM_MS = 100
-/** Maximum delay when the operator is never quiet. */
+/** The longest that Events wait for a quiet moment, in case the operator is never quiet. */
 const MAX_HOLD_MS = 3_000
-/** The kubelet's rate with a smaller burst, because a hundred writes in a row would slow down leases. */
+/**
+ * The rate limit for Event writes. It is the kubelet's rate with a smaller burst, because a hundred writes in a row
+ * would slow down leases.
+ */
 const PACE = { perSecond: 50, burst: 25 }
-/** The rate is kept in groups, because waking up for each single Event costs as much as writing it. */
+/**
+ * The shortest pause when the rate limit is reached. Several Events are then written after each pause, because waking
+ * up for every single Event costs as much as writing it.
+ */
 const MIN_PAUSE_MS = 200
 
 export interface EventPace {

@@ -1,9 +1,9 @@
 /**
- * Records Events in the background, best effort: it never blocks or fails the caller.
+ * Records Kubernetes Events in the background, on a best-effort basis. It never blocks or fails the caller.
  *
- * An Event is dropped if its object is over the rate limit or the queue is full. A duplicate (same object, type, reason and
- * message) increments `count` on the queued or written one. Writes are paced by `event-pace.ts`; transient errors are
- * retried with backoff, and rejections are final.
+ * An Event is dropped if its object is over the rate limit or the queue is full. A duplicate (same object, type, reason
+ * and message) increments `count` on the Event that is already queued or written. `event-pace.ts` paces the writes. A
+ * write is retried with backoff after a transient error, but not after a rejection.
  */
 
 import { LRUCache } from 'lru-cache'
@@ -23,15 +23,18 @@ interface EventContent {
   readonly type: 'Normal' | 'Warning'
   /** A stable CamelCase code that users filter by. */
   readonly reason: string
-  /** Human-readable; truncated to 1024 characters. */
+  /** The message for a person to read. It is truncated to 1024 characters. */
   readonly message: string
-  /** What was done or tried, CamelCase. */
+  /** The action that was taken or attempted, in CamelCase. */
   readonly action?: string
-  /** It records a change that a person has made, so the object's rate limit does not apply. */
+  /** Exempts the Event from its object's rate limit. It is set for Events that record a change that a person has made. */
   readonly isUnlimited?: boolean
 }
 
-/** An Event would be deleted with its namespace anyway, so nothing is lost. */
+/**
+ * Reports whether writing an Event failed because its namespace is gone or terminating. That is harmless, because the
+ * Event would be deleted with the namespace anyway.
+ */
 export const isNamespaceGone = (error: unknown): boolean =>
   isKubeError(error) &&
   (error.code === 'NotFound' || (error.details.causes ?? []).some(({ reason }) => reason === 'NamespaceTerminating'))
@@ -40,11 +43,14 @@ export const isNamespaceGone = (error: unknown): boolean =>
 export type EventSubject = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>
 
 export interface EventRecorder {
-  /** Never throws, never waits. */
+  /** Queues an Event about the object. It never throws and never waits. */
   record(about: EventSubject, content: EventContent): void
-  /** For shutdown: resolves when the queue is empty, or after `timeoutMs` (default 5000). */
+  /**
+   * Writes the queued Events without pacing, for use at shutdown. Resolves when the queue is empty, or after
+   * `timeoutMs`, which defaults to 5 seconds.
+   */
   flush(timeoutMs?: number): Promise<void>
-  /** Drops unwritten Events. */
+  /** Stops the recorder, and drops the Events that have not been written yet. */
   close(): void
 }
 
@@ -57,23 +63,23 @@ export interface EventRecorderOptions {
   readonly clock: Clock
   readonly random?: Random
   readonly log?: Log
-  /** Events of one object that may come at once, default 25; after that one each five minutes. */
+  /** How many Events of one type an object may get at once. After that, it gets one every five minutes. The default is 25. */
   readonly burst?: number
-  /** Events that may wait to be written, default 1000. */
+  /** The maximum number of Events that wait to be written. The default is 1000. */
   readonly queueSize?: number
   readonly hooks?: { dropped?(reason: 'burst' | 'queue' | 'refused'): void }
 }
 
 const MAX_MESSAGE_LENGTH = 1024
 const QUEUE_SIZE = 1000
-/** Written Events to remember for deduplication. */
+/** The number of written Events that are remembered, so that a duplicate increments their `count` instead of creating a new Event. */
 const MAX_WRITTEN_EVENTS = 4096
 const ATTEMPTS = 8
 const FLUSH_TIMEOUT_MS = 5_000
-/** The API puts events about cluster-scoped objects here. */
+/** The namespace for Events about cluster-scoped objects, as is the convention in Kubernetes. */
 const CLUSTER_NAMESPACE = 'default'
 
-/** Transient errors. */
+/** The errors after which the write of an Event is retried. */
 const TRANSIENT_CODES = ['Unreachable', 'Timeout', 'TooManyRequests', 'ServerError'] as const
 
 interface QueuedEvent {
@@ -112,7 +118,7 @@ class Recorder implements EventRecorder {
     this.#log = options.log ?? silentLog
     this.#names = Math.floor((options.random ?? Math.random)() * 1_000_000)
     this.#pace = createEventPace(options.clock)
-    // Each object has its own limit, so that one object in a loop cannot fill the store.
+    // Each object has its own rate limit, so that one object in a failure loop cannot flood the API server with Events.
     const rate = { perSecond: 1 / 300, burst: options.burst ?? 25, maxKeys: 4096 }
     const waitMs = createKeyedLimit(rate, () => options.clock.monotonic())
     this.#allows = (subject) => waitMs(subject) === 0
@@ -122,7 +128,7 @@ class Recorder implements EventRecorder {
     if (this.#closed.signal.aborted) return
     const { uid, namespace, name } = about.metadata
     const subject = uid ?? `${about.kind}/${namespace}/${name}`
-    // A budget for each type, so that routine events cannot crowd out a warning.
+    // Normal and Warning Events are limited separately, so that routine Events cannot crowd out a warning.
     if (!content.isUnlimited && !this.#allows(`${subject}/${content.type}`)) this.#dropped('burst')
     else this.#enqueue(JSON.stringify([subject, content.type, content.reason, content.message]), about, content)
   }
@@ -173,7 +179,8 @@ class Recorder implements EventRecorder {
       this.#queue.delete(key)
       await this.#sendWithRetries(key, pending)
     }
-    // In the same tick as the last queue check, so that the next Event restarts the loop.
+    // This must happen in the same tick as the last check of the queue. Otherwise an Event that is queued in between
+    // would not start a new send loop.
     this.#sending = undefined
   }
 
@@ -208,14 +215,17 @@ class Recorder implements EventRecorder {
     try {
       await this.#options.client.create(EVENTS, event, { slim: true })
     } catch (error) {
-      // The name is unique, so an earlier attempt whose response was lost created it.
+      // The name is unique, so `AlreadyExists` means that an earlier attempt succeeded and only its response was lost.
       if (!isKubeError(error, 'AlreadyExists')) throw error
     }
     const { namespace = '', name = '' } = event.metadata
     this.#written.set(key, { namespace, name, count: pending.times })
   }
 
-  /** False when the event has expired in the meantime; servers keep them for an hour. */
+  /**
+   * Adds the pending occurrences to the `count` of an Event that was written earlier. Returns false if that Event has
+   * expired, which by default happens after an hour.
+   */
   async #countOn(written: WrittenEvent, pending: QueuedEvent): Promise<boolean> {
     const count = written.count + pending.times
     const body = { count, lastTimestamp: formatTimestamp(pending.lastAt) }
@@ -256,7 +266,10 @@ class Recorder implements EventRecorder {
     })
   }
 
-  /** A unique name: nanoseconds as in client-go, with a counter in the digits that the clock lacks. */
+  /**
+   * Returns a unique name for an Event. As in client-go, the suffix is a time in nanoseconds. A counter fills the
+   * digits below the millisecond, which the clock lacks.
+   */
   #nameFor(name: string, epochMs: number): string {
     const unique = BigInt(Math.floor(epochMs)) * 1_000_000n + BigInt(this.#names++ % 1_000_000)
     return `${name.slice(0, 230)}.${unique.toString(16)}`
