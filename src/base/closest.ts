@@ -3,7 +3,7 @@ export function closest(typed: string, names: readonly string[]): string | undef
   let best: string | undefined
   let mostEdits = typed.length < 6 ? 1 : 2
   for (const name of names) {
-    // The difference in length is a lower bound, which also keeps a long input cheap.
+    // The edit distance is at least the difference in length, so this name cannot be close. The check also keeps a very long input cheap.
     if (Math.abs(name.length - typed.length) > mostEdits) continue
     const edits = editDistance(typed.toLowerCase(), name.toLowerCase())
     if (edits > mostEdits) continue

@@ -1,10 +1,13 @@
-/** What a client and an embedded cluster agree on to save and open a cluster file. */
+/** Defines the path and the size limit with which a client saves an embedded cluster's objects to a file, and loads them from one. */
 import { overTheLimit } from './size-limits.ts'
 
-/** GET returns all objects, and PUT replaces them. */
+/** The path on an embedded cluster at which a GET returns all of its objects, and a PUT replaces them. */
 export const CONTENT_PATH = '/content'
 
-/** Half of what the smallest member holds, because it has the bytes and the objects in memory at the same time. */
+/**
+ * The maximum size of a cluster's saved objects. It is half of what the smallest member can hold, because the member
+ * keeps the raw bytes and the parsed objects in memory at the same time.
+ */
 export const MAX_CONTENT_BYTES = 64 << 20
 
 export const OVER_THE_LIMIT = overTheLimit(MAX_CONTENT_BYTES)

@@ -1,4 +1,4 @@
-/** The earliest of several moments or waits, undefined when there is none. */
+/** Returns the smallest of the given times or delays, ignoring undefined ones. Returns undefined if none is defined. */
 export function earliest(...moments: readonly (number | undefined)[]): number | undefined {
   const known = moments.filter((moment) => moment !== undefined)
   return known.length === 0 ? undefined : Math.min(...known)

@@ -1,4 +1,4 @@
-/** Returns the `code` of a system or library error, or an empty string. Of several failed attempts, the first counts. */
+/** Returns the `code` of a system or library error, or an empty string. For an AggregateError, it returns the code of the first error. */
 export function codeOf(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0])
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''

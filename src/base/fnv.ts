@@ -1,4 +1,7 @@
-/** FNV-1a hashes. They are not cryptographic. Stored names and annotations contain them, so the values must not change. */
+/**
+ * Computes FNV-1a hashes, which are not cryptographic. Stored names and annotations contain these hashes, so the
+ * results must never change.
+ */
 
 /** Hashes the UTF-16 code units to an unsigned 32-bit number. */
 export function fnv1a32(text: string): number {

@@ -1,4 +1,4 @@
-/** Durations in Go's syntax, such as `500ms` or `1h30m`. Kobe's own fields also take days; see `api/duration.ts`. */
+/** Parses durations in Go's syntax, such as `500ms` or `1h30m`. Kobe's own fields also accept days, and are parsed by `api/duration.ts`. */
 
 const UNITS: Readonly<Record<string, bigint>> = {
   ns: 1n,
@@ -17,7 +17,7 @@ const PART = new RegExp(`(\\d*)\\.?(\\d*)(${UNIT})`, 'g')
 
 export const isGoDuration = (text: string): boolean => DURATION.test(text)
 
-/** Returns undefined for an invalid duration. The result is not limited to 64 bits. */
+/** Returns a duration in nanoseconds, or undefined if it is invalid. Unlike in Go, the result is not limited to 64 bits. */
 export function durationNanos(text: string): bigint | undefined {
   if (!isGoDuration(text)) return undefined
   let nanos = 0n
@@ -26,7 +26,7 @@ export function durationNanos(text: string): bigint | undefined {
   return text.startsWith('-') ? -nanos : nanos
 }
 
-/** Reads a delay. Returns undefined if it is absent, invalid or negative. */
+/** Returns a duration in milliseconds, or undefined if it is absent, invalid or negative. */
 export function durationMs(text = ''): number | undefined {
   const nanos = durationNanos(text)
   return nanos === undefined || nanos < 0n ? undefined : Number(nanos) / 1e6

@@ -1,4 +1,4 @@
-/** The name under which a kubelet looks for the image, such as `docker.io/library/app:dev` for `app:dev`. */
+/** Returns the fully qualified name under which a kubelet looks for an image, such as `docker.io/library/app:dev` for `app:dev`. */
 export function fullName(name: string): string {
   const [first = '', ...rest] = name.split('/')
   const hasHost = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost')

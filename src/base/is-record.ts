@@ -1,4 +1,4 @@
-/** A JSON object: not null, not an array. */
+/** Reports whether the value is an object other than null or an array. */
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -1,9 +1,9 @@
-/** Runs the tasks of one key one after another, and those of different keys side by side. */
+/** A queue that runs tasks with the same key one after another, and tasks with different keys concurrently. */
 export interface KeyedQueue {
   run<T>(key: string, task: () => Promise<T>): Promise<T>
   /** Returns the keys that have unfinished tasks. */
   busyKeys(): string[]
-  /** Resolves when no task is left, whatever became of them. */
+  /** Resolves when all tasks have finished, whether they succeeded or failed. */
   idle(): Promise<void>
 }
 

@@ -1,11 +1,11 @@
-/** Kubernetes LabelSelector matching. */
+/** Matches labels against Kubernetes label selectors. */
 import type { LabelSelector, LabelSelectorRequirement } from '../api/builtin/generated/types.ts'
 
 export type { LabelSelector }
 
 type Labels = Readonly<Record<string, string>>
 
-/** An undefined selector matches nothing, and an empty one matches everything. */
+/** Reports whether the labels match the selector. An undefined selector matches nothing, and an empty one matches everything. */
 export function selectorMatches(selector: LabelSelector | undefined, labels: Labels = {}): boolean {
   if (selector === undefined) return false
   return (
@@ -13,12 +13,12 @@ export function selectorMatches(selector: LabelSelector | undefined, labels: Lab
   )
 }
 
-/** Every label is there with this value. Undefined matches everything. */
+/** Reports whether `labels` has every label in `wanted` with the same value. An undefined `wanted` matches everything. */
 export function labelsMatch(wanted: Labels = {}, labels: Labels = {}): boolean {
   return Object.entries(wanted).every(([key, value]) => labels[key] === value)
 }
 
-/** An unknown operator matches nothing. */
+/** Reports whether the labels meet one requirement of `matchExpressions`. A requirement with an unknown operator is never met. */
 export function isMet({ key, operator, values = [] }: LabelSelectorRequirement, labels: Labels): boolean {
   const value = Object.hasOwn(labels, key) ? labels[key] : undefined
   switch (operator) {

@@ -1,10 +1,13 @@
 export interface Memoized<Key, Result> {
   (key: Key): Result
-  /** Supplies the result, for a caller that has a cheaper way to the same one. */
+  /** Stores the result for `key` without computing it, for a caller that can get the same result more cheaply. */
   supply(key: Key, result: Result): void
 }
 
-/** Computes the result once for each object, and keeps it for as long as that object lives. The object must not change. */
+/**
+ * Returns a function that calls `compute` once for each object, and caches the result for as long as the object lives.
+ * The object must not change afterwards.
+ */
 export function memoize<Key extends object, Result extends object | string | boolean>(
   compute: (key: Key) => Result,
 ): Memoized<Key, Result> {
@@ -22,7 +25,10 @@ export function memoize<Key extends object, Result extends object | string | boo
   return resultOf
 }
 
-/** Computes the result once for each pair of arguments, and keeps it for as long as the first one lives. */
+/**
+ * Returns a function that calls `compute` once for each pair of arguments, and caches the result for as long as the
+ * first argument lives.
+ */
 export function memoizePair<Owner extends object, Key, Result>(compute: (owner: Owner, key: Key) => Result) {
   const resultsOf = memoize((_owner: Owner) => new Map<Key, Result>())
   return (owner: Owner, key: Key): Result => {

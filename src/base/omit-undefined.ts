@@ -1,9 +1,10 @@
-/** `T`, whose optional fields may also be given as undefined. */
+/** `T`, except that its optional fields may also be set to undefined explicitly. */
 type WithUndefined<T> = { [K in keyof T]: T[K] | (Record<never, never> extends Pick<T, K> ? undefined : never) }
 
 /**
- * Builds a `T` without its undefined fields: in a status or a patch, an absent key and an undefined one differ.
- * `T` comes from where the result goes, never from the argument, so a misspelt field fails the type check. A spread does not.
+ * Returns the object without its undefined fields, because an absent key and an undefined one are not the same in a
+ * status or a patch. `T` is inferred from where the result is used, never from the argument, so a misspelt field fails
+ * the type check. A field that is added with a spread is not checked like that.
  */
 export function omitUndefined<T = never>(fields: NoInfer<WithUndefined<T>>): T {
   const defined: Record<string, unknown> = {}

@@ -1,11 +1,14 @@
-/** What the `baseline` level of Pod Security allows, for the embedded API server and for the syncer. */
+/**
+ * Lists the capabilities and sysctls that the `baseline` Pod Security Standard allows. The embedded API server and the
+ * vkobe syncer share these lists.
+ */
 
 export const DEFAULT_CAPABILITIES =
   'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'
 
 export const isDefaultCapability = (name: string): boolean => DEFAULT_CAPABILITIES.split(' ').includes(name)
 
-/** Each with the minor version that first allowed it. */
+/** The sysctls that a pod may set, each with the Kubernetes minor version that first allowed it. */
 export const SAFE_SYSCTLS: ReadonlyMap<string, number> = new Map([
   ['kernel.shm_rmid_forced', 0],
   ['net.ipv4.ip_local_port_range', 0],

@@ -1,26 +1,26 @@
 /**
- * Quantities in the one form that the API server shows: `0.5` and `500m` are the same, as are `1024Mi` and `1Gi`. A
- * decimal quantity takes the largest suffix without a fraction, a binary one likewise, and binary ones below 1024 become
- * decimal. Fractions finer than a billionth are rounded up. [k8s apimachinery resource]
+ * Parses Kubernetes quantities, and formats them in the canonical form that the API server shows: `0.5` becomes `500m`,
+ * and `1024Mi` becomes `1Gi`. A quantity gets the largest decimal or binary suffix that needs no fraction, and a binary
+ * quantity below 1024 becomes decimal. Fractions finer than a billionth are rounded up. [k8s apimachinery resource]
  */
 
 const QUANTITY = /^([+-]?)(\d+\.?\d*|\.\d+)(?:([KMGTPE]i)|([numkMGTPE]?)|[eE]([+-]?\d+))$/
-/** The maximum length that is parsed. Real quantities are much shorter. */
+/** The maximum length of a quantity's text. Longer text counts as invalid, and real quantities are much shorter. */
 const MAX_LENGTH = 64
 
 const DECIMAL_SUFFIXES = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
 const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 const MAX_EXPONENT = 18
-/** Values are counted in billionths. */
+/** The number of decimal places that an amount has, which means that amounts are counted in billionths. */
 const SCALE = 9
-/** The amount of the quantity `1`. */
+/** The quantity `1` in billionths. */
 export const UNIT = 10n ** BigInt(SCALE)
 
 export const QUANTITY_RULE =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 
 export interface Quantity {
-  /** In billionths. */
+  /** The value in billionths, so that `1` is stored as 10^9. */
   readonly amount: bigint
   readonly form: 'decimal' | 'binary' | 'exponent'
 }
@@ -40,7 +40,7 @@ export function quantityInBillionths(value: string): bigint | undefined {
   return parseQuantity(value)?.amount
 }
 
-/** The value is `digits` times 10 to the `power`, times 1024 to the `binaryPower`. */
+/** The parts of a quantity's text. Its value is `sign * digits * 10^power * 1024^binaryPower`. */
 interface Parts {
   readonly sign: 1 | -1
   readonly digits: string
@@ -49,7 +49,7 @@ interface Parts {
   readonly form: Quantity['form']
 }
 
-/** Returns undefined for an invalid quantity. */
+/** Splits a quantity into its sign, digits and powers. Returns undefined if it is invalid. */
 export function splitQuantity(text: string): Parts | undefined {
   const match = text.length > MAX_LENGTH ? null : QUANTITY.exec(text)
   if (match === null) return undefined
@@ -72,7 +72,7 @@ export function parseQuantity(value: string, maxExponent = MAX_EXPONENT): Quanti
 
 const TEXTS = { decimal: decimalText, binary: binaryText, exponent: exponentText }
 
-/** The amount in billionths, rounded up. */
+/** Returns the absolute value of a quantity in billionths, rounded up. */
 function scaled({ digits, power, binaryPower }: Parts): bigint {
   const [whole = '', fraction = ''] = digits.split('.')
   const mantissa = BigInt(`${whole}${fraction}` || '0') * 1024n ** BigInt(binaryPower)
@@ -105,7 +105,10 @@ function exponentText(amount: bigint): string {
   return power === 0 ? String(value) : `${value}e${power}`
 }
 
-/** Divides the amount by 1000 while it is divisible, up to the largest suffix. Zero has no suffix. */
+/**
+ * Divides the amount by 1000 for as long as it is divisible and a larger suffix exists. `groups` is the resulting index
+ * into `DECIMAL_SUFFIXES`. Zero gets the empty suffix.
+ */
 function withoutThousands(amount: bigint): [value: bigint, groups: number] {
   if (amount === 0n) return [0n, SCALE / 3]
   let value = amount

@@ -1,12 +1,15 @@
-/** Long work in steps, between which its caller can pause it. */
+/** Lets long work be written as a generator of steps, so that its caller can pause it between two steps. */
 
-/** Work that may be paused at each `yield`, and must be paused at `awaited`. What it read before a pause may have changed after it. */
+/**
+ * A generator whose caller may pause it at each `yield`, and must pause it when it yields a promise, as `awaited` does.
+ * Data that it read before a pause may have changed afterwards.
+ */
 export type Steps<T = void> = Generator<Wait | undefined, T>
 
-/** Resolves when the steps can go on. It never rejects. */
+/** A promise that resolves when paused steps can continue. It never rejects. */
 type Wait = Promise<unknown>
 
-/** Runs at least one step, and more until they end or wait, or the turn is over. */
+/** Runs at least one step, and continues until the steps finish, yield a promise to wait for, or `isOver` returns true. */
 export function advance<T>(steps: Steps<T>, isOver: () => boolean): IteratorResult<Wait | undefined, T> {
   for (;;) {
     const step = steps.next()
@@ -14,7 +17,7 @@ export function advance<T>(steps: Steps<T>, isOver: () => boolean): IteratorResu
   }
 }
 
-/** Runs all steps synchronously, without yielding to the event loop. They must not wait. */
+/** Runs all steps synchronously, without yielding to the event loop. Throws if a step waits for a promise. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()
@@ -23,7 +26,7 @@ export function atOnce<T>(steps: Steps<T>): T {
   }
 }
 
-/** Ends a step: `const result = yield* step(work())`. */
+/** Returns `result` after a point at which the caller may pause. Use it as `const result = yield* step(work())`. */
 export function* step<T>(result: T): Steps<T> {
   yield
   return result

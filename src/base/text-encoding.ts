@@ -1,7 +1,10 @@
-/** Text as editors and shells save it: Notepad adds a byte order mark, and `>` in Windows PowerShell writes UTF-16. */
+/**
+ * Decodes text files in the encodings that editors and shells write. Notepad adds a byte order mark, and `>` in Windows
+ * PowerShell writes UTF-16.
+ */
 
 export interface DecodedText {
-  /** Without the byte order mark. */
+  /** The decoded text, without the byte order mark. */
   readonly text: string
   /** Encodes text the way the original was encoded, with its byte order mark. */
   encode(text: string): Buffer
@@ -9,7 +12,10 @@ export interface DecodedText {
 
 const BOM = '\ufeff'
 
-/** Bytes that are neither UTF-8 nor UTF-16 are read as Latin-1, so that `encode` returns each of them unchanged. */
+/**
+ * Detects the encoding of a file's bytes and decodes them. Bytes that are neither UTF-8 nor UTF-16 are read as Latin-1,
+ * so that `encode` can reproduce every byte.
+ */
 export function decodeText(bytes: Buffer): DecodedText {
   const encoding = encodingOf(bytes)
   const decoded = encoding === 'utf16be' ? Buffer.from(bytes).swap16().toString('utf16le') : bytes.toString(encoding)
@@ -23,7 +29,7 @@ export function decodeText(bytes: Buffer): DecodedText {
 
 function encodingOf(bytes: Buffer): 'utf8' | 'utf16le' | 'utf16be' | 'latin1' {
   const start = bytes.length % 2 === 0 ? bytes.toString('hex', 0, 2) : ''
-  // Without a mark, the first character is taken to be ASCII.
+  // UTF-16 without a byte order mark is recognized by the zero byte in its first character, which is assumed to be ASCII.
   if (/^(fffe|..00)$/.test(start)) return 'utf16le'
   if (/^(feff|00..)$/.test(start)) return 'utf16be'
   return Buffer.from(bytes.toString('utf8')).equals(bytes) ? 'utf8' : 'latin1'

@@ -1,2 +1,2 @@
-/** A URL writes an IPv6 address in brackets, which sockets and certificates do not have. */
+/** Removes the brackets that a URL puts around an IPv6 address, because sockets and certificates use the bare address. */
 export const unbracketed = (hostname: string): string => hostname.replace(/^\[|\]$/g, '')

@@ -1,4 +1,4 @@
-/** The checks of the level `baseline`. [doc: Pod Security Standards] */
+/** Implements the checks of the `baseline` level of Kubernetes' Pod Security Standards. */
 
 import { isDefaultCapability, SAFE_SYSCTLS } from '../pod-baseline.ts'
 import { quoteGo } from '../quote-go.ts'
@@ -90,14 +90,14 @@ export const defaultProcMount: Check = (pod) => {
   return unless(who, 'procMount', `must not set securityContext.procMount to ${quoted(values)}`)
 }
 
-/** Since 1.35, a pod with a user namespace of its own is exempt from some checks. */
+/** Wraps a check so that it skips pods with their own user namespace (`hostUsers: false`), which are exempt since Kubernetes 1.35. */
 export function withHostUsers(check: Check): Check {
   return (pod) => (pod.minor >= 35 && pod.spec.hostUsers === false ? undefined : check(pod))
 }
 
 export const procMount = withHostUsers(defaultProcMount)
 
-/** Each allowed value, with the minor version that first allowed it. */
+/** Maps each allowed value to the Kubernetes minor version that first allowed it. */
 type Allowed = ReadonlyMap<string, number>
 
 const isAllowed = (allowed: Allowed, value: string, minor: number): boolean =>
@@ -127,7 +127,7 @@ const seLinux: Check = (pod) => {
   return unless(who, 'seLinuxOptions', `set forbidden securityContext.seLinuxOptions: ${problems.join('; ')}`)
 }
 
-/** Before 1.19, annotations selected the profile. */
+/** Checks the seccomp annotations, which selected a pod's profile before Kubernetes 1.19. */
 const seccompAnnotations: Check = ({ annotations, containers }) => {
   const keys = containers.map(({ name }) => `container.seccomp.security.alpha.kubernetes.io/${name}`)
   const found = distinct(['seccomp.security.alpha.kubernetes.io/pod', ...keys]).flatMap((key) => {
@@ -158,7 +158,7 @@ const hostProcess: Check = (pod) => {
   return unless(who, 'hostProcess', 'must not set securityContext.windowsOptions.hostProcess=true')
 }
 
-/** In the order in which violations are reported. */
+/** The checks of the `baseline` level, in the order in which their violations are reported. */
 export const BASELINE: readonly Check[] = [
   appArmor,
   defaultCapabilities,

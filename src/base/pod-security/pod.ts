@@ -1,4 +1,4 @@
-/** What the Pod Security Standards look at, and the wording that their checks share. */
+/** Defines the parts of a pod that the Pod Security checks read, and the helpers with which the checks word their messages. */
 import type * as k8s from '../../api/builtin/generated/types.ts'
 
 export const PREFIX = 'pod-security.kubernetes.io/'
@@ -7,7 +7,7 @@ export type SecurityContext = k8s.SecurityContext & k8s.PodSecurityContext
 export type Container = k8s.Container
 export type PodSpec = Partial<k8s.PodSpec>
 
-/** A pod, or the template of one. */
+/** A pod or a pod template. */
 export interface Pod {
   readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> }
   readonly spec?: PodSpec
@@ -17,7 +17,7 @@ export interface Subject {
   readonly annotations: Readonly<Record<string, string>>
   readonly spec: PodSpec
   readonly containers: readonly Container[]
-  /** The minor version of the standard; infinite for `latest`. */
+  /** The Kubernetes minor version whose standard applies, or Infinity for `latest`. */
   readonly minor: number
 }
 
@@ -39,14 +39,14 @@ export function named(noun: string, names: readonly string[]): string {
 }
 
 export interface Offences {
-  /** The containers that have a forbidden value. */
+  /** The names of the containers that have a forbidden value. */
   readonly names: readonly string[]
-  /** Those containers, and the pod if it has such a value, in words. Empty if there are none. */
+  /** The offenders as a phrase for the message, such as `pod and container "a"`. It is empty if there are none. */
   readonly who: string
   readonly values: readonly string[]
 }
 
-/** `forbidden` returns the values that a container must not have. */
+/** Finds the containers that violate a check. `forbidden` returns the values in one container that are not allowed. */
 export function inContainers(
   { containers }: Subject,
   forbidden: (container: Container) => readonly string[],
@@ -59,7 +59,10 @@ export function inContainers(
   }
 }
 
-/** Looks at the security contexts of the pod and of its containers. */
+/**
+ * Finds the violations in the security contexts of the pod and its containers. `forbidden` returns the values in one
+ * context that are not allowed.
+ */
 export function inContexts(pod: Subject, forbidden: (context: SecurityContext) => readonly string[]): Offences {
   const own = forbidden(pod.spec.securityContext ?? {})
   const { names, who, values } = inContainers(pod, ({ securityContext }) => forbidden(securityContext ?? {}))
@@ -68,10 +71,13 @@ export function inContexts(pod: Subject, forbidden: (context: SecurityContext) =
 
 export const both = (left: string, right: string): string => [left, right].filter((text) => text !== '').join(' and ')
 
-/** For a setting whose value the message does not show. */
+/**
+ * Turns a boolean into the list of forbidden values that `inContainers` and `inContexts` expect, for a check whose
+ * message shows no value.
+ */
 export const when = (isForbidden: boolean): string[] => (isForbidden ? [''] : [])
 
-/** Returns no violation if nobody offends. */
+/** Returns a violation that says that the offenders in `who` break `rule`, or undefined if `who` is empty. */
 export function unless(who: string, reason: string, rule: string): Violation | undefined {
   return who === '' ? undefined : [reason, `${who} ${rule}`]
 }

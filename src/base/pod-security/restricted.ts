@@ -1,4 +1,4 @@
-/** The checks of the level `restricted`. [doc: Pod Security Standards] */
+/** Implements the checks of the `restricted` level of Kubernetes' Pod Security Standards. */
 import {
   BASELINE,
   confinedSeccomp,
@@ -21,7 +21,7 @@ import {
   when,
 } from './pod.ts'
 
-/** Since 1.25, Windows pods are exempt from the settings that only Linux has. */
+/** Wraps a check of a Linux-only setting so that it skips Windows pods, which are exempt since Kubernetes 1.25. */
 function onLinux(check: Check): Check {
   return (pod) => (pod.minor >= 25 && pod.spec.os?.name === 'windows' ? undefined : check(pod))
 }
@@ -60,7 +60,10 @@ const safeVolumes: Check = ({ spec }) => {
   ]
 }
 
-/** Names the containers for which neither they nor the pod set the field. */
+/**
+ * Returns a phrase that names the containers for which neither the container nor the pod sets `field`, or an empty
+ * string if there are none.
+ */
 function lacking(pod: Subject, field: 'runAsNonRoot' | 'seccompProfile'): string {
   if (pod.spec.securityContext?.[field] !== undefined) return ''
   const { who } = inContainers(pod, ({ securityContext }) => when(securityContext?.[field] === undefined))
@@ -87,7 +90,11 @@ const explicitSeccomp: Check = (pod) =>
     'must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"',
   )
 
-/** In the order in which violations are reported. `replaces` is the check of `baseline` that would report the same field. */
+/**
+ * The checks that `restricted` adds, in the order in which their violations are reported. `since` is the first
+ * Kubernetes minor version with the check. `replaces` is a `baseline` check that is left out, because it would report
+ * the same field.
+ */
 const RESTRICTED: readonly { since: number; check: Check; replaces?: Check }[] = [
   { since: 8, check: onLinux(noEscalation) },
   { since: 22, check: onLinux(noCapabilities), replaces: defaultCapabilities },

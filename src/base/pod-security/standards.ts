@@ -1,16 +1,19 @@
-/** Which standards the labels of a namespace select, and what a pod violates. [doc: Pod Security Admission] */
+/**
+ * Reads the Pod Security levels from a namespace's labels and finds a pod's violations of them, as Kubernetes' Pod
+ * Security Admission does.
+ */
 import { BASELINE } from './baseline.ts'
 import { containersOf, type Pod, PREFIX, type Violation } from './pod.ts'
 import { restrictedChecks } from './restricted.ts'
 
-/** From the weakest to the strictest. */
+/** The Pod Security levels, from the weakest to the strictest. */
 export const LEVELS = ['privileged', 'baseline', 'restricted']
 export const VERSION = /^(latest|v1\.(0|[1-9]\d*))$/
 export const MODES = ['enforce', 'audit', 'warn'] as const
 
 export interface Standard {
   readonly level: string
-  /** `latest` or `v1.x`. */
+  /** The version of the standard: `latest`, or a Kubernetes minor version such as `v1.34`. */
   readonly version: string
 }
 
@@ -27,7 +30,8 @@ export function standardsOf(labels: Readonly<Record<string, string>> = {}): Reco
   const audit = read('audit', 'privileged')
   const warn = read('warn', 'privileged')
   if (`${PREFIX}warn` in labels || enforce.level !== labels[`${PREFIX}enforce`]) return { enforce, audit, warn }
-  // Without a level of its own, `warn` follows `enforce`, so that a workload whose pods will be refused gets a warning.
+  // If the namespace has no `warn` label, `warn` uses the level of `enforce`, so that a workload whose pods will be
+  // refused gets a warning.
   const { version } = `${PREFIX}warn-version` in labels ? warn : enforce
   return { enforce, audit, warn: { level: enforce.level, version } }
 }
