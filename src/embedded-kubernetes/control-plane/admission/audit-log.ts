@@ -1,9 +1,9 @@
-/** The latest requests that admission has annotated, as audit events. They are kept in memory only. */
+/** Keeps an audit event for each of the latest requests that admission has annotated. The events are kept in memory only. */
 import { describeUser } from '../auth/user.ts'
 import type { Change, Sender } from './plugin.ts'
 
 const MAX_EVENTS = 500
-/** Limits the annotations of one event, in characters, because webhooks and policies choose them. */
+/** The maximum total length of one event's annotations, in characters. It is limited because webhooks and policies supply the text. */
 const MAX_EVENT_LENGTH = 16 * 1024
 
 interface AuditEvent {

@@ -1,6 +1,6 @@
 /**
- * The door to admission. A write is prepared, admitted and then committed; it may wait only while it is admitted. If no plugin is
- * concerned, nothing is loaded and nothing waits.
+ * Runs the admission plugins on a write. A write is prepared, admitted and then committed, and admission is the only
+ * step in which it may wait. If no plugin applies to the write, no plugin is loaded and the write does not wait.
  */
 
 import { awaited, type Steps } from '../../../base/steps.ts'
@@ -11,11 +11,11 @@ import type { Runner } from './runner.ts'
 
 export interface Caller extends Sender {
   readonly chain: AdmissionChain
-  /** Empty for the object itself. */
+  /** The subresource in the URL, such as `status`. It is empty for a request on the object itself. */
   readonly subresource: string
 }
 
-/** The hooks that must run right before the write, without a pause. */
+/** Runs the plugins' `commit` hooks. It must be called right before the write, with no `await` or `yield` in between. */
 type Commit = () => void
 
 const NOTHING: Commit = () => undefined
@@ -37,8 +37,8 @@ export class AdmissionChain {
   }
 
   /**
-   * Returns the mutated object, or `change.object` itself if nothing changed.
-   * @throws ApiError
+   * Runs the mutating plugins. Returns the mutated object, or `change.object` itself if nothing changed.
+   * @throws ApiError if a plugin refuses the request
    */
   *mutate(caller: Caller, change: Change): Steps<StoredObject | undefined> {
     if (!this.concerns(change, 'mutate')) return change.object
@@ -46,7 +46,10 @@ export class AdmissionChain {
     return yield* runner.mutate(plugins, caller, change)
   }
 
-  /** @throws ApiError */
+  /**
+   * Runs the validating plugins. Returns the function that the caller must call right before it writes.
+   * @throws ApiError if a plugin refuses the request
+   */
   *validate(caller: Caller, change: Change): Steps<Commit> {
     if (!this.concerns(change, 'validate')) return NOTHING
     const { runner, plugins } = yield* this.#load(change, 'validate')
@@ -61,7 +64,7 @@ export class AdmissionChain {
     return object
   }
 
-  /** The latest audit events, one JSON object on each line. */
+  /** Returns the latest audit events, one JSON object on each line. */
   auditLog(): string {
     return this.#runner?.auditLog.text() ?? ''
   }

@@ -10,7 +10,10 @@ import type { Store } from '../store/store.ts'
 import { editing } from './new-objects.ts'
 import type { AdmissionHost, Plugin } from './plugin.ts'
 
-/** `legacy` is the annotation that named the class before `field` existed. */
+/**
+ * Describes how a default StorageClass is found and applied. `marker` is the annotation of a default class, `field` is
+ * the spec field that names the class, and `legacy` is the annotation that named the class before `field` existed.
+ */
 const STORAGE = {
   resource: 'storageclasses.storage.k8s.io',
   marker: 'storageclass.kubernetes.io/is-default-class',
@@ -27,7 +30,10 @@ const INGRESS = {
 export const defaultStorageClass = ({ core }: AdmissionHost): Plugin => defaultClass(core.store, STORAGE)
 export const defaultIngressClass = ({ core }: AdmissionHost): Plugin => defaultClass(core.store, INGRESS)
 
-/** Of several default classes, the newest counts. */
+/**
+ * Returns a plugin that gives the default class to an object that names no class. If several classes are marked as the
+ * default, the newest is used.
+ */
 function defaultClass(store: Store, { resource, marker, field, legacy }: typeof STORAGE): Plugin {
   return editing((object) => {
     const [newest] = [...store.collection(resource).entries()]
@@ -58,7 +64,8 @@ export function oneDefaultPriority({ core: { store } }: AdmissionHost): Plugin {
   return {
     validate({ definition, name, oldObject }) {
       const other = priorityClasses(store).globalDefault()
-      // Earlier releases let several be the default, and those stay writable.
+      // A class that already is the global default may still be updated, because data stored by an earlier release can
+      // contain several defaults.
       if (other !== undefined && oldObject?.['globalDefault'] !== true)
         throw forbidden(
           definition,

@@ -1,4 +1,4 @@
-/** Which requests a webhook or a policy applies to. */
+/** Decides which requests an admission webhook or policy applies to. */
 
 import type * as k8s from '../../../api/builtin/generated/types.ts'
 import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
@@ -13,19 +13,25 @@ export type Rule = k8s.NamedRuleWithOperations
 export interface Criteria {
   readonly rules?: readonly Rule[] | undefined
   readonly excludeRules?: readonly Rule[] | undefined
-  /** Default: Equivalent. */
+  /** `Exact` or `Equivalent`. With `Equivalent`, the default, a rule also matches requests for other versions of the same resource. */
   readonly matchPolicy?: string | undefined
   readonly namespaceSelector?: LabelSelector | undefined
   readonly objectSelector?: LabelSelector | undefined
 }
 
-/** The version in which a request matched, and in which its objects are to be shown. */
+/**
+ * The API version of the resource that a rule matched. The request's objects are converted to this version before the
+ * webhook or policy sees them.
+ */
 export interface Match {
   readonly definition: ResourceDefinition
   readonly kind: GroupVersionKind
 }
 
-/** @throws ApiError 404 if the rules match and the selector needs a namespace that does not exist */
+/**
+ * Returns the API version in which the request matches `criteria`, or undefined if it does not match.
+ * @throws ApiError 404 if the rules match and the namespace selector needs a namespace that does not exist
+ */
 export function matchRequest(host: AdmissionHost, request: AdmissionRequest, criteria: Criteria): Match | undefined {
   const { rules = [], excludeRules = [], matchPolicy, namespaceSelector, objectSelector } = criteria
   const definition = matchRules(host, request, rules, matchPolicy)
@@ -35,12 +41,15 @@ export function matchRequest(host: AdmissionHost, request: AdmissionRequest, cri
   return { definition, kind: isOwnKind(request) ? { group, version, kind } : request.kind }
 }
 
-/** Reports whether the objects are of the resource's kind, and not for example a Scale. */
+/** Reports whether the request's objects have the resource's own kind, as opposed to a subresource's kind such as Scale. */
 export function isOwnKind({ kind, definition }: AdmissionRequest): boolean {
   return kind.kind === definition.kind && kind.group === definition.group
 }
 
-/** No webhook or policy sees the objects that configure admission, so a bad one can always be removed. */
+/**
+ * Reports whether the change is to an object that configures admission. No webhook or policy sees such a change, so
+ * that a broken webhook or policy can always be removed.
+ */
 export function isExempt({ definition }: Change): boolean {
   return definition.group === 'admissionregistration.k8s.io'
 }
@@ -85,7 +94,10 @@ function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}
   return matchExpressions.length === 0 && Object.keys(matchLabels).length === 0
 }
 
-/** The options of a CONNECT have no metadata, so only an empty selector selects them. */
+/**
+ * Reports whether the selector matches the new or the old object. The object of a CONNECT request, such as
+ * PodExecOptions, has no metadata, so only an empty selector matches it.
+ */
 function selectsObject({ object, oldObject }: Change, selector: LabelSelector | undefined): boolean {
   if (isEmpty(selector)) return true
   return [object, oldObject].some((one) => one?.metadata && selectorMatches(selector, one.metadata.labels ?? {}))

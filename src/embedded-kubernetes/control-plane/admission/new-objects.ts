@@ -1,4 +1,4 @@
-/** Small admission plugins that complete new objects. */
+/** Small admission plugins that add a finalizer or a taint to new objects. */
 import { ensureFields, listAt, textAt } from '../builtin/fields.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { cloneJson } from '../schema/json.ts'
@@ -24,7 +24,8 @@ const SHORT_NAMES: Readonly<Record<string, string>> = {
 
 export const storageProtection = ({ core }: AdmissionHost): Plugin =>
   editing(({ kind, metadata }) => {
-    // Whoever expects controllers would wait in vain: none removes this kind's finalizer.
+    // While the built-in controllers run, a VolumeAttributesClass gets no finalizer. None of them would remove it, so a
+    // client that deletes the class would wait forever.
     if (kind === 'VolumeAttributesClass' && core.controllers !== false) return
     metadata.finalizers = [
       ...new Set([...(metadata.finalizers ?? []), `kubernetes.io/${SHORT_NAMES[kind]}-protection`]),

@@ -1,6 +1,7 @@
 /**
- * OwnerReferencesPermissionEnforcement. An owner reference can get an object deleted, and a blocking one can delay its owner's deletion,
- * so setting them takes the permission to do those things.
+ * The admission plugin OwnerReferencesPermissionEnforcement. An owner reference can get an object deleted, so changing
+ * one requires permission to delete the object. `blockOwnerDeletion` can delay the owner's deletion, so setting it
+ * requires permission to update the owner's finalizers.
  */
 import { MASTERS_GROUP } from '../auth/user.ts'
 import { forbidden } from '../errors.ts'

@@ -1,4 +1,4 @@
-/** What an admission plugin is told about a request, and what it can do about it. */
+/** Defines the interface of an admission plugin, and the request that a plugin receives. */
 import type { UserInfo } from '../auth/user.ts'
 import type { Rbac } from '../rbac/rbac.ts'
 import type { Core } from '../registry/core.ts'
@@ -16,27 +16,27 @@ export interface GroupVersionKind {
 /** What a request does to one object. */
 export interface Change {
   readonly operation: Operation
-  /** The resource in the URL. For a subresource it is the parent. */
+  /** The resource in the URL. For a subresource such as `pods/status`, this is the parent resource. */
   readonly definition: ResourceDefinition
-  /** Empty for the object itself. */
+  /** The subresource in the URL, such as `status`. It is empty for a request on the object itself. */
   readonly subresource: string
-  /** Empty for a cluster-scoped object, except that a Namespace counts as being in itself `[k8s]`. */
+  /** The object's namespace. It is empty for a cluster-scoped object, except that a Namespace has its own name here `[k8s]`. */
   readonly namespace: string
-  /** Empty while an object with `generateName` is mutated. */
+  /** The object's name. It is empty during the mutating phase if the object uses `generateName`. */
   readonly name: string
   /**
-   * Unset for DELETE. For some subresources it is of another kind, such as Scale, Eviction or PodExecOptions, and `metadata` may be
-   * missing. Never modify it.
+   * The new object, or undefined for DELETE. For some subresources it is of another kind, such as Scale, Eviction or
+   * PodExecOptions, and `metadata` may be missing. Never modify it.
    */
   readonly object: StoredObject | undefined
-  /** Set for UPDATE and DELETE. Never modify it. */
+  /** The object as it is stored before an UPDATE or DELETE, and undefined for other operations. Never modify it. */
   readonly oldObject: StoredObject | undefined
 }
 
-/** Who makes a request, and how. */
+/** The client of a request: its user, the options that it sent, and a way to send it warnings. */
 export interface Sender {
   readonly user: UserInfo
-  /** Set if the object is not of the resource's own kind. */
+  /** The kind of the request's object, if that differs from the resource's own kind, as with a Scale. */
   readonly kind?: GroupVersionKind
   options(operation: Operation): JsonObject | undefined
   warn(text: string): void
@@ -47,9 +47,9 @@ export interface AdmissionRequest extends Change {
   readonly kind: GroupVersionKind
   readonly user: UserInfo
   readonly dryRun: boolean
-  /** CreateOptions, UpdateOptions or DeleteOptions. Unset for CONNECT. */
+  /** The request's CreateOptions, UpdateOptions or DeleteOptions. A CONNECT request has none. */
   readonly options: JsonObject | undefined
-  /** Sends a `Warning` header, also if the request fails. A text is sent once. */
+  /** Sends a `Warning` header, even if the request fails. The same text is sent only once. */
   warn(text: string): void
   /** Adds an annotation to the request's audit event. The first value of a key is kept. */
   annotate(key: string, value: string): void
@@ -71,7 +71,7 @@ export interface Mutation extends AdmissionRequest {
 
 export interface AdmissionHost {
   readonly core: Core
-  /** Await `load` before `authorize`. */
+  /** The RBAC authorizer. Await its `load` before you call its `authorize`. */
   readonly rbac: Rbac
 }
 
@@ -82,6 +82,9 @@ export interface AdmissionHost {
 export interface Plugin {
   mutate?(request: Mutation): void | Promise<void>
   validate?(request: AdmissionRequest): void | Promise<void>
-  /** The last part of the phase `validate`, also for a dry run. Nothing else runs between this and the write, which may still fail. */
+  /**
+   * Runs at the end of the validating phase, even for a dry run. No other code runs between this hook and the write,
+   * but the write may still fail.
+   */
   commit?(request: AdmissionRequest): void
 }

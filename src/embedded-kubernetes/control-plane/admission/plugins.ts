@@ -1,7 +1,9 @@
 /**
- * The admission plugins in kube-apiserver's order. All mutate in this order, and then all validate in it.
+ * Lists the admission plugins in kube-apiserver's order. First the mutating plugins run in this order, and then the
+ * validating ones.
  *
- * IMPORTANT: every member loads this file, and every write runs `concerns`. Import nothing here but types and small checks.
+ * IMPORTANT: every embedded API server loads this file, and every write calls `concerns`. Import only types and small
+ * checks here.
  */
 import { at } from '../builtin/fields.ts'
 import type { AdmissionSwitches } from '../options.ts'
@@ -13,12 +15,15 @@ import { MUTATING, VALIDATING } from './policy/kinds.ts'
 import { mayWarn } from './warnings/kinds.ts'
 
 export interface PluginEntry {
-  /** A plugin without a name cannot be switched off. */
+  /** The name by which the plugin is switched on or off. A plugin without a name cannot be switched off. */
   readonly name?: keyof AdmissionSwitches
   readonly phases: ReadonlyArray<'mutate' | 'validate'>
-  /** A quick check of whether the plugin may have anything to say. Until it is true, the plugin is not loaded. It may be asked without objects. */
+  /**
+   * Reports, cheaply, whether the plugin may apply to the change. The plugin is not loaded until this returns true.
+   * `change.object` and `change.oldObject` may both be undefined here.
+   */
   concerns(store: Store, change: Change): boolean
-  /** Called once for each server. */
+  /** Imports and creates the plugin. It is called once for each API server. */
   load(host: AdmissionHost): Promise<Plugin>
 }
 

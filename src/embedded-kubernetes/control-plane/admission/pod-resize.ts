@@ -1,4 +1,4 @@
-/** Refuses a resize that the pod's node could never hold. */
+/** Returns a plugin that refuses to resize a pod to more CPU or memory than its node has allocatable. */
 import { textAt } from '../builtin/fields.ts'
 import { forbidden } from '../errors.ts'
 import type { AdmissionHost, Plugin } from './plugin.ts'

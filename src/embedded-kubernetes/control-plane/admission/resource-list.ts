@@ -1,4 +1,4 @@
-/** Amounts by resource name, and the totals of a pod, for quotas and limit ranges. */
+/** Adds up resource quantities and computes the totals of a pod, for ResourceQuotas and LimitRanges. */
 import { parseQuantity, type Quantity, UNIT } from '../../../base/quantity.ts'
 import { at, fieldsAt, listAt, textAt } from '../builtin/fields.ts'
 
@@ -9,7 +9,7 @@ export function wholeQuantity(count: number): Quantity {
   return { amount: BigInt(count) * UNIT, form: 'decimal' }
 }
 
-/** The result is sorted by name. */
+/** Returns the quantities in the map at `path`, sorted by resource name. */
 export function resourcesAt(value: unknown, path: string): ResourceList {
   const fields = fieldsAt(value, path)
   const list: ResourceList = new Map()
@@ -20,7 +20,7 @@ export function resourcesAt(value: unknown, path: string): ResourceList {
   return list
 }
 
-/** A sum is printed in the form of its first term that is not zero `[k8s]`. */
+/** Adds two quantities. The sum keeps the format, such as binary or decimal, of the first term that is not zero `[k8s]`. */
 export function plus(left: Quantity | undefined, right: Quantity): Quantity {
   return left === undefined || left.amount === 0n ? right : { ...left, amount: left.amount + right.amount }
 }
@@ -38,8 +38,8 @@ export const sumOf = (lists: readonly ResourceList[]): ResourceList => combine(l
 export const maxOf = (lists: readonly ResourceList[]): ResourceList => combine(lists, larger)
 
 /**
- * The most that a pod needs at one time, without its overhead. An init container runs beside the sidecars that are listed before it.
- * Pod-level resources replace the containers' total.
+ * Returns the largest total of requests or limits that a pod needs at one time, without its overhead. An init container
+ * runs together with the sidecars that are listed before it. Pod-level resources replace the containers' total.
  */
 export function podResources(
   pod: unknown,

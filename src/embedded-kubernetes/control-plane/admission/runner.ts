@@ -1,4 +1,4 @@
-/** Runs the loaded plugins on a change. */
+/** Runs the loaded admission plugins on a change, in the mutating or the validating phase. */
 
 import { atOnce, awaited, type Steps } from '../../../base/steps.ts'
 import { badRequest } from '../errors.ts'
@@ -20,7 +20,10 @@ export class Runner {
   *mutate(plugins: readonly Plugin[], sender: Sender, change: Change): Steps<StoredObject | undefined> {
     let changes = 0
     let isRepeat = false
-    /** For each call that may be repeated, the number of changes that it has seen. */
+    /**
+     * The value of `changes` after each call whose `reinvocationPolicy` is IfNeeded. The call is repeated only if
+     * `changes` has grown since.
+     */
     const seen = new Map<string, number>()
     const request: Mutation & { object: StoredObject | undefined } = {
       ...this.#request(sender, change),
@@ -67,7 +70,7 @@ export class Runner {
   }
 }
 
-/** A new object gets its resourceVersion when it is stored. */
+/** Returns the object without its empty `resourceVersion`. A new object gets its resourceVersion only when it is stored. */
 function unversioned({ metadata: { resourceVersion: _empty, ...metadata }, ...object }: StoredObject): StoredObject {
   return { ...object, metadata: metadata as StoredMeta }
 }
@@ -76,14 +79,17 @@ function* finished(result: void | Promise<void>): Steps {
   if (result instanceof Promise) yield* awaited(result)
 }
 
-/** The owners of fields were settled before admission, and stay as they are. */
+/**
+ * Decodes and defaults an object that a plugin has mutated. It keeps the earlier `managedFields`, because field
+ * ownership is computed before admission.
+ */
 function decoded({ definition, object: before }: Change, body: unknown): StoredObject {
   const { meta, fields } = atOnce(decodeObject(definition, cloneJson(body), new FieldFindings('Ignore')))
   const managedFields = before?.metadata.managedFields
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
     kind: definition.kind,
-    // A new object has no UID yet, and may have no name.
+    // The cast is needed because a new object has no UID yet, and may have no name.
     metadata: { ...meta, ...(managedFields && { managedFields }) } as StoredMeta,
     ...fields,
   }
@@ -91,7 +97,7 @@ function decoded({ definition, object: before }: Change, body: unknown): StoredO
   return object
 }
 
-/** The handler of a subresource checks its body itself. */
+/** Accepts a mutated subresource body, such as a Scale, without decoding it. The subresource's handler validates the body itself. */
 function wrapped(body: unknown): StoredObject {
   if (!isObject(body)) throw badRequest('the mutated object is not an object')
   return body as StoredObject

@@ -1,4 +1,4 @@
-/** The admission plugin ServiceAccount: a pod's account must exist, and its token is mounted. */
+/** The admission plugin ServiceAccount. It refuses a pod whose ServiceAccount does not exist, and mounts the account's token. */
 
 import { at, ensureFields, type Fields, isFields, listAt, textAt } from '../builtin/fields.ts'
 import { forbidden } from '../errors.ts'
@@ -22,7 +22,10 @@ const TOKEN_SOURCES = [
 export const serviceAccount = ({ core: { store } }: AdmissionHost): Plugin =>
   editing((pod, request) => applyAccount(ensureFields(pod, 'spec'), accountOf(store, request)))
 
-/** @throws ApiError 403 */
+/**
+ * Returns the ServiceAccount that the pod names, or the account `default`.
+ * @throws ApiError 403 if the account does not exist
+ */
 function accountOf(store: Store, { definition, namespace, name, object }: Mutation): StoredObject {
   const account = textAt(object, 'spec.serviceAccountName', textAt(object, 'spec.serviceAccount', 'default'))
   const found = store.get('serviceaccounts', keyOf(namespace, account))
@@ -38,7 +41,10 @@ function applyAccount(spec: Fields, account: StoredObject): void {
   if ((spec['automountServiceAccountToken'] ?? account['automountServiceAccountToken']) !== false) mountToken(spec)
 }
 
-/** A pod that is created from a copy of another has the volume already. */
+/**
+ * Mounts the ServiceAccount token in each container that lacks it. An existing token volume is reused, because a pod
+ * that is created from a copy of another pod already has one.
+ */
 function mountToken(spec: Fields): void {
   const volumes = listAt(spec, 'volumes')
   const known = volumes.map((volume) => textAt(volume, 'name')).find((name) => name.startsWith(VOLUME_PREFIX))

@@ -1,4 +1,4 @@
-/** A webhook or policy that matches another version of a resource sees the objects in that version. */
+/** Converts a request's objects to and from the API version that a webhook or policy matched, which may differ from the requested one. */
 
 import type { WriteCore } from '../registry/core.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
@@ -10,8 +10,9 @@ import { isOwnKind, type Match } from './match.ts'
 import type { AdmissionHost, AdmissionRequest, Mutation } from './plugin.ts'
 
 /**
- * Returns the request with `object` and `oldObject` in the matched version. Its other fields stay as they were requested.
- * @throws ApiError 500
+ * Returns the request with `object` and `oldObject` converted to the matched API version. Its other fields stay as they
+ * were requested.
+ * @throws ApiError 500 if the conversion fails
  */
 export async function inVersion(
   host: AdmissionHost,
@@ -25,8 +26,8 @@ export async function inVersion(
 }
 
 /**
- * Like `request.replace`, for an object in the matched version.
- * @throws ApiError 400, 500
+ * Converts `object` from the matched API version back to the requested one, and passes it to `request.replace`.
+ * @throws ApiError 400 if it is not an object of the request's kind, or 500 if the conversion fails
  */
 export async function replaceFrom(
   host: AdmissionHost,

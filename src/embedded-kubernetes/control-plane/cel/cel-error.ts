@@ -1,4 +1,4 @@
-/** An evaluation error, such as `no such key: x`. Logical operators may absorb it. */
+/** A CEL evaluation error, such as `no such key: x`. `&&` and `||` ignore it if their other operand decides the result. */
 export class CelError extends Error {
   readonly code: 'evaluation' | 'noSuchOverload'
 
@@ -9,7 +9,7 @@ export class CelError extends Error {
   }
 }
 
-/** The expression exceeded its cost limit. No operator absorbs this error. */
+/** The error of an expression that exceeded its cost or time limit. Unlike a CelError, it is never ignored by `&&` or `||`. */
 export class CelCostError extends Error {
   readonly code = 'costExceeded'
 

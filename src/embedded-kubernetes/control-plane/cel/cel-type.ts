@@ -28,14 +28,14 @@ export interface CelType {
   /** The element type of a list or optional, or the value type of a map. */
   readonly item?: CelType
   readonly key?: CelType
-  /** An object without declared fields may have any field. */
+  /** The fields of an object type. If this is undefined, the object may have any field. */
   readonly fields?: ReadonlyMap<string, CelType>
 }
 
 const simple = <K extends CelType['kind']>(kind: K): CelType & { kind: K } => ({ kind })
 
 export const DYN = simple('dyn')
-/** A type that nothing has determined yet, such as that of the items of `[]`. It gives way to any other. */
+/** A type that is not determined yet, such as the item type of `[]`. Joining it with another type results in the other type. */
 export const UNDECIDED = simple('dyn')
 export const ERROR = simple('error')
 export const BOOL = simple('bool')
@@ -116,7 +116,7 @@ function bind(from: CelType, name: string, bindings: Bindings | undefined): bool
   return joined !== undefined
 }
 
-/** The type with its parameters replaced by what they are bound to. */
+/** Returns `type` with each type parameter replaced by the type that is bound to it. */
 export function substitute(type: CelType, bindings: Bindings): CelType {
   if (type.kind === 'param') return bindings.get(type.name ?? '') ?? UNDECIDED
   if (type.item === undefined) return type
@@ -124,7 +124,7 @@ export function substitute(type: CelType, bindings: Bindings): CelType {
   return type.key === undefined ? { ...type, item } : { ...type, item, key: substitute(type.key, bindings) }
 }
 
-/** Returns the most general of two types, or undefined if they have nothing in common. */
+/** Returns the more general of two types, or undefined if they are incompatible. */
 export function joinTypes(left: CelType, right: CelType): CelType | undefined {
   if (left === UNDECIDED || right === UNDECIDED) return left === UNDECIDED ? right : left
   if (isDynamic(left)) return left
@@ -155,7 +155,10 @@ const SIMPLE: Readonly<Record<string, CelType>> = {
   uint: UINT,
 }
 
-/** Reads `int`, `list<A>`, `map<string, int>`, `optional<A>`, a parameter (one capital letter) or an opaque name. */
+/**
+ * Parses a type in a function signature, such as `int`, `list<A>`, `map<string, int>` or `optional<A>`. A single
+ * capital letter is a type parameter, and any other unknown name is an opaque type.
+ */
 export function parseType(text: string): CelType {
   const known = SIMPLE[text]
   if (known !== undefined) return known

@@ -1,6 +1,6 @@
 /**
- * Values of the expression language. Integers are bigints and doubles numbers, so the two never mix; text, booleans and
- * null are themselves; everything else is an instance of a class below.
+ * A CEL value. An `int` is a bigint and a `double` is a number, so the two never mix. Strings, booleans and null are
+ * the JavaScript values, `bytes` is a Uint8Array, and every other value is an instance of a class in this file.
  */
 import { CelError } from './cel-error.ts'
 
@@ -28,10 +28,10 @@ export class Uint {
   }
 }
 
-/** Nanoseconds since 1970. */
+/** A CEL timestamp, in nanoseconds since the Unix epoch. */
 export class Timestamp {
   readonly nanos: bigint
-  /** The UTC offset of the original text. */
+  /** The UTC offset of the text from which the timestamp was parsed. */
   readonly offsetMinutes: number
   constructor(nanos: bigint, offsetMinutes = 0) {
     this.nanos = nanos
@@ -53,7 +53,10 @@ export class TypeName {
   }
 }
 
-/** Items of a `set` are compared without order, those of a `map` by their keys. */
+/**
+ * A CEL list. `kind` is its `x-kubernetes-list-type`: a `set` is compared regardless of order, and the items of a `map`
+ * are matched by the fields in `keys`.
+ */
 export class ListValue {
   readonly items: readonly CelValue[]
   readonly kind: 'atomic' | 'set' | 'map'
@@ -86,7 +89,7 @@ export class MapValue {
   }
 }
 
-/** An object with declared fields; a field is converted when it is first read. */
+/** A CEL object with declared fields. Each field is converted to a CEL value when it is first read. */
 export class ObjectValue {
   /** The field names as they are written in expressions. */
   readonly names: readonly string[]
@@ -212,7 +215,7 @@ export function toTimestamp(nanos: bigint): Timestamp {
   return new Timestamp(nanos)
 }
 
-/** A double as Go prints it in its shortest form. */
+/** Formats a double in its shortest form, as Go prints it. */
 export function formatDouble(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'

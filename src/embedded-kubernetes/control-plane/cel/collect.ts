@@ -1,4 +1,4 @@
-/** Accumulates the results of comprehensions. */
+/** Accumulates the results of CEL comprehensions, such as `all`, `filter` and `map`. */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import { type CelValue, ListValue, MapValue } from './cel-value.ts'
 import { attempt } from './compile-logical.ts'
@@ -8,7 +8,7 @@ import { compareValues } from './equality.ts'
 export interface Element {
   readonly key: CelValue
   readonly item: CelValue
-  /** The value of a one-variable loop: the item of a list or the key of a map. */
+  /** The value of the loop variable if the comprehension has only one: the item of a list or the key of a map. */
   readonly single: CelValue
 }
 
@@ -19,7 +19,7 @@ interface Collector {
 
 export interface Collect {
   readonly result: 'bool' | 'range' | 'list' | 'map' | 'body'
-  /** The body is a condition. */
+  /** True if the comprehension's body must return a bool, as in `all` and `filter`. */
   readonly isCondition: boolean
   start(): Collector
 }
@@ -30,7 +30,10 @@ function condition(body: Run, frame: Frame): boolean {
   return value
 }
 
-/** Stops at the first element whose condition equals `deciding`. Errors are reported only if there is no such element. */
+/**
+ * Returns the collector of `all` (`deciding` is false) or `exists` (`deciding` is true). It stops at the first element
+ * whose condition equals `deciding`, and reports evaluation errors only if there is no such element.
+ */
 function quantify(deciding: boolean): Collector {
   let fault: CelError | undefined
   let isDecided = false

@@ -1,4 +1,4 @@
-/** Fields and items: `a.b`, `a[b]`, their optional forms, and `has(a.b)`. */
+/** Compiles access to fields and items: `a.b`, `a[b]`, their optional forms, and `has(a.b)`. */
 import { CelError } from './cel-error.ts'
 import { BOOL, type CelType, DYN, formatType, INT, isAssignable, isDynamic, itemOf, optionalOf } from './cel-type.ts'
 import { type CelValue, ListValue, MapValue, NONE, ObjectValue, OptionalValue, typeNameOf } from './cel-value.ts'
@@ -16,7 +16,10 @@ export function compileAccess(compiler: Compiler, node: Node & { op: '.' | '.?' 
   return { type, run: readField(operand.run, name) }
 }
 
-/** A field that is named like a reserved word may be written with or without its escape. */
+/**
+ * Returns the declared name of a field. A field that is named like a reserved word may be written with or without its
+ * escape, as `namespace` or `__namespace__`.
+ */
 function fieldName({ fields }: CelType, written: string): string {
   const escaped = escapeFieldName(written) ?? written
   return escaped === `__${written}__` && fields?.has(escaped) === true ? escaped : written
@@ -53,7 +56,7 @@ function readOptional(operand: Run, index: (frame: Parameters<Run>[0]) => CelVal
   }
 }
 
-/** Returns undefined if there is no such field, key or item. */
+/** Returns the field, map value or list item at `key`, or undefined if there is none. */
 function find(container: CelValue, key: CelValue): CelValue | undefined {
   if (container instanceof ObjectValue) return typeof key === 'string' ? container.get(key) : undefined
   if (container instanceof MapValue) return container.get(key)

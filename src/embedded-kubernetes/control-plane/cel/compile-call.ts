@@ -1,4 +1,4 @@
-/** Function calls. Overloads are resolved at compile time if the types are known, and otherwise at run time. */
+/** Compiles function calls. Overloads are resolved at compile time if the types are known, and otherwise at run time. */
 import { noSuchOverload } from './cel-error.ts'
 import {
   type Bindings,
@@ -88,7 +88,8 @@ export function callFunction(compiler: Compiler, node: Node, called: Called, arg
   }
   const type = fitting.map(({ result }) => result).reduce((left, right) => joinTypes(left, right) ?? DYN)
   const candidates = fitting.map(({ overload }) => overload)
-  // Only the values of a rule have been validated against their declared types.
+  // Only CRD validation rules may skip the type check at run time, because only their values have been validated
+  // against the declared types.
   const isCertain = compiler.dialect === 'rule' && candidates.length === 1 && !types.some(isUncertain)
   return { type, run: runCall(name, candidates, args, isCertain) }
 }

@@ -15,8 +15,9 @@ import { product } from './size.ts'
 import { formatIssues } from './syntax.ts'
 
 /**
- * `path` is the location of the schema, such as `spec.versions[0].schema.openAPIV3Schema`. The schema must already be validated. Errors are
- * returned in schema order, children before their parent. For `isKept`, see `validateRuleTexts`.
+ * Returns the errors of all rules in a schema, in schema order with children before their parent. The schema must
+ * already be validated. `path` is its location, such as `spec.versions[0].schema.openAPIV3Schema`. `isKept` means that
+ * a CRD update leaves the schema unchanged, in which case a single rule may exceed the cost limit.
  */
 export function compileErrors(schema: JsonObject, path: string, isKept = false): FieldError[] {
   const budget = new CostBudget(isKept)
@@ -27,9 +28,12 @@ export function compileErrors(schema: JsonObject, path: string, isKept = false):
 interface At {
   readonly path: string
   readonly isRoot: boolean
-  /** The path of the ancestor that prevents old and new values from being correlated here. */
+  /**
+   * The path of the enclosing list whose items cannot be matched with their old values, if there is one. Rules below it
+   * may not use `oldSelf`.
+   */
   readonly uncorrelatable: string | undefined
-  /** The maximum number of values at this path. If undefined, only the request size limits it. */
+  /** The maximum number of values that one object can have at this path. If it is undefined, only the request size limits the number. */
   readonly occurrences: number | undefined
   readonly budget: CostBudget
 }
@@ -60,7 +64,7 @@ function childrenOf(schema: Schema, at: At): FieldError[] {
   ]
 }
 
-/** Rules of one schema, and what they are checked against. */
+/** The schema that a rule belongs to, with its CEL type and its location. */
 interface Subject {
   readonly schema: Schema
   readonly type: CelType
@@ -87,7 +91,7 @@ function checkRule(rule: ValidationRule, subject: Subject, path: string): FieldE
   return [
     ...at.budget.add(field, 'rule', cost),
     ...(problem === undefined ? [] : [ruleError(field, rule, problem)]),
-    // Compilation errors are reported first.
+    // The rule's `messageExpression` is checked only once the rule itself compiles.
     ...(problem === undefined ? checkMessage(rule, subject, path) : []),
     ...checkOldSelf(rule, usesOldSelf(result), at, path),
   ]
@@ -134,7 +138,7 @@ function problemOf(text: string, result: Compilation, wanted: CelType, wrongType
   return isAssignable(type, wanted) && !isDynamic(type) ? undefined : wrongType
 }
 
-/** The finding shows every field of the rule, in this order. */
+/** Returns a field error whose invalid value is the whole rule, printed as JSON with every field. */
 function ruleError(path: string, rule: ValidationRule, detail: string): FieldError {
   const shown = {
     Rule: rule.rule,

@@ -20,13 +20,16 @@ export interface Expression {
   readonly type: CelType
   /** The declared variables that the expression refers to. */
   readonly mentions: ReadonlySet<string>
-  /** @throws CelError, CelCostError */
+  /**
+   * Evaluates the expression, and charges the cost to `meter`.
+   * @throws CelError if the evaluation fails, or CelCostError if it exceeds the meter's limits
+   */
   evaluate(variables: Readonly<Record<string, CelValue | undefined>>, meter: CostMeter): CelValue
 }
 
 export type Compilation =
   | { readonly ok: true; readonly expression: Expression }
-  /** If `issues` is empty, `always` says why every evaluation would fail. */
+  /** A failed compilation. If `issues` is empty, the expression is well typed, and `always` says why every evaluation of it would fail. */
   | { readonly ok: false; readonly issues: readonly Issue[]; readonly always?: string }
 
 /** The syntax tree of an expression and the type of each node, for further analysis. */
@@ -35,7 +38,10 @@ export interface Parts {
   readonly types: Map<Node, CelType>
 }
 
-/** @param parts filled in if compilation succeeds */
+/**
+ * Compiles an expression that may refer to `variables`.
+ * @param parts receives the syntax tree and the type of each node. It is complete only if the compilation succeeds.
+ */
 export function compileExpression(
   text: string,
   variables: Readonly<Record<string, CelType>>,
@@ -49,7 +55,7 @@ export function compileExpression(
     return compileParsed(root, variables, new ExpressionCompiler(dialect, forms, parts?.types))
   } catch (error) {
     if (error instanceof SyntaxFault) return { ok: false, issues: [error] }
-    // Stack overflow: the expression nests deeper than any legitimate rule.
+    // A RangeError is a stack overflow, which means that the expression nests deeper than any legitimate rule.
     if (error instanceof RangeError) return { ok: false, issues: [TOO_DEEP] }
     throw error
   }
@@ -219,7 +225,7 @@ function typeConstant(name: string): Compiled {
   return { type: TYPE, run: () => value }
 }
 
-/** Returns `a.b.c` if the node consists only of names. */
+/** Returns the text of a node such as `a.b.c` that consists only of names, or undefined for any other node. */
 export function dottedName(node: Node): string | undefined {
   if (node.op === 'id') return node.args
   if (node.op !== '.') return undefined

@@ -1,4 +1,7 @@
-/** Constants, lists and maps. The items of a list, and the values of a map, are of one type. */
+/**
+ * Compiles constants, list literals and map literals. The items of a list must have one type, and so must the keys and
+ * the values of a map.
+ */
 import { noSuchOverload } from './cel-error.ts'
 import {
   BOOL,
@@ -48,7 +51,7 @@ function typeOfConstant(value: CelValue): CelType {
 interface Item {
   readonly node: Node
   readonly type: CelType
-  /** Returns undefined for an optional item without a value, which is left out. */
+  /** Evaluates the item. Returns undefined for an optional item, as in `[?x]`, that has no value and is therefore left out. */
   readonly run: (frame: Frame) => CelValue | undefined
 }
 

@@ -1,4 +1,4 @@
-/** `&&`, `||` and `? :`. A logical operator ignores an error in one operand if the other determines the result. */
+/** Compiles `&&`, `||` and `? :`. A logical operator ignores an error in one operand if the other determines the result. */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import { BOOL, type CelType, formatType, isAssignable, joinTypes } from './cel-type.ts'
 import type { CelValue } from './cel-value.ts'
@@ -17,7 +17,9 @@ export function compileLogical(compiler: Compiler, node: Node & { op: '&&' | '||
   return { type: BOOL, run: either(left.run, right.run, node.op === '||') }
 }
 
-/** `deciding` is the operand's value that settles the result. */
+/**
+ * Returns the evaluator of `||` or `&&`. `deciding` is the operand value that determines the result on its own: true for `||`, false for `&&`.
+ */
 function either(left: Run, right: Run, deciding: boolean): Run {
   return (frame) => {
     const first = attempt(left, frame)
@@ -34,7 +36,7 @@ function faultOf(outcome: CelValue | CelError): CelError {
   return outcome instanceof CelError ? outcome : noSuchOverload()
 }
 
-/** Returns the value or the evaluation error. A cost limit error is still thrown. */
+/** Evaluates `run`, and returns a CelError instead of throwing it. A CelCostError is still thrown. */
 export function attempt(run: Run, frame: Frame): CelValue | CelError {
   try {
     return run(frame)

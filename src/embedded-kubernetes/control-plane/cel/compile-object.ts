@@ -1,4 +1,4 @@
-/** The object literals of mutations: `Object{...}`, `Object.spec{...}` and `JSONPatch{...}`. */
+/** Compiles the object literals of MutatingAdmissionPolicies: `Object{...}`, `Object.spec{...}` and `JSONPatch{...}`. */
 import { type CelType, DYN, formatType, isAssignable, STRING } from './cel-type.ts'
 import { type CelValue, ConstructedValue } from './cel-value.ts'
 import { compileItem } from './compile-literal.ts'
@@ -17,13 +17,16 @@ export const JSON_PATCH: CelType = {
   ]),
 }
 
-/** The fields of `Object` and of the types below it are checked against the schema when the mutation is applied. */
+/**
+ * Returns the type of an object literal, or undefined for an unknown name. `Object` and types such as `Object.spec`
+ * declare no fields, because their fields are checked against the schema only when the mutation is applied.
+ */
 function typeNamed(name: string): CelType | undefined {
   if (name === JSON_PATCH.name) return JSON_PATCH
   return /^Object($|\.)/.test(name) ? { kind: 'object', name } : undefined
 }
 
-/** Returns undefined if the node is a map. */
+/** Compiles an object literal. Returns undefined if the node is a plain map literal, which has no type name. */
 export function compileObject(compiler: Compiler, node: Node & { op: 'map' }, scope: Scope): Compiled | undefined {
   const { typeName, fields = [], optional } = compiler.forms.get(node.start) ?? {}
   if (typeName === undefined) return undefined

@@ -1,11 +1,14 @@
-/** A part of an expression after compilation: its type, and a function that computes its value. */
+/**
+ * Defines the types that the parts of the CEL compiler share. A compiled subexpression has a type and a function that
+ * computes its value.
+ */
 import type { CelType } from './cel-type.ts'
 import type { CelValue } from './cel-value.ts'
 import type { CostMeter } from './cost.ts'
 import type { LiteralForms } from './literal-forms.ts'
 import type { Issue, Node } from './syntax.ts'
 
-/** The variables of one evaluation. */
+/** The state of one evaluation: the values of its variables, and its cost meter. */
 export interface Frame {
   readonly slots: Array<CelValue | undefined>
   readonly meter: CostMeter
@@ -23,12 +26,13 @@ interface Variable {
   readonly type: CelType
 }
 
-/** Names that are visible at one place. */
+/** The variables that are visible at one point in an expression, by name. */
 export type Scope = ReadonlyMap<string, Variable>
 
 /**
- * Where an expression is used. Only mutations have object literals. Rules may mix dynamic and typed items in a literal, because stored CRDs
- * rely on that.
+ * Where an expression is used: in a CRD validation rule, in an admission policy or match condition, or in a policy's
+ * mutation. Only mutations have object literals. Only CRD rules may mix dynamic and typed items in a literal, because
+ * stored CRDs rely on that.
  */
 export type Dialect = 'rule' | 'admission' | 'mutation'
 
@@ -39,12 +43,12 @@ export interface Compiler {
   /** Reports an error at the operator of `node`, and returns a placeholder that is assignable to any type. */
   fail(node: Node, message: string): Compiled
   failAt(position: number, message: string): Compiled
-  /** The scope with one more variable. */
+  /** Returns a copy of `scope` with one more variable, and the index of that variable in `Frame.slots`. */
   declare(scope: Scope, name: string, type: CelType): { readonly scope: Scope; readonly slot: number }
   readonly issues: Issue[]
   /** Runs `compile` with mixed types allowed in lists and maps. */
   mixed<T>(compile: () => T): T
   readonly allowsMixed: boolean
-  /** Reports what would fail at every evaluation. */
+  /** Records a problem that would make every evaluation fail, such as `int('x')`. */
   failAlways(problem: string): void
 }

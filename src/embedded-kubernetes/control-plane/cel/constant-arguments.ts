@@ -1,4 +1,4 @@
-/** Literal arguments are validated at compile time, not on every evaluation. */
+/** Validates the literal arguments of calls at compile time, so that a mistake does not first show when the expression is evaluated. */
 import { CelError } from './cel-error.ts'
 import type { CelValue } from './cel-value.ts'
 import type { Compiler } from './compiled.ts'
@@ -12,7 +12,10 @@ const CHECKS: Readonly<Record<string, (text: string) => boolean>> = {
   timestamp: (text) => parseTimestamp(text) !== undefined,
 }
 
-/** `parts` are the call's arguments without the receiver. */
+/**
+ * Reports a compile error if the literal argument of `matches`, `duration` or `timestamp` is invalid. `parts` are the
+ * call's arguments without the receiver.
+ */
 export function checkConstants(compiler: Compiler, name: string, parts: readonly Node[]): void {
   const last = parts.at(-1)
   const check = CHECKS[name]
@@ -23,7 +26,7 @@ export function checkConstants(compiler: Compiler, name: string, parts: readonly
 
 const FOLDED: ReadonlySet<string> = new Set(['int', 'uint', 'double', 'bool'])
 
-/** Returns the error message if converting a constant fails. */
+/** Evaluates a conversion of a constant, such as `int('x')`, and returns the error message if it fails. */
 export function faultOfConstant(name: string, parts: readonly Node[], run: () => CelValue): string | undefined {
   const [part, ...others] = parts
   if (!FOLDED.has(name) || part === undefined || others.length > 0 || !isConstant(part)) return undefined

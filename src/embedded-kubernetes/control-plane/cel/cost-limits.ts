@@ -3,9 +3,9 @@ import { forbiddenError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { plus } from './size.ts'
 
-/** For one expression. */
+/** The limit on the estimated cost of one expression. */
 const EXPRESSION_LIMIT = 10_000_000
-/** For all expressions of one schema. */
+/** The limit on the estimated cost of all expressions in one schema. */
 const SCHEMA_LIMIT = 100_000_000
 
 interface Expense {
@@ -23,7 +23,7 @@ export class CostBudget {
   readonly #expensive: Expense[] = []
   readonly #isKept: boolean
 
-  /** With `isKept`, only the total is checked, not individual expressions. */
+  /** `isKept` means that a CRD update leaves the schema unchanged. Only the total cost is checked then, not that of each expression. */
   constructor(isKept: boolean) {
     this.#isKept = isKept
   }

@@ -1,19 +1,23 @@
 /**
- * Evaluation cost, counted as on the real server: one unit per name or field read, and calls by input size. The counter
- * stops a hostile rule from blocking the server. [k8s: CEL cost limits]
+ * Counts the cost of a CEL evaluation as kube-apiserver does: one unit for each name or field that is read, and for a
+ * call an amount that depends on the size of its input. The limits keep a hostile rule from blocking the server. [k8s:
+ * CEL cost limits]
  */
 import { CelCostError } from './cel-error.ts'
 import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'
 
-/** Limit of one evaluation of one rule. */
+/** The cost limit for one evaluation of one expression. */
 export const CALL_COST_LIMIT = 1_000_000
-/** Limit of all rules of one request. */
+/** The cost limit for all rules of one request together. */
 export const REQUEST_COST_LIMIT = 10_000_000
 
 /** The time limit for all rules of a request, whatever their cost, because this process also serves other requests. */
 export const REQUEST_TIME_LIMIT_MS = 2000
 
-/** The clock is read only once per this many units, because reading it is slower than an evaluation step. */
+/**
+ * The number of cost units between two checks of the deadline. Reading the clock is slower than an evaluation step, so
+ * it is done rarely.
+ */
 const UNITS_PER_LOOK = 4096
 
 export class CostMeter {
@@ -28,7 +32,10 @@ export class CostMeter {
     this.#deadline = deadline
   }
 
-  /** @throws CelCostError */
+  /**
+   * Adds `units` to the cost spent.
+   * @throws CelCostError if the cost limit is exceeded or the deadline has passed
+   */
   spend(units: number): void {
     this.spent += units
     if (this.spent > this.#limit) throw new CelCostError()
@@ -81,8 +88,9 @@ function deepSize(value: CelValue | undefined): number {
 }
 
 /**
- * kube-apiserver charges a comparison for its top level alone. A unit for every hundred values below keeps the meter running, so that
- * the time limit also stops a rule that compares huge objects.
+ * Returns the cost of comparing a nested value: one unit for every hundred values in it. kube-apiserver charges only
+ * for the top level. The extra charge makes the meter check its deadline, so that the time limit also stops a rule that
+ * compares huge objects.
  */
 const depthCost = (value: CelValue | undefined): number => Math.max(1, Math.floor(deepSize(value) / 100))
 
@@ -95,7 +103,7 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   '_>=_': smaller,
   '_+_': both,
   '@in': ([item, list]) => (list instanceof ListValue ? sizeOf(list) * depthCost(item) : 1),
-  /** The result may be longer than the input. */
+  /** The cost of `replace` grows with the replacement text, because the result may be longer than the input. */
   replace: ([text, , to]) => Math.max(1, tenth(sizeOf(text)) * Math.max(1, tenth(sizeOf(to)))),
   contains: ([text, part]) => Math.max(1, tenth(sizeOf(text)) * tenth(sizeOf(part))),
   startsWith: ([, part]) => Math.max(1, tenth(sizeOf(part))),
@@ -115,12 +123,12 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   max: items,
   sort: squared,
   flatten: items,
-  /** The limit of an expression allows for two authorization checks. */
+  /** An authorization check costs so much that one expression can make only two within `CALL_COST_LIMIT`. */
   check: () => 350_000,
   'lists.range': ([count]) => (typeof count === 'bigint' ? Math.max(1, Number(count)) : 1),
 }
 
-/** Calls that read their receiver as a string. */
+/** The functions whose cost depends on the length of their first operand, which is the receiver of a method. */
 const TEXT_CALLS = [
   'charAt',
   'lowerAscii',
@@ -149,7 +157,7 @@ const TEXT_CALLS = [
 
 const TEXT_COSTS: ReadonlySet<string> = new Set(TEXT_CALLS)
 
-/** A call can grow a string only in proportion to its cost, so the cost limit also bounds memory. */
+/** Returns the cost function of a call. A call can grow a string only in proportion to its cost, so the cost limit also bounds memory. */
 export function costOfCall(name: string): CostOf {
   return COSTS[name] ?? (TEXT_COSTS.has(name) ? receiver : one)
 }

@@ -7,7 +7,10 @@ import { escapeFieldName } from './field-names.ts'
 const declared = new WeakMap<Schema, CelType | typeof UNTYPED>()
 const UNTYPED = Symbol('untyped')
 
-/** With `isResource`, apiVersion, kind and the object's names are accessible regardless of the schema. */
+/**
+ * Returns the CEL type of a schema, or undefined if it has none. With `isResource`, rules can read `apiVersion`,
+ * `kind`, `metadata.name` and `metadata.generateName` even if the schema does not declare them.
+ */
 export function declareType(schema: Schema, isResource = isEmbedded(schema)): CelType | undefined {
   const known = isResource === isEmbedded(schema) ? declared.get(schema) : undefined
   if (known !== undefined) return known === UNTYPED ? undefined : known
@@ -65,7 +68,10 @@ function declareObject(schema: Schema): CelType | undefined {
   return { kind: 'object', name: `object${nextName}`, fields }
 }
 
-/** Two objects have the same type if they have the same schema. */
+/**
+ * The counter that gives each object type a unique name. Two objects therefore have the same type only if they come
+ * from the same schema object.
+ */
 let nextName = 0
 
 const TEXT: Schema = { type: 'string' }

@@ -1,4 +1,4 @@
-/** Equality and order of values. Numbers of different types are equal when they are the same number. */
+/** Compares CEL values for equality and order. Numbers of different types are equal if they have the same value. */
 import { noSuchOverload } from './cel-error.ts'
 import {
   type CelValue,
@@ -42,7 +42,7 @@ function equalOptionals(left: OptionalValue, right: OptionalValue): boolean {
   return equalValues(left.value, right.value)
 }
 
-/** Returns a string that only equal values share. */
+/** Returns a string that identifies a timestamp, duration, type or opaque value for equality, or undefined for any other value. */
 function identityOf(value: CelValue): string | undefined {
   if (value instanceof Timestamp) return `time ${value.nanos}`
   if (value instanceof Duration) return `duration ${value.nanos}`
@@ -55,7 +55,7 @@ function numberOf(value: CelValue): bigint | number | undefined {
   return value instanceof Uint ? value.value : undefined
 }
 
-/** The list type of `left` determines the comparison. Computed lists are ordered. */
+/** Compares two lists according to the `x-kubernetes-list-type` of `left`. A list that an expression has computed is compared in order. */
 function equalLists(left: ListValue, right: ListValue): boolean {
   if (left.items.length !== right.items.length) return false
   if (left.kind === 'atomic') return left.items.every((item, index) => equalAt(item, right.items[index]))
@@ -90,7 +90,8 @@ function equalMaps(left: MapValue, right: MapValue): boolean {
 }
 
 /**
- * Returns a negative number, zero or a positive number.
+ * Returns a negative number if `left` sorts before `right`, zero if they are the same, and a positive number if it
+ * sorts after.
  * @throws CelError if the two values cannot be ordered
  */
 export function compareValues(left: CelValue, right: CelValue): number {

@@ -28,14 +28,17 @@ export interface Call {
 type CostOf = (call: Call) => CallEstimate | undefined
 
 const PER_CHARACTER = 0.1
-/** Each regular expression element is assumed to be four characters long. */
+/** The cost of each character of a regular expression. An element of a pattern is assumed to be four characters long. */
 const PER_PATTERN_CHARACTER = 0.25
 const LIST_COST = 10
 
 const ONE: CallEstimate = { cost: 1 }
 const reading = (size: Size, times = 1): number => scaled(size.max, times * PER_CHARACTER)
 
-/** @param name the CEL function name; operators are written like `_+_` */
+/**
+ * Estimates the maximum cost of a call, excluding its arguments.
+ * @param name the CEL function name. An operator is written like `_+_`.
+ */
 export function estimateCall(name: string, call: Call): CallEstimate {
   return CALLS[name]?.(call) ?? ONE
 }
@@ -46,7 +49,7 @@ const couldBe = ({ type }: { readonly type: CelType }, ...kinds: readonly CelTyp
 const isNot = ({ type }: Estimate, ...kinds: readonly CelType['kind'][]): boolean =>
   !isDynamic(type) && !kinds.includes(type.kind)
 
-/** A comparison reads no more than the smaller operand. */
+/** Returns the cost of a comparison, which reads no more than the smaller operand. */
 const smaller = ({ args: [left, right] }: Call): number =>
   left && right ? scaled(Math.min(sizeOf(left).max, sizeOf(right).max), PER_CHARACTER) : 1
 
@@ -56,7 +59,7 @@ const compare: CostOf = (call) => {
   return { cost: isDynamic(left.type) ? Math.max(1, smaller(call)) : smaller(call) }
 }
 
-/** Values that are compared in one step. */
+/** The opaque types whose values are compared at a cost of one unit. */
 const SIMPLE_VALUES: ReadonlySet<string> = new Set(['net.IP', 'net.CIDR', 'kubernetes.Quantity', 'kubernetes.Semver'])
 const MAX_FORMAT_SIZE = 64
 
@@ -184,7 +187,7 @@ const pairs = (times: number): CostOf => {
     left && right && { cost: plus(1, scaled(product(sizeOf(left).max, sizeOf(right).max), times)) }
 }
 
-/** An address is at most 16 bytes. */
+/** The size of an IP address in bytes: 4 for IPv4 and 16 for IPv6. */
 const ADDRESS: Size = { min: 4, max: 16 }
 
 const containsAddress = (own: number): CostOf => {

@@ -21,7 +21,7 @@ interface Analysis {
   readonly types: ReadonlyMap<Node, CelType>
 }
 
-/** `schema` describes `self` as expressions see it. */
+/** Returns the maximum cost of one evaluation. `schema` describes `self` as expressions see it. */
 export function estimateCost({ root, types }: Analysis, schema: Schema): number {
   return new ExpressionEstimator(types, schema).estimate(root, new Map()).cost
 }
@@ -79,7 +79,7 @@ class ExpressionEstimator implements Estimator {
 
   #select(node: Node & { op: '.' }, locals: Locals): NodeEstimate {
     const name = dottedName(node)
-    // A name with dots, such as that of a type.
+    // A type name with dots, such as `net.IP`, costs as much as one identifier.
     if (name !== undefined && this.typeOf(node).kind === 'type') return { cost: 1, path: [name] }
     const operand = this.estimate(node.args[0], locals)
     const isSelected = operand.type.kind === 'map' || operand.type.kind === 'object'
@@ -123,7 +123,7 @@ class ExpressionEstimator implements Estimator {
     if (node.op === 'rcall') return estimateMacro(this, node, locals) ?? this.#method(node, locals)
     const [name, parts] = node.args
     const [first] = parts
-    // A test for presence costs what its operand costs.
+    // `has(a.b)` costs only as much as evaluating `a`.
     if (name === 'has' && first?.op === '.') return { cost: this.estimate(first.args[0], locals).cost, path: [] }
     const args = parts.map((part) => this.estimate(part, locals))
     if (name !== 'dyn') return this.#function(name, undefined, args)
@@ -147,7 +147,7 @@ class ExpressionEstimator implements Estimator {
     const operands = nodes.filter((part) => typeof part === 'object').map((part) => this.estimate(part as Node, locals))
     const [first] = operands
     if (node.op === '&&' || node.op === '||') return { cost: plus(...costs(operands)), path: [] }
-    // A negative number is one constant.
+    // A negative literal such as `-1` counts as a constant, not as a call of the minus operator.
     if (node.op === '-_' && first?.node.op === 'value') return { cost: 0, path: [], size: fixedSize(1) }
     return this.#function(node.op === 'in' ? '@in' : `_${node.op}_`, undefined, operands)
   }

@@ -1,5 +1,6 @@
 /**
- * Worst-case cost of comprehensions and lazy operations: the cost of their expansion, for the maximum element count.
+ * Estimates the maximum cost of CEL macros such as `all`, `map` and `optMap`. A macro costs as much as the expression
+ * that it expands to, for the largest possible number of elements.
  */
 import type { CallEstimate, EntrySize, Estimate, Estimator, Local, Locals } from './estimate.ts'
 import { sizeOf } from './estimate.ts'
@@ -11,7 +12,7 @@ import type { Node } from './syntax.ts'
 type MethodCall = Node & { op: 'rcall' }
 type MacroEstimate = CallEstimate & { readonly path: readonly string[] }
 
-/** Returns undefined if the call is not a macro. */
+/** Estimates the cost of a macro call. Returns undefined if the call is not a macro. */
 export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate | undefined {
   const [name, , args] = node.args
   const key = `${name}/${args.length}`
@@ -20,11 +21,11 @@ export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Lo
   return key === 'optMap/2' || key === 'optFlatMap/2' ? estimateOptional(estimator, node, locals) : undefined
 }
 
-/** The cost of each part of a loop. */
+/** The fixed costs of a comprehension: before its loop, for each element, and after the loop. */
 interface Loop {
   readonly variables: 1 | 2
   readonly before: number
-  /** The overhead per element: `step` in addition to the body, and `skip` if a filter excludes the element. */
+  /** The cost that each element adds to that of the body. `skip` applies instead if a filter excludes the element. */
   readonly step: number
   readonly skip: number
   readonly after: number
@@ -77,7 +78,7 @@ function estimateLoop(estimator: Estimator, node: MethodCall, locals: Locals, lo
   return { cost, path: [], size: sizeOf(range), entry: entryOf(loop, body, bound) }
 }
 
-/** The body comes last; before it there may be a filter. */
+/** Returns the maximum cost for one element. `body` is either the loop's body alone, or a filter followed by the body. */
 function costOfElement(loop: Loop, body: readonly Estimate[]): number {
   const [first, second] = body
   if (second === undefined) return plus(first?.cost ?? 0, loop.step)
@@ -99,7 +100,10 @@ function variablesOf({ path, type, entry }: Estimate, count: 1 | 2): Local[] {
   return isList ? [value] : [{ ...key, path: [...path, KEYS] }]
 }
 
-/** Adds up the expansion: a presence test, a loop over an empty list, the value again, the body, and the wrapping by `optMap`. */
+/**
+ * Estimates `optMap` or `optFlatMap` by adding up the parts that it expands to: a presence test, a loop over an empty
+ * list, a second evaluation of the receiver, the body, and for `optMap` the wrapping of the result.
+ */
 function estimateOptional(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate {
   const [name, receiver, [variable, body]] = node.args
   const operand = estimator.estimate(receiver, locals)

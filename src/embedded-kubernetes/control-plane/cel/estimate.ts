@@ -1,4 +1,4 @@
-/** The static estimate for a subexpression. */
+/** Defines the types for estimating the cost and the result size of a CEL subexpression before it runs. */
 import type { CelType } from './cel-type.ts'
 import { type Size, UNKNOWN_SIZE } from './size.ts'
 import type { Node } from './syntax.ts'
@@ -15,7 +15,7 @@ export interface Estimate {
   readonly type: CelType
   /** The maximum cost of evaluating the subexpression. */
   readonly cost: number
-  /** The path of the value, starting at a variable. Empty for a computed value. */
+  /** The path of the value, starting at a variable, such as `['self', 'spec']`. It is empty for a computed value. */
   readonly path: readonly string[]
   readonly size?: Size | undefined
   readonly entry?: EntrySize | undefined
@@ -30,7 +30,7 @@ export interface CallEstimate {
   readonly entry?: EntrySize | undefined
 }
 
-/** A variable of a loop or of a lazy operation. */
+/** What the estimator knows about a variable that a macro such as `all` or `optMap` declares. */
 export interface Local {
   readonly path: readonly string[]
   readonly size?: Size | undefined

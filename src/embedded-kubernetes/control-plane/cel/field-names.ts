@@ -1,4 +1,4 @@
-/** How fields are named in expressions: `self.a__dot__b`. [doc: CRD validation rules] */
+/** Escapes field names for CEL expressions, as CRD validation rules require. For example, the field `a.b` is written `self.a__dot__b`. */
 
 /** Reserved words of CEL, which must be escaped as field names. */
 const RESERVED: ReadonlySet<string> = new Set(

@@ -12,7 +12,10 @@ export function fromJson(value: unknown): CelValue {
   return isObject(value) ? new JsonMap(value) : toCelValue(value, {})
 }
 
-/** Converts a field when it is first read, because a policy reads few fields of an object. */
+/**
+ * A CEL map that wraps a JSON object. It converts each field when the field is first read, because a policy reads few
+ * fields of an object.
+ */
 class JsonMap extends MapValue {
   readonly #object: JsonObject
   readonly #read = new Map<string, CelValue>()
@@ -44,8 +47,9 @@ class JsonMap extends MapValue {
 const NO_ENTRIES: MapValue['entries'] = new Map()
 
 /**
- * Charges `meter` for the size of the result, because a cheap expression can refer to a large value many times.
- * @throws CelError, CelCostError
+ * Converts a CEL value to JSON. It charges `meter` for the size of the result, because a cheap expression can refer to
+ * a large value many times.
+ * @throws CelError if the value has no JSON form, or CelCostError if the result is too large
  */
 export function toJson(value: CelValue, meter: CostMeter): unknown {
   meter.spend(typeof value === 'string' || value instanceof Uint8Array ? 1 + value.length / 10 : 1)

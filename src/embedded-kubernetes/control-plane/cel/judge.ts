@@ -17,10 +17,10 @@ import type { CostMeter } from './cost.ts'
 import type { CompiledRule } from './schema-rules.ts'
 
 export interface Subject {
-  /** The value as JSON. */
+  /** The value that the rule checks, as JSON. `self` is the same value converted for CEL. */
   readonly value: unknown
   readonly self: CelValue
-  /** Undefined if there is no old value or it cannot be correlated. */
+  /** The value before an update. It is undefined if there is none, or if it cannot be matched with the new value, as in an atomic list. */
   readonly oldSelf: CelValue | undefined
   readonly path: string
   readonly schema: Schema
@@ -28,9 +28,9 @@ export interface Subject {
 
 export interface Verdict {
   readonly error?: FieldError
-  /** No further rules of this request are evaluated. */
+  /** Set if the rule exceeded a cost or time limit. No further rules are then evaluated for the request. */
   readonly isFinal?: true
-  /** The rule could not be evaluated. */
+  /** Set if the rule failed to compile or to evaluate, as opposed to evaluating to false. */
   readonly isFault?: true
 }
 
@@ -72,7 +72,7 @@ function oldSelfOf({ isOldSelfOptional }: CompiledRule, { oldSelf }: Subject): C
   return oldSelf === undefined ? NONE : new OptionalValue(oldSelf)
 }
 
-/** Errors show the type instead of the value, which may be large. */
+/** Returns the schema type, such as `object`. Errors show it in place of the invalid value, which may be large. */
 function typeOf({ schema }: Subject): string {
   return schema.type ?? ''
 }
@@ -95,7 +95,10 @@ function outOfBudget(rule: ValidationRule, { path }: Subject, type: string): Ver
   return { error: invalidError(path, type, detail), isFinal: true }
 }
 
-/** Falls back to the static message if `messageExpression` fails or does not return a single line. */
+/**
+ * Returns the message of a failed rule. This is the result of `messageExpression` if that is a single line within the
+ * length limit. Otherwise it is the static `message`, or a text that quotes the rule.
+ */
 function messageOf(compiled: CompiledRule, subject: Subject, meter: CostMeter): string | CelCostError {
   const { rule, messageExpression } = compiled
   const fallback =
@@ -108,10 +111,10 @@ function messageOf(compiled: CompiledRule, subject: Subject, meter: CostMeter): 
   return text === '' || text.length > MAX_MESSAGE || /[\n\r]/.test(text) ? fallback : text
 }
 
-/** [k8s: messageExpression] */
+/** The maximum length of the message that a rule computes. [k8s: messageExpression] */
 const MAX_MESSAGE = 5120
 
-/** Findings show scalars; objects and lists may be large. */
+/** Returns the field error for a failed rule. It quotes the value only if that is a scalar, because an object or list may be large. */
 function findingOf({ reason }: ValidationRule, path: string, value: unknown, message: string): FieldError {
   switch (reason) {
     case 'FieldValueForbidden':
@@ -135,7 +138,10 @@ function isScalar(value: unknown): boolean {
 
 const SEGMENT = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]/g
 
-/** Findings show a field after a dot and a map's key in brackets, however the rule wrote them. */
+/**
+ * Appends a rule's `fieldPath` to the path of the checked value. The result shows a field after a dot and a map key in
+ * brackets, whichever notation the rule used.
+ */
 function joinFieldPath(subject: Subject, fieldPath: string): string {
   let [path, schema]: [string, Schema | undefined] = ['', subject.schema]
   for (const [, name, quoted = ''] of fieldPath.matchAll(SEGMENT)) {

@@ -1,10 +1,11 @@
 /**
- * Literals that the parser does not know: objects such as `Object{a: 1}`, and optional items such as `[?a]` and `{?'k': v}`. They are masked
- * as plain maps and lists of the same length, so that the positions in error messages stay right.
+ * Rewrites the CEL literals that the parser does not support: objects such as `Object{a: 1}`, and optional items such
+ * as `[?a]` and `{?'k': v}`. They are masked as plain maps and lists of the same length, so that the positions in error
+ * messages stay right. A LiteralForm records what was masked.
  */
 
 export interface LiteralForm {
-  /** Set for an object. */
+  /** The type name of an object literal. It is undefined for a list or a map. */
   readonly typeName: string | undefined
   /** The field names of an object, by index. */
   readonly fields: string[]
@@ -12,7 +13,7 @@ export interface LiteralForm {
   readonly optional: Set<number>
 }
 
-/** By the position of the opening bracket. */
+/** The list, map and object literals of an expression, keyed by the position of their opening bracket. */
 export type LiteralForms = ReadonlyMap<number, LiteralForm>
 
 const STRINGS = ['"', "'"].flatMap((quote) => [
@@ -27,10 +28,10 @@ interface Token {
 }
 
 interface Bracket {
-  /** Undefined for a call, a group or an index. */
+  /** The literal that this bracket opens. It is undefined if the bracket opens a call, a group or an index. */
   readonly form: LiteralForm | undefined
   index: number
-  /** Nothing but a `?` has been read of the current item. */
+  /** True at the start of an item, while nothing but an optional `?` has been read of it. */
   isAtItem: boolean
 }
 
@@ -75,7 +76,7 @@ class Masker {
       this.#mask(token, ' ')
     } else if (form?.typeName !== undefined && /^[A-Za-z_]\w*$/.test(token.text)) {
       form.fields[index] = token.text
-      // A field may be named like a reserved word, such as `namespace`.
+      // The field name is masked with underscores, because the parser would reject a reserved word such as `namespace`.
       this.#mask(token, '_')
     }
   }

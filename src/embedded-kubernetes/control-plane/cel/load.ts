@@ -14,13 +14,16 @@ type CelModule = Pick<typeof Cel, 'compileErrors' | 'evaluateRules'>
 const require = createRequire(import.meta.url)
 let loaded: CelModule | undefined
 
-/** Loads synchronously, because the writes that need it are synchronous. Uses this file's extension, because sources run unbuilt. */
+/**
+ * Loads the CEL evaluator with `require`, because the writes that need it cannot await an import. The path takes this
+ * file's own extension, because the code runs both from its `.ts` sources and from the built `.js` files.
+ */
 function loadCel(): CelModule {
   loaded ??= require(`./index${extname(import.meta.url)}`) as CelModule
   return loaded
 }
 
-/** Rules are skipped after any of these errors, because they could not rely on the shape of the value. */
+/** The schema errors after which no CEL rule is evaluated, because the rules could not rely on the shape of the value. */
 const BLOCKING: ReadonlySet<FieldError['reason']> = new Set([
   'FieldValueRequired',
   'FieldValueTooLong',
@@ -48,8 +51,8 @@ export function* validateRules(
 }
 
 /**
- * Validates the rules in the structural CRD schema at `path`. `isKept` means that an update leaves the schema unchanged; individual rules
- * may then exceed the cost limit for new ones.
+ * Validates the rules in the structural CRD schema at `path`. `isKept` means that a CRD update leaves the schema
+ * unchanged, in which case a single rule may exceed the cost limit.
  */
 export function validateRuleTexts(schema: JsonObject, path: string, isKept = false): readonly FieldError[] {
   return mentionsRules(schema) ? loadCel().compileErrors(schema, path, isKept) : []

@@ -24,7 +24,7 @@ import type { Node } from './syntax.ts'
 
 type MethodCall = Node & { op: 'rcall' }
 
-/** Returns undefined if the call is not a macro. */
+/** Compiles a macro call. Returns undefined if the call is not a macro. */
 export function compileMacro(
   compiler: Compiler,
   node: Node & { op: 'call' | 'rcall' },
@@ -37,7 +37,10 @@ export function compileMacro(
   return LAZY[`${name}/${args.length}`]?.(compiler, node, scope)
 }
 
-/** How the arguments of a loop are to be read. */
+/**
+ * The arguments of a comprehension: one or two loop variables, then a filter if it has one, and then the body whose
+ * results `collect` accumulates.
+ */
 interface Shape {
   readonly collect: Collect
   readonly variables: 1 | 2
@@ -130,7 +133,7 @@ function resultType({ collect }: Shape, body: readonly Compiled[], types: RangeT
   }
 }
 
-/** Each step costs what the real server's accumulator costs. */
+/** The cost of each iteration of a comprehension. It stands in for what kube-apiserver charges for updating the loop's accumulator. */
 const STEP_COST = 3
 
 function runLoop(range: Run, slots: readonly number[], body: readonly Compiled[], shape: Shape): Run {
@@ -177,7 +180,7 @@ const LAZY: Readonly<Record<string, (compiler: Compiler, node: MethodCall, scope
   'optFlatMap/2': (compiler, node, scope) => compileOptMap(compiler, node, scope, (value) => value),
 }
 
-/** The fallback is evaluated only where it is needed. */
+/** Compiles `or` or `orValue`. The argument is evaluated only if the optional has no value. */
 function compileFallback(
   compiler: Compiler,
   node: MethodCall,

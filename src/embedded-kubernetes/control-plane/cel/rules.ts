@@ -1,7 +1,7 @@
 /**
- * Evaluates the rules of a schema (`x-kubernetes-validations`) top-down, with fields in schema order. A rule that uses `oldSelf` runs where
- * the old value can be correlated. Values that an update leaves unchanged need not satisfy the other rules. [doc: CRD validation rules,
- * transition rules, validation ratcheting]
+ * Evaluates the CRD validation rules (`x-kubernetes-validations`) of a schema from the top down, with fields in schema
+ * order. A transition rule, which uses `oldSelf`, runs where the new value can be matched with an old one. Other rules
+ * may fail on a value that an update leaves unchanged, which Kubernetes calls validation ratcheting.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -42,7 +42,10 @@ interface Walk {
   readonly errors: FieldError[]
   /** The remaining cost budget of the request; negative once exhausted. */
   remaining: number
-  /** Time spent on other requests does not count. */
+  /**
+   * The `performance.now()` time at which evaluation is stopped. It is extended by the time that the server spends on
+   * other requests meanwhile.
+   */
   deadline: number
 }
 
@@ -53,7 +56,10 @@ interface Place {
   readonly path: string
   readonly isRoot: boolean
   readonly depth: number
-  /** Reports whether the nearest enclosing value that correlates with an old one is unchanged. Called only when a rule fails. */
+  /**
+   * Reports whether the update leaves unchanged the nearest enclosing value that can be matched with an old one. If so,
+   * a failed rule is ignored. It is called only when a rule fails.
+   */
   readonly isKept: () => boolean
 }
 

@@ -6,10 +6,10 @@ import { declareType } from './declare.ts'
 
 export interface CompiledRule {
   readonly rule: ValidationRule
-  /** Undefined if the rule does not compile, which is possible in a CRD that was stored earlier. */
+  /** The compiled rule. It is undefined if the rule does not compile, which can happen in a CRD that was stored earlier. */
   readonly expression: Expression | undefined
   readonly messageExpression: Expression | undefined
-  /** A transition rule. */
+  /** True if the rule refers to `oldSelf`, which makes it a transition rule. */
   readonly usesOldSelf: boolean
   readonly isOldSelfOptional: boolean
 }
@@ -28,7 +28,7 @@ export function compiledRules(schema: Schema, isRoot: boolean): readonly Compile
   return fresh
 }
 
-/** The names that a rule may use. */
+/** Returns the types of the variables that a rule may use, `self` and `oldSelf`. */
 export function variablesOf(rule: ValidationRule, type: CelType): Readonly<Record<string, CelType>> {
   return { self: type, oldSelf: rule.optionalOldSelf === true ? optionalOf(type) : type }
 }

@@ -8,7 +8,7 @@ import type { Size } from './size.ts'
 const MAX_REQUEST_BYTES = 3 * 1024 * 1024
 /** The maximum size of an unbounded string, without its quotes. */
 const MAX_TEXT_BYTES = MAX_REQUEST_BYTES - 2
-/** The maximum length of a character in UTF-8. */
+/** The maximum number of bytes in one UTF-8 character. */
 const BYTES_PER_CHARACTER = 4
 
 /** The path segments that are not field names. */
@@ -50,7 +50,7 @@ function elementOf({ type, items, additionalProperties }: Schema): Schema | unde
   return typeof additionalProperties === 'object' ? additionalProperties : undefined
 }
 
-/** Returns undefined if expressions cannot access the value. */
+/** Returns the schema as expressions see it, or undefined if expressions cannot access its value. */
 function exposed(schema: Schema): Schema | undefined {
   return declareType(schema) === undefined ? undefined : exposedSchema(schema, false)
 }
@@ -69,7 +69,7 @@ function maxElements(schema: Schema): number {
   }
 }
 
-/** Each entry has quotes, a colon, a comma and a key of two bytes. */
+/** The minimum bytes that a JSON map entry needs besides its value: two quotes, a colon, a comma and a key of two bytes. */
 const ENTRY_BYTES = 6
 
 function maxEntries({ maxProperties }: Schema, values: Schema): number {

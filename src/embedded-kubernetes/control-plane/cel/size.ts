@@ -5,7 +5,7 @@ export interface Size {
   readonly max: number
 }
 
-/** Matches the largest cost in kube-apiserver, and represents every higher cost too. */
+/** The largest cost, as in kube-apiserver. It also represents every higher cost. */
 export const UNBOUNDED = 2 ** 64
 
 export const UNKNOWN_SIZE: Size = { min: 0, max: UNBOUNDED }
@@ -18,7 +18,7 @@ export const plus = (...costs: readonly number[]): number => bounded(costs.reduc
 
 export const product = (left: number, right: number): number => bounded(left * right)
 
-/** Rounded up. */
+/** Multiplies `amount` by `factor` and rounds up. */
 export const scaled = (amount: number, factor: number): number => bounded(Math.ceil(amount * factor))
 
 export const addSizes = (left: Size, right: Size): Size => ({

@@ -1,4 +1,4 @@
-/** Syntax trees of expressions and the source positions of their nodes. The CEL library does the parsing. */
+/** Parses CEL expressions into syntax trees with a third-party parser, and finds the source positions for error messages. */
 import { type ASTNode, Environment, ParseError } from '@marcbachmann/cel-js'
 
 export type Node = ASTNode
@@ -24,7 +24,10 @@ export class SyntaxFault extends Error {
   }
 }
 
-/** @throws SyntaxFault */
+/**
+ * Parses an expression into its syntax tree.
+ * @throws SyntaxFault if the text is not valid CEL or exceeds the parser's limits
+ */
 export function parseExpression(text: string): Node {
   try {
     return environment.parse(text).ast
@@ -37,7 +40,10 @@ export function parseExpression(text: string): Node {
 const OPERANDS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
 
-/** Rewords the most common syntax errors as kube-apiserver does. For others, only the position matches. */
+/**
+ * Converts a parser error into a SyntaxFault. The most common errors get kube-apiserver's wording. For the others, only
+ * the position is the same as in kube-apiserver.
+ */
 function faultOf(text: string, error: ParseError): SyntaxFault {
   const position = error.range?.start ?? 0
   const isEnd = position >= text.length

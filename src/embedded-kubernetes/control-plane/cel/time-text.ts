@@ -1,4 +1,4 @@
-/** Times and durations as text: RFC 3339, and Go's `1h30m`, to the nanosecond. */
+/** Parses and formats RFC 3339 timestamps and Go durations such as `1h30m`, to the nanosecond. */
 import { durationNanos } from '../../../base/go-duration.ts'
 import { Duration, Timestamp } from './cel-value.ts'
 
@@ -14,7 +14,7 @@ export function parseTimestamp(text: string): Timestamp | undefined {
   return new Timestamp(BigInt(millis) * 1_000_000n + BigInt(fraction.padEnd(9, '0')), offsetOf(zone))
 }
 
-/** In minutes east of UTC. */
+/** Returns the offset of a zone such as `+02:00`, in minutes east of UTC. */
 function offsetOf(zone: string): number {
   const [, sign, hours = '0', minutes = '0'] = /^([+-])(\d\d):(\d\d)$/.exec(zone) ?? []
   return (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1)
@@ -43,7 +43,7 @@ export function parseDuration(text: string): Duration | undefined {
   return nanos !== undefined && BigInt.asIntN(64, nanos) === nanos ? new Duration(nanos) : undefined
 }
 
-/** As seconds, such as `5400s` or `0.5s`. */
+/** Formats a duration in seconds, such as `5400s` or `0.5s`. */
 export function formatDuration({ nanos }: Duration): string {
   const magnitude = nanos < 0n ? -nanos : nanos
   const fraction = magnitude % 1_000_000_000n

@@ -10,7 +10,10 @@ import { isEmbedded, withResourceFields } from './declare.ts'
 import { escapeFieldName } from './field-names.ts'
 import { parseDuration, parseTimestamp } from './time-text.ts'
 
-/** `isResource` marks a whole object, whose metadata exposes only its names. */
+/**
+ * Converts a JSON value to a CEL value. `isResource` means that it is a whole Kubernetes object, whose metadata then
+ * exposes only `name` and `generateName`.
+ */
 export function toCelValue(value: unknown, schema: Schema, isResource = isEmbedded(schema)): CelValue {
   if (Array.isArray(value)) return toList(value, schema)
   if (typeof value === 'string') return toTextValue(value, schema)
@@ -77,7 +80,7 @@ function toObject(value: JsonObject, schema: Schema): ObjectValue {
   })
 }
 
-/** A null counts as an absent field. */
+/** Reports whether the object has the field. A field that is null counts as absent. */
 function isPresent(value: JsonObject, name: string): boolean {
   return (own(value, name) ?? null) !== null
 }

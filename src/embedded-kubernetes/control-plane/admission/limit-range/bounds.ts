@@ -1,10 +1,10 @@
-/** The minimums, maximums and ratios of a LimitRange, with the messages of kube-apiserver `[k8s LimitRanger]`. */
+/** Checks the minimums, maximums and ratios of a LimitRange, with the messages of kube-apiserver `[k8s LimitRanger]`. */
 import { type Quantity, quantityText, UNIT } from '../../../../base/quantity.ts'
 import { listAt, textAt } from '../../builtin/fields.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import { podResources, type ResourceList, resourcesAt } from '../resource-list.ts'
 
-/** A container, a pod or a claim. */
+/** The requests and limits of the container, pod or PersistentVolumeClaim that is checked. */
 interface Subject {
   readonly requests: ResourceList
   readonly limits: ResourceList
@@ -15,7 +15,7 @@ interface Asked {
   readonly limit: Quantity | undefined
 }
 
-/** Returns the end of the message if the bound is violated. */
+/** Checks a request and a limit against one bound. If they violate it, returns the end of the error message, such as `, but limit is 2`. */
 type Check = (bound: Quantity, asked: Asked) => string | undefined
 
 /** Returns each distinct violation of `range` by a pod or a claim. */

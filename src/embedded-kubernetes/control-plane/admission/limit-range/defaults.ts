@@ -14,7 +14,7 @@ const DEFAULTS = [
   ['default', 'limits', 'limit'],
 ] as const
 
-/** Modifies `pod`, and returns whether it did. */
+/** Gives the containers of `pod` the default requests and limits of `range`, in place. Returns true if it set any. */
 export function applyDefaults(range: StoredObject, pod: StoredObject): boolean {
   const item = listAt(range, 'spec.limits').find((one) => textAt(one, 'type') === 'Container')
   const changes = CONTAINERS.flatMap(([path, noun]) =>
@@ -30,7 +30,10 @@ export function applyDefaults(range: StoredObject, pod: StoredObject): boolean {
   return true
 }
 
-/** Returns what it set, such as `cpu, memory request`. */
+/**
+ * Sets the requests and limits that `container` lacks from the LimitRange item. Returns descriptions of what it set,
+ * such as `cpu, memory request`.
+ */
 function fill(container: Fields, item: unknown): string[] {
   return DEFAULTS.flatMap(([source, side, noun]) => {
     const defaults = fieldsAt(item, source)

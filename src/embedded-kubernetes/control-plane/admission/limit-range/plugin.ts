@@ -31,7 +31,7 @@ export function createLimitRanger({ core }: AdmissionHost): Plugin {
   }
 }
 
-/** An object that is being deleted is exempt, so that its finalizers can be removed. */
+/** Reports whether LimitRanges apply to the change. An object that is being deleted is exempt, so that its finalizers can be removed. */
 function isLimited({ definition, operation, subresource, oldObject }: Change): boolean {
   if (definition.group !== '' || oldObject?.metadata.deletionTimestamp !== undefined) return false
   if (definition.plural === 'persistentvolumeclaims') return subresource === '' && operation !== 'DELETE'

@@ -1,11 +1,11 @@
-/** Tells, without loading the checks, whether Pod Security has anything to say about a write. */
+/** Decides whether Pod Security admission applies to a write, without loading the checks themselves. */
 import { PREFIX } from '../../../../base/pod-security/pod.ts'
 import { storageName } from '../../registry/kind-traits.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import type { Store } from '../../store/store.ts'
 import type { Change } from '../plugin.ts'
 
-/** Where each workload resource has its pod template. */
+/** The path of the pod template in each workload resource. */
 export const TEMPLATES: ReadonlyMap<string, string> = new Map([
   ['podtemplates', 'template'],
   ['replicationcontrollers', 'spec.template'],

@@ -26,7 +26,7 @@ import { inTurns } from '../../turns.ts'
 import type { AdmissionHost, AdmissionRequest, Plugin } from '../plugin.ts'
 import { TEMPLATES } from './concerns.ts'
 
-/** The number of existing pods that a change of level is checked against `[k8s]`. */
+/** The maximum number of existing pods that are checked when a namespace's `enforce` level changes `[k8s]`. */
 const MAX_CHECKED_PODS = 3000
 
 export function podSecurity({ core: { store } }: AdmissionHost): Plugin {
@@ -42,7 +42,10 @@ export function podSecurity({ core: { store } }: AdmissionHost): Plugin {
   }
 }
 
-/** A pod that predates its namespace's level can still be labelled or finalized. */
+/**
+ * Reports whether an update keeps the names and images of the pod's containers. Such an update is not checked, so that
+ * labels and finalizers can still be changed on a pod that was created before its namespace got a stricter level.
+ */
 function runsTheSame(pod: Pod, old: Pod | undefined): boolean {
   const images = ({ spec = {} }: Pod): unknown => containersOf(spec).map(({ name, image }) => [name, image])
   return old !== undefined && equalJson(images(pod), images(old))

@@ -25,7 +25,7 @@ const APPLY_CONFIGURATION: CelType = { kind: 'object', name: 'Object' }
 export const COMPILATION_FAILED = 'compilation failed: '
 export const INSTANTIATION_FAILED = 'program instantiation failed: '
 
-/** `wanted` lists the types that the result may have. If it is empty, any type will do. */
+/** Compiles one CEL expression. `wanted` lists the types that its result may have, and an empty list allows any type. */
 export function compileProgram(
   text: string,
   declared: Declarations,
@@ -52,7 +52,10 @@ export function compileConditions(conditions: readonly NamedExpression[], hasPar
   return conditions.map(({ expression = '' }) => compileProgram(expression.trim(), declared, [BOOL]))
 }
 
-/** Each variable may refer to those before it. `type` declares all of them. */
+/**
+ * Compiles a policy's variables in order, so that each may refer to the earlier ones. The returned `type` is the CEL
+ * type of `variables`, with one field for each.
+ */
 export function compileVariables(
   variables: readonly NamedExpression[],
   declared: Declarations,
@@ -67,7 +70,10 @@ export function compileVariables(
   return { programs, type }
 }
 
-/** Only scalars, lists and maps keep their type in a variable `[k8s]`. */
+/**
+ * Returns the declared type of a variable whose expression has `type`. Only scalars, lists and maps keep their type,
+ * and others become `dyn` `[k8s]`.
+ */
 function variableType(type: CelType): CelType {
   if (['object', 'opaque', 'optional', 'type'].includes(type.kind)) return DYN
   return type.item === undefined ? type : { ...type, item: variableType(type.item) }

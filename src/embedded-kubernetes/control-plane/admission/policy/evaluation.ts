@@ -10,12 +10,12 @@ import type { AdmissionHost, AdmissionRequest } from '../plugin.ts'
 import { describeRequest } from '../review.ts'
 import type { CompiledPolicy, Program } from './compile.ts'
 
-/** A policy could not reach a decision. Its `failurePolicy` says what follows. */
+/** The error of a policy that could not reach a decision. The policy's `failurePolicy` decides whether the request is then refused. */
 export class PolicyFailure extends Error {
   override readonly name = 'PolicyFailure'
 }
 
-/** Returns a PolicyFailure instead of throwing it. */
+/** Runs `work` and returns its result. If it throws a PolicyFailure, returns that error instead of throwing it. */
 export function orFailure<T>(work: () => T): T | PolicyFailure {
   try {
     return work()
@@ -27,7 +27,10 @@ export function orFailure<T>(work: () => T): T | PolicyFailure {
 
 export type Inputs = Readonly<Record<string, CelValue | undefined>>
 
-/** `request` must be in the version of `match`. `namespaceObject` and `params` are null. */
+/**
+ * Returns the values of the CEL variables for a request, which must already be converted to the API version of `match`.
+ * `namespaceObject` and `params` are left null for the caller to set.
+ */
 export function inputsOf({ rbac }: AdmissionHost, request: AdmissionRequest, match: Match): Inputs {
   const { namespace, name, subresource } = request
   const { group, plural } = match.definition
@@ -47,7 +50,7 @@ export function withoutAuthorizer(inputs: Inputs): Inputs {
   return { ...inputs, authorizer: undefined, 'authorizer.requestResource': undefined }
 }
 
-/** Roles are loaded only for expressions that ask about them. */
+/** Loads the RBAC roles if any of the expressions uses `authorizer`. */
 export async function prepareAuthorizer({ rbac }: AdmissionHost, programs: readonly Program[]): Promise<void> {
   const asks = ({ expression }: Program): boolean =>
     [...(expression?.mentions ?? [])].some((name) => name.startsWith('authorizer'))
@@ -55,7 +58,7 @@ export async function prepareAuthorizer({ rbac }: AdmissionHost, programs: reado
 }
 
 export class Evaluation {
-  /** What is left of the budget. */
+  /** The part of the CEL cost budget that has not been spent yet. */
   remaining: number
   readonly #inputs: Inputs
   readonly #deadline = performance.now() + REQUEST_TIME_LIMIT_MS
@@ -66,8 +69,8 @@ export class Evaluation {
   }
 
   /**
-   * Returns the value, or the failure of this expression alone.
-   * @throws PolicyFailure when the budget is used up
+   * Evaluates one expression. Returns its value, or a PolicyFailure if it does not compile or evaluate.
+   * @throws PolicyFailure if the cost budget, which all expressions share, is used up
    */
   run({ text, expression, problem }: Program): CelValue | PolicyFailure {
     if (expression === undefined) return new PolicyFailure(`compilation error: ${problem}`)
@@ -90,7 +93,7 @@ export class Evaluation {
       return expression.evaluate(this.#inputs, meter)
     } catch (error) {
       if (error instanceof CelError || error instanceof CelCostError) return error
-      // A long chain of variables overflows the stack.
+      // A long chain of variables that refer to each other overflows the stack. That is reported as exceeding the cost limit.
       if (error instanceof RangeError) return new CelCostError()
       throw error
     } finally {
@@ -98,7 +101,7 @@ export class Evaluation {
     }
   }
 
-  /** A variable is evaluated when it is first read, and only then. */
+  /** Returns the value of `variables`. Each variable is evaluated when it is first read, and its result is cached. */
   #lazily(programs: ReadonlyMap<string, Program>): ObjectValue {
     const outcomes = new Map<string, CelValue | Error>()
     return new ObjectValue([...programs.keys()], (name) => {

@@ -23,7 +23,7 @@ interface Named<Spec> {
   readonly spec: Spec
 }
 
-/** One run of a policy. */
+/** One evaluation of a policy, for one of its bindings and at most one parameter object. */
 export interface Invocation {
   readonly policy: Named<PolicySpec>
   readonly binding: Named<BindingSpec>
@@ -34,7 +34,7 @@ export interface Invocation {
 /** Why a policy refuses a request. */
 export interface Denial {
   readonly policy: Named<PolicySpec>
-  /** Unset if the policy itself is misconfigured. */
+  /** The binding through which the policy applied. It is undefined if the policy itself is misconfigured. */
   readonly binding?: Named<BindingSpec>
   readonly message: string
   readonly reason?: string | undefined
@@ -66,7 +66,11 @@ export class BoundPolicies {
     }
   }
 
-  /** Returns what to run, and the denials of what is misconfigured, by the names of policies and then of bindings. */
+  /**
+   * Returns an Invocation for each policy, binding and parameter object that apply to the request, and a Denial for
+   * each misconfigured policy or binding, unless its `failurePolicy` is Ignore. The list is sorted by policy name and
+   * then by binding name.
+   */
   select(request: AdmissionRequest): (Invocation | Denial)[] {
     this.#bound ??= this.#read()
     return this.#bound
@@ -127,7 +131,11 @@ function matchResources(
   })
 }
 
-/** @throws PolicyFailure */
+/**
+ * Returns the parameter objects that a binding's `paramRef` selects.
+ * @throws PolicyFailure if `paramRef` does not fit the scope of the kind or request, or if it selects nothing and says
+ * `Deny`
+ */
 function findParams(
   { store }: Core,
   definition: ResourceDefinition,
@@ -151,7 +159,10 @@ function findParams(
   return entries
 }
 
-/** Returns the value of `params`. Parameters that are stored in another version may need a conversion webhook. */
+/**
+ * Returns the value of the CEL variable `params`. A parameter object that is stored in another API version may have to
+ * wait for a conversion webhook.
+ */
 export async function readParams({ core }: AdmissionHost, { params }: Invocation): Promise<CelValue | PolicyFailure> {
   if (params === undefined) return null
   const { definition, entry } = params
@@ -174,8 +185,8 @@ export async function prepare(host: AdmissionHost, { policy }: Invocation): Prom
 }
 
 /**
- * Returns the value of `namespaceObject`.
- * @throws ApiError 404
+ * Returns the value of the CEL variable `namespaceObject`, which is null for a cluster-scoped resource.
+ * @throws ApiError 404 if the namespace does not exist
  */
 export function namespaceOf({ core }: AdmissionHost, { definition, namespace }: AdmissionRequest): CelValue {
   if (!definition.namespaced) return null

@@ -23,8 +23,8 @@ export type NamedExpression = k8s.Variable
 
 export type Validation = k8s.Validation
 
-/** The spec of either kind of policy. */
+/** The spec of a ValidatingAdmissionPolicy or a MutatingAdmissionPolicy. */
 export type PolicySpec = k8s.ValidatingAdmissionPolicySpec & k8s.MutatingAdmissionPolicySpec
 
-/** The spec of either kind of binding. */
+/** The spec of a ValidatingAdmissionPolicyBinding or a MutatingAdmissionPolicyBinding. */
 export type BindingSpec = Partial<k8s.ValidatingAdmissionPolicyBindingSpec>

@@ -1,11 +1,14 @@
-/** The entry point to the validation of policies, bindings and match conditions. It is loaded with the first of them. */
+/** Loads the validators of admission policies, their bindings and match conditions on first use. */
 import { createRequire } from 'node:module'
 import { extname } from 'node:path'
 import type * as Validate from './validate.ts'
 
 const require = createRequire(import.meta.url)
 
-/** Loads synchronously, because validation is synchronous. Uses this file's extension, because sources run unbuilt. */
+/**
+ * Loads `validate.ts` with `require`, because validation cannot await an import. The path takes this file's own
+ * extension, because the code runs both from its `.ts` sources and from the built `.js` files.
+ */
 export function policyValidation(): Pick<
   typeof Validate,
   | 'validateMatchConditions'

@@ -1,4 +1,4 @@
-/** The `matchConditions` of webhooks and policies. */
+/** Evaluates the `matchConditions` of admission webhooks and policies. */
 import { memoize } from '../../../../base/memoize.ts'
 import { joinErrors } from '../../rbac/evaluator.ts'
 import type { Match } from '../match.ts'
@@ -7,12 +7,12 @@ import { compileConditions, type Program } from './compile.ts'
 import { Evaluation, type Inputs, inputsOf, orFailure, PolicyFailure, prepareAuthorizer } from './evaluation.ts'
 import type { NamedExpression } from './kinds.ts'
 
-/** The cost limit of all conditions of one webhook or policy `[k8s]`. */
+/** The CEL cost limit that all match conditions of one webhook or policy share `[k8s]`. */
 const BUDGET = 2_500_000
 
 /**
- * A false condition outweighs the failures of others.
- * @throws PolicyFailure
+ * Returns true if all conditions are true. Returns false if any is false, even if others fail to evaluate.
+ * @throws PolicyFailure if a condition fails to evaluate and none is false, or if the cost budget is used up
  */
 export function conditionsHold(conditions: readonly Program[], inputs: Inputs): boolean {
   if (conditions.length === 0) return true
@@ -26,7 +26,7 @@ export function conditionsHold(conditions: readonly Program[], inputs: Inputs): 
 
 const programsOf = memoize((conditions: readonly NamedExpression[]) => compileConditions(conditions, false))
 
-/** Evaluates the conditions of a webhook. `request` must be in the version of `match`. */
+/** Evaluates the match conditions of a webhook. `request` must already be converted to the API version of `match`. */
 export async function matchConditions(
   conditions: readonly NamedExpression[],
   request: AdmissionRequest,

@@ -52,7 +52,10 @@ async function mutateAll(
   if (denials.length > 0) throw refusal(request, denials)
 }
 
-/** A mutation that fails is left out, and the others still apply. */
+/**
+ * Applies the mutations of one policy to the request, and returns their failures. A mutation that fails is skipped, and
+ * the others still apply.
+ */
 async function mutateOne(host: AdmissionHost, request: Mutation, invocation: Invocation): Promise<PolicyFailure[]> {
   const { policy, match } = invocation
   const { conditions, variables, mutations } = await prepare(host, invocation)
@@ -81,7 +84,11 @@ async function mutateOne(host: AdmissionHost, request: Mutation, invocation: Inv
   return failures
 }
 
-/** The policy runs after `invoke`, because unlike a webhook it is also reinvoked for its own changes `[k8s]`. */
+/**
+ * Reports whether the policy should run in this round of the mutating phase, given its `reinvocationPolicy`. The policy
+ * itself runs after `invoke` has returned, so that its own changes also cause it to be reinvoked. A webhook's own
+ * changes do not `[k8s]`.
+ */
 async function isDue(request: Mutation, { policy, binding, params }: Invocation): Promise<boolean> {
   const id = `policy ${policy.name} ${binding.name} ${params?.entry.key}`
   let due = false
@@ -93,14 +100,20 @@ async function isDue(request: Mutation, { policy, binding, params }: Invocation)
 
 const EVICTION: Schema = { $ref: `${REF_PREFIX}io.k8s.api.policy.v1.Eviction` }
 
-/** Of the kinds that only subresources take, such as Scale, only Eviction can be merged `[k8s]`. */
+/**
+ * Returns the type by which an ApplyConfiguration is merged into the request's object. Among the kinds that only
+ * subresources accept, such as Scale, only Eviction can be merged `[k8s]`.
+ */
 function typeOf(request: Mutation, { definition, kind: { group, version, kind } }: Match): ValueType {
   if (isOwnKind(request)) return objectType(definition)
   if (kind === 'Eviction') return valueTypeOf(EVICTION, { resolve: resolveBuiltin, preserve: false })
   throw notMerged(`no corresponding type for ${group}/${version}, Kind=${kind}`)
 }
 
-/** A patch that leaves no object of the kind is an internal error, whatever the failure policy `[k8s]`. */
+/**
+ * Makes `patched` the request's object. If it is not a valid object of the request's kind, the request fails with an
+ * internal error, whatever the policy's `failurePolicy` is `[k8s]`.
+ */
 async function adopt(host: AdmissionHost, request: Mutation, match: Match, patched: unknown): Promise<void> {
   const isTyped = match.definition.origin === 'builtin' && isOwnKind(request)
   const unknown = isTyped ? pruneUnknown(match.definition.schema(), cloneJson(patched), resolveBuiltin) : []

@@ -1,4 +1,7 @@
-/** A policy can show its parameters in a message, so whoever names them must be allowed to read them. */
+/**
+ * Returns a plugin that refuses an admission policy or binding whose author may not read the parameter objects that it
+ * refers to. A policy could otherwise reveal those objects in its messages.
+ */
 import { MASTERS_GROUP, type UserInfo } from '../../auth/user.ts'
 import { invalid } from '../../errors.ts'
 import { storageName } from '../../registry/kind-traits.ts'
@@ -62,7 +65,10 @@ function unknownPart(policyName: string, paramKind: PolicySpec['paramKind']): st
   return `resolve paramKind &{${paramKind.apiVersion} ${paramKind.kind}}`
 }
 
-/** What is not known yet may turn out to be anything. */
+/**
+ * Returns the resource of `paramKind` for an access check. A part that is not known yet is `*`, because it could later
+ * turn out to be anything.
+ */
 function resourceOf(
   { core }: AdmissionHost,
   paramKind: PolicySpec['paramKind'],

@@ -13,8 +13,8 @@ import { cloneJson, isDeeperThan, isObject, MAX_DEPTH } from '../../schema/json.
 import { PolicyFailure } from './evaluation.ts'
 
 /**
- * Returns the patched copy, or `object` itself if a `test` operation does not hold.
- * @throws PolicyFailure
+ * Applies the JSON Patch in `value`. Returns the patched copy, or `object` itself if a `test` operation fails.
+ * @throws PolicyFailure if `value` is not a JSON Patch or cannot be applied
  */
 export function patchWithOperations(object: unknown, value: CelValue): unknown {
   const items = value instanceof ListValue ? value.items : [value]
@@ -35,8 +35,9 @@ export function patchWithOperations(object: unknown, value: CelValue): unknown {
 }
 
 /**
- * Merges as server-side apply does, but without owners, so nothing is ever removed.
- * @throws PolicyFailure
+ * Merges the ApplyConfiguration in `value` into a copy of `object`. It merges as server-side apply does, but without
+ * field managers, so no field is ever removed.
+ * @throws PolicyFailure if `value` does not fit `type`, or sets an atomic list or map
  */
 export function patchWithConfiguration(object: unknown, value: CelValue, type: ValueType): unknown {
   const patch = asJson(value)
@@ -73,7 +74,7 @@ function asJson(value: CelValue): unknown {
   }
 }
 
-/** The type of a nested object must be named after its path, as in `Object{spec: Object.spec{}}`. */
+/** Throws a PolicyFailure unless the CEL type of each nested object is named after its path, as in `Object{spec: Object.spec{}}`. */
 function requireTypeNames(value: CelValue | undefined): void {
   const problems = value instanceof ConstructedValue ? misnamedIn(value, value.typeName) : []
   if (problems.length > 0) throw new PolicyFailure(`type mismatch: ${problems.join('\n')}`)
@@ -88,7 +89,10 @@ function misnamedIn(value: CelValue, path: string): string[] {
   return value.typeName === path ? below : [problem, ...below]
 }
 
-/** Returns the paths of the parts that could only be replaced as a whole, which would drop what the object has there. */
+/**
+ * Returns the paths of the atomic lists and maps in `value`. A merge would replace them as a whole, and so drop what
+ * the object already has there.
+ */
 function atomicsIn({ list, map }: ValueType, value: unknown, path: string): string[] {
   if (Array.isArray(value) && list !== undefined) {
     return [

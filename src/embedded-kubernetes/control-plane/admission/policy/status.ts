@@ -36,7 +36,7 @@ export class PolicyStatus {
     const { checkTypes } = yield* awaited(import('./type-check.ts'))
     const { object } = entry
     const expressionWarnings = yield* checkTypes(registry, fieldsAt(object, 'spec'))
-    // A policy that was written meanwhile is in the queue again.
+    // If the policy changed during the check, the result is dropped. The change has already queued the policy again.
     if (store.get(VALIDATING.policies, name) !== entry) return
     const status = {
       ...fieldsAt(object, 'status'),

@@ -14,7 +14,7 @@ import { COMPILATION_FAILED, compileProgram, compileVariables } from './compile.
 import { OF_AUTHORIZER, OF_REQUEST } from './declarations.ts'
 import type { PolicySpec } from './kinds.ts'
 
-/** `[k8s]` */
+/** The maximum number of kinds against which one policy is type-checked `[k8s]`. */
 const MAX_KINDS = 10
 
 interface ExpressionWarning {
@@ -50,7 +50,7 @@ export function* checkTypes(registry: Registry, spec: PolicySpec): Steps<Express
     .map(({ fieldRef, found }) => ({ fieldRef, warning: found.join('\n') }))
 }
 
-/** Wildcards and subresources are not checked. */
+/** Returns the kinds that the policy's resource rules name explicitly. Wildcards and subresources are not type-checked. */
 function kindsOf(registry: Registry, { matchConstraints }: PolicySpec): ResourceDefinition[] {
   const isNamed = ({ group, version, plural }: ResourceDefinition): boolean =>
     (matchConstraints?.resourceRules ?? []).some(
@@ -74,7 +74,7 @@ function typeOf(definition: ResourceDefinition | undefined): CelType {
   return declareType(inline({ ...schema, properties: { ...schema.properties, ...TYPE_META } }, []), false) ?? DYN
 }
 
-/** Replaces references with what they refer to. A schema that contains itself ends in an object without fields. */
+/** Returns `schema` with each `$ref` replaced by the schema that it refers to. A recursive reference becomes an object without fields. */
 function inline(schema: Schema, followed: readonly string[]): Schema {
   const ref = referenceOf(schema)
   if (ref !== undefined)

@@ -10,7 +10,7 @@ import { tooManyError } from '../../schema/field-error.ts'
 import { type CompiledPolicy, compileConditions, compilePolicy, INSTANTIATION_FAILED, type Program } from './compile.ts'
 import type { NamedExpression, PolicySpec } from './kinds.ts'
 
-/** `[k8s]` */
+/** The maximum number of `matchConditions` in one webhook or policy `[k8s]`. */
 const MAX_CONDITIONS = 64
 const MAX_ANNOTATIONS = 20
 const MAX_ANNOTATION_BYTES = 5 * 1024
@@ -65,7 +65,7 @@ export function validateMutatingBinding(binding: Field): void {
   refuseDeletions(binding.get('spec.matchResources'))
 }
 
-/** `owner` is a webhook or the spec of a policy. */
+/** Validates the `matchConditions` of `owner`, which is a webhook or the spec of a policy. */
 export function validateMatchConditions(
   owner: Field,
   programs: readonly Program[] = compileConditions(
@@ -166,7 +166,7 @@ function validateMatch(match: Field): void {
   }
 }
 
-/** A deletion has no object to mutate. */
+/** Reports an error for a rule that names the operation DELETE, because a deletion has no object to mutate. */
 function refuseDeletions(match: Field): void {
   for (const operation of match.items('resourceRules').flatMap((rule) => rule.items('operations'))) {
     match.get('resourceRules.operations').with(operation.value).oneOf('*', 'CONNECT', 'CREATE', 'UPDATE')

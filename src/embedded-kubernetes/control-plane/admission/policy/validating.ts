@@ -19,7 +19,7 @@ import {
 import { VALIDATING, type Validation } from './kinds.ts'
 import { conditionsHold } from './match-conditions.ts'
 
-/** `[k8s]` */
+/** The maximum size of the message that a `messageExpression` returns `[k8s]`. */
 const MAX_MESSAGE_BYTES = 5 * 1024
 const MAX_ANNOTATION_LENGTH = 10 * 1024
 
@@ -35,11 +35,11 @@ export function validatingPolicies(host: AdmissionHost): Plugin {
   }
 }
 
-/** What all policies have to say about one request. */
+/** The denials and audit annotations that all policies produce for one request. */
 interface Report {
   readonly request: AdmissionRequest
   readonly denials: Denial[]
-  /** The values of each audit annotation; bindings may differ in them. */
+  /** The values of each audit annotation, by key. One key can have several values, because each binding evaluates the policy separately. */
   readonly annotations: Map<string, Set<string>>
 }
 
@@ -87,8 +87,9 @@ async function validateOne(host: AdmissionHost, report: Report, invocation: Invo
 type Objection = Pick<Denial, 'message' | 'reason'>
 
 /**
- * Returns an entry for each validation, which is undefined if it passes.
- * @throws PolicyFailure
+ * Evaluates a policy's validations. Returns one entry for each: undefined if it passes, and otherwise the message to
+ * report.
+ * @throws PolicyFailure if the validations use up the cost budget
  */
 function judge({ validations, variables }: CompiledPolicy, inputs: Inputs): (Objection | undefined)[] {
   const evaluation = new Evaluation(inputs, variables)
@@ -104,7 +105,10 @@ function judge({ validations, variables }: CompiledPolicy, inputs: Inputs): (Obj
   })
 }
 
-/** Falls back to the static message if `messageExpression` fails or does not return a single line. */
+/**
+ * Returns the message of a failed validation. This is `computed`, the result of its `messageExpression`, if that is a
+ * single line within the size limit. Otherwise it is the static `message`, or a text that quotes the expression.
+ */
 function messageOf({ message = '', expression }: Validation, computed: unknown): string {
   const text = typeof computed === 'string' ? computed.trim() : ''
   if (text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= MAX_MESSAGE_BYTES) return text
@@ -131,7 +135,10 @@ function act(
   }
 }
 
-/** An annotation that fails denies the request, whatever the actions of the binding `[k8s]`. */
+/**
+ * Adds the values of a policy's audit annotations to the report. Unless `failurePolicy` is Ignore, an annotation that
+ * fails to evaluate denies the request, whatever the binding's `validationActions` are `[k8s]`.
+ */
 function collectAnnotations(
   report: Report,
   { policy, binding }: Invocation,

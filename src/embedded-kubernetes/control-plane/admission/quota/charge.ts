@@ -1,4 +1,4 @@
-/** What one object counts against the quotas of its namespace `[k8s quota evaluators]`. */
+/** Computes an object's charge: the amounts that it counts against the quotas of its namespace `[k8s quota evaluators]`. */
 import { UNIT } from '../../../../base/quantity.ts'
 import { at, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
@@ -11,7 +11,7 @@ const CLAIMS = 'persistentvolumeclaims'
 const DEVICE_CLAIMS = 'resourceclaims.resource.k8s.io'
 const BY_STORAGE_CLASS = '.storageclass.storage.k8s.io/'
 const BY_DEVICE_CLASS = '.deviceclass.resource.k8s.io/devices'
-/** A request for all devices counts as the most that a claim can be given. */
+/** The number of devices charged for a request with `allocationMode: All`. It is the most that one ResourceClaim can be allocated. */
 const ALL_DEVICES = 32
 
 const CHARGES: Readonly<Record<string, (object: StoredObject) => Charge>> = {
@@ -21,10 +21,10 @@ const CHARGES: Readonly<Record<string, (object: StoredObject) => Charge>> = {
   [DEVICE_CLAIMS]: deviceCharge,
 }
 
-/** These resources can also be counted without the prefix `count/`. */
+/** The resources whose object count a quota may also name without the prefix `count/`. */
 const SHORT_COUNTS = ['configmaps', 'replicationcontrollers', 'resourcequotas', 'secrets']
 
-/** Returns the stored resource, such as `pods`, whose objects use the quota resource `name`. */
+/** Returns the stored resource whose objects count against the quota key `name`, such as `pods` for `requests.cpu`. */
 export function sourceOf(name: string): string | undefined {
   if (name.startsWith('count/')) return name.slice('count/'.length)
   if (SHORT_COUNTS.includes(name)) return name
@@ -34,7 +34,7 @@ export function sourceOf(name: string): string | undefined {
   return isPodResource(name) ? 'pods' : undefined
 }
 
-/** Whether all objects of the resource have the same charge. */
+/** Reports whether quotas only count the objects of the resource, so that every object is charged the same. */
 export function isOnlyCounted(resource: string): boolean {
   return !Object.hasOwn(CHARGES, resource)
 }
@@ -79,7 +79,10 @@ function claimCharge(claim: StoredObject): Charge {
   return { amounts, scopes: { VolumeAttributesClass: [...classes] } }
 }
 
-/** Any of a request's alternatives may be chosen, so each class is charged its largest. */
+/**
+ * Returns the devices that a ResourceClaim counts against quotas. Any alternative in a request's `firstAvailable` may
+ * be chosen, so each device class is charged the largest count among the alternatives.
+ */
 function deviceCharge(claim: StoredObject): Charge {
   const devicesOf = (part: unknown): ResourceList => {
     const count = textAt(part, 'allocationMode') === 'All' ? ALL_DEVICES : Math.max(0, numberAt(part, 'count'))

@@ -1,7 +1,8 @@
 /**
  * The admission plugin ResourceQuota. It counts the stored objects instead of trusting `status.used`.
  *
- * IMPORTANT: it decides in `commit`. No other write comes between that and the store, so concurrent writes cannot exceed a quota together.
+ * IMPORTANT: the check runs in the `commit` hook. No other write can come between that hook and the write to the store,
+ * so concurrent writes cannot exceed a quota together.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -36,13 +37,15 @@ function whyRefused(
 ): string | undefined {
   const resource = storageName(definition)
   const entries = [...core.store.collection(QUOTAS).entries(`${namespace}/`)]
-  // kube-apiserver enforces a quota once it has a status. Without controllers, only a client can give it one.
+  // kube-apiserver enforces a quota only once it has a status. When the controllers are off, a quota therefore applies
+  // only after a client has written `status.hard`.
   const enforced = entries.filter((entry) => core.controllers !== false || at(entry.object, 'status.hard'))
   const limiting = enforced.map(quotaOf).filter(({ limits }) => limits.has(resource))
   if (limiting.length === 0) return undefined
   const next = chargeOf(resource, object)
   const old = oldObject && chargeOf(resource, oldObject)
-  // An object that is older than its quota can still be labelled and finalized.
+  // An update that does not change the object's usage is always allowed, so that labels and finalizers can be changed
+  // on an object that violates a quota created after it.
   if (isDeepStrictEqual(next, old)) return undefined
   const quotas = limiting.filter((quota) => covers(quota, next))
   return [
@@ -58,7 +61,10 @@ function whyIncomplete({ name, limits }: Quota, pod: StoredObject): string | und
   return missing.length === 0 ? undefined : `failed quota: ${name}: must specify ${missing.join('; ')}`
 }
 
-/** Returns only the amounts that grow, so that a namespace over its quota can shrink. */
+/**
+ * Returns the amounts by which `next` exceeds `old`. Only increases are checked, so that a namespace that is over its
+ * quota can still reduce its usage.
+ */
 function growth(next: Charge, old: Charge | undefined): ResourceList {
   const grown: ResourceList = new Map()
   for (const [name, quantity] of next.amounts) {

@@ -1,4 +1,4 @@
-/** What a pod counts against a quota, and what a quota requires of it `[k8s pod evaluator]`. */
+/** Computes what a pod counts against a quota, and which requests and limits a quota requires it to state `[k8s pod evaluator]`. */
 import { at, fieldsAt, listAt, textAt } from '../../builtin/fields.ts'
 import { qosClass } from '../../builtin/kinds/pod/qos-class.ts'
 import { isExtended } from '../../builtin/validation/resources.ts'
@@ -15,11 +15,14 @@ import {
 
 /** What an object of any kind counts against quotas. */
 export interface Charge {
-  /** By the names that `spec.hard` uses. */
+  /** The amounts that the object uses, keyed like a ResourceQuota's `spec.hard`. */
   readonly amounts: ResourceList
-  /** For each scope that can apply to the kind, the object's values. An object outside the scope has none. */
+  /**
+   * The object's values for each quota scope that can apply to its kind, such as its class name for `PriorityClass`.
+   * The list is empty if the object is outside the scope.
+   */
   readonly scopes?: Readonly<Record<string, readonly string[]>>
-  /** From this time on, in epoch milliseconds, the object counts only as an object. */
+  /** The time, in epoch milliseconds, from which the object counts only against `count/` quotas. */
   readonly releasedAt?: number
 }
 
@@ -40,13 +43,17 @@ export function podCharge(pod: StoredObject): Charge {
   const limits = heldBy(pod, 'limits')
   const overheadOfLimited = new Map([...overhead].filter(([name]) => limits.get(name)?.amount))
   for (const [name, quantity] of sumOf([limits, overheadOfLimited])) amounts.set(`limits.${name}`, quantity)
-  // Otherwise a pod on a lost node would keep its replacement from being created.
+  // A terminating pod stops using quota when its grace period is over. Otherwise a pod that is stuck on a lost node
+  // would keep its replacement from being created.
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata
   if (deletionTimestamp === undefined) return { amounts, scopes }
   return { amounts, scopes, releasedAt: Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1000 }
 }
 
-/** While a container is resized, it holds the larger of its old and its new resources. */
+/**
+ * Returns the pod's total requests or limits. A container that is being resized counts with the larger of its old and
+ * its new resources.
+ */
 function heldBy(pod: StoredObject, side: Side): ResourceList {
   const statuses = [...listAt(pod, 'status.containerStatuses'), ...listAt(pod, 'status.initContainerStatuses')]
   const byName = new Map(statuses.map((status) => [textAt(status, 'name'), status]))
@@ -81,8 +88,8 @@ function namesNamespaces(term: unknown): boolean {
 }
 
 /**
- * If a quota limits CPU or memory, every container must state them, unless the pod does. Returns what is missing, such as
- * `limits.cpu for: a,b`.
+ * Returns the CPU and memory values that a quota requires and the pod's containers lack, such as `limits.cpu for: a,b`.
+ * If a quota limits CPU or memory, every container must state a value, unless the pod has pod-level resources.
  */
 export function unspecified(pod: StoredObject, limited: readonly string[]): string[] {
   if (['requests', 'limits'].some((side) => resourcesAt(at(pod, 'spec.resources'), side).size > 0)) return []

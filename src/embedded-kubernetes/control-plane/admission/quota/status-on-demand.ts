@@ -1,4 +1,4 @@
-/** Loads `status.ts` with the first ResourceQuota, so that a cluster without one pays nothing for it. */
+/** Returns a QuotaStatus that loads its code when the first ResourceQuota exists, so that a cluster without quotas never loads it. */
 import { onFirstObject } from '../../initial-objects.ts'
 import type { Core } from '../../registry/core.ts'
 import type { QuotaStatus } from './status.ts'

@@ -11,13 +11,13 @@ import type { StoreEvent } from '../../store/entry.ts'
 import { isOnlyCounted } from './charge.ts'
 import { QUOTAS, quotaOf, storedCharge, usageOf } from './usage.ts'
 
-/** A longer delay would overflow the timer. */
+/** The longest delay of a timer. `setTimeout` overflows on a very long delay, so a longer wait is made in several steps. */
 const MAX_WAIT_MS = 3_600_000
 
 export class QuotaStatus {
   readonly #core: Core
   readonly #queue: TaskQueue
-  /** By the key of a quota whose usage falls without a write. */
+  /** The timers that recompute a quota's status when a terminating pod's grace period ends, by the quota's key. */
   readonly #timers = new Map<string, NodeJS.Timeout>()
 
   constructor(core: Core) {

@@ -16,7 +16,7 @@ export const QUOTAS = 'resourcequotas'
 export interface Quota {
   readonly name: string
   readonly namespace: string
-  /** The limits of `spec.hard`, by the stored resource that they concern. */
+  /** The limits of `spec.hard`, grouped by the stored resource that they apply to, such as `pods` for `requests.cpu`. */
   readonly limits: ReadonlyMap<string, ResourceList>
   readonly scopes: readonly ScopeRequirement[]
 }
@@ -66,9 +66,12 @@ export function covers({ scopes }: Quota, charge: Charge): boolean {
 }
 
 interface Usage {
-  /** Has an entry for each of the quota's limits on the resource. */
+  /** The amounts in use, with one entry for each of the quota's limits on the resource. */
   readonly used: ResourceList
-  /** When `used` falls without a write, in epoch milliseconds. Infinity if it does not. */
+  /**
+   * The next time at which `used` drops because a terminating pod's grace period ends, in epoch milliseconds. It is
+   * Infinity if there is no such pod.
+   */
   readonly fallsAt: number
 }
 

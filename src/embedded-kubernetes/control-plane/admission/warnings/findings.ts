@@ -1,11 +1,14 @@
-/** Warnings that several kinds share. Each function takes the path of the field that it judges. */
+/** Builds the field warnings that several kinds share. A `path` parameter is the path of the field to name in the warning. */
 
 import { quantityInBillionths } from '../../../../base/quantity.ts'
 import { at, isFields, listAt, textAt } from '../../builtin/fields.ts'
 
 export const when = (condition: unknown, text: string): string[] => (condition ? [text] : [])
 
-/** Judges each item of the list at `field`. `path` leads to `value`, and ends with a dot unless it is empty. */
+/**
+ * Returns the warnings that `judge` finds in each item of the list at `field`. `path` is the path of `value`, and ends
+ * with a dot unless it is empty.
+ */
 export const eachAt = (
   value: unknown,
   [path, field]: readonly [path: string, field: string],

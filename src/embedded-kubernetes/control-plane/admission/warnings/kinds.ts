@@ -1,4 +1,4 @@
-/** The built-in kinds whose fields can cause a warning. Every member loads this file. */
+/** Lists the built-in kinds whose fields can cause a warning. Every embedded API server loads this file, so keep it small. */
 import type { Change } from '../plugin.ts'
 
 const WORKLOADS = [

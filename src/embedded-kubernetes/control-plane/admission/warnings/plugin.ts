@@ -6,7 +6,7 @@ import { claimWarnings, eachAt, oldAnnotations, oldLabelsInTerm, oldVolumeTypes,
 import type { WarnedKind } from './kinds.ts'
 import { podWarnings } from './pod-warnings.ts'
 
-/** `old` is undefined for a new object. */
+/** Returns the warnings about an object. `old` is the stored object, or undefined if the object is being created. */
 type Judge = (object: StoredObject, old: StoredObject | undefined) => string[]
 
 const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class'

@@ -1,4 +1,7 @@
-/** What kube-apiserver warns of in a pod or a pod template, in its order. `path` is empty or ends with a dot. */
+/**
+ * Builds kube-apiserver's warnings about a pod or a pod template, in the same order. A `path` parameter is empty for a
+ * pod. For a template, it is the template's path followed by a dot.
+ */
 import { at, fieldsAt, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import {
   claimWarnings,
@@ -96,7 +99,7 @@ const nodeWarnings = (pod: unknown, path: string): string[] => [
   ]),
 ]
 
-/** Returns the items whose field has the value of an earlier one, with the place of the first. */
+/** Returns each item whose `field` repeats the value of an earlier item. `first` is the path of the earliest item with that value. */
 function repeats(items: readonly Located[], field: string): (Located & { value: string; first: string })[] {
   if (items.length < 2) return []
   const seen = new Map<string, string>()
@@ -109,7 +112,7 @@ function repeats(items: readonly Located[], field: string): (Located & { value: 
 }
 
 function profileAnnotations(pod: unknown, path: string, container: unknown): Record<string, string> {
-  // Objects with computed keys are slow to build, and most pods have nothing to compare them with.
+  // This is a shortcut for speed: most pods have no annotations, and an object with computed keys is slow to build.
   if (at(pod, 'metadata.annotations') === undefined) return {}
   const name = textAt(container, 'name')
   const hasAppArmor =
@@ -127,7 +130,7 @@ function profileAnnotations(pod: unknown, path: string, container: unknown): Rec
 }
 
 function containerWarnings({ item, where }: Located): string[] {
-  // A variable may extend its earlier value.
+  // A repeated environment variable gets no warning if it extends its earlier value, as in `$(PATH):/bin`.
   const hides = ({ item: variable, value: name }: Located & { value: string }): boolean =>
     textAt(variable, 'value') === `$(${name})` || !textAt(variable, 'value').includes(`$(${name})`)
   return [
@@ -142,7 +145,10 @@ function containerWarnings({ item, where }: Located): string[] {
   ]
 }
 
-/** Each item is compared with all before it, so only so many are. The size of the header is limited anyway. */
+/**
+ * The maximum number of ports or volume paths that are checked for clashes, because each is compared with all earlier
+ * ones. Little is lost, since the size of the `Warning` headers is limited too.
+ */
 const MAX_COMPARED = 200
 
 function portWarnings(all: readonly Located[]): string[] {

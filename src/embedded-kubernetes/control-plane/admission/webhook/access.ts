@@ -1,25 +1,30 @@
-/** Where the calls to admission and conversion webhooks may lead. Whoever can write a webhook configuration chooses its address. */
+/**
+ * Defines the options that restrict which addresses admission and conversion webhooks may be called at. Without them,
+ * any client that can write a webhook configuration could make the server connect anywhere.
+ */
 import type * as k8s from '../../../../api/builtin/generated/types.ts'
 
 export interface WebhookOptions {
   /**
-   * The IP addresses and CIDR ranges that a `url` or an ExternalName Service may lead to. Default: none. A wider range does not
-   * include loopback, link-local or metadata addresses; they need an entry of their own. It is read for each call.
+   * The IP addresses and CIDR ranges that a webhook's `url` or ExternalName Service may resolve to. The default is
+   * none. Loopback, link-local and cloud metadata addresses need an entry of their own, because a wider range does not
+   * include them. The list is read again for each call.
    */
   readonly allow?: readonly string[]
-  /** Tells a client whose webhook is not allowed how to change that. */
+  /** The text that tells a client how to allow its webhook's address. It is added to the error if the address is not allowed. */
   readonly advice?: string
   /**
-   * What happens to an admission webhook behind a Service that no running pod serves. `skip`, the default, passes it over with a
-   * warning. With `fail` the call fails, and the webhook's failure policy applies.
+   * What happens to an admission webhook whose Service has no running pod. With `skip`, the default, the webhook is
+   * skipped with a warning. With `fail`, the call fails and the webhook's failure policy applies.
    */
   readonly unserved?: 'skip' | 'fail'
-  /** Limits `skip` to the Services for which it returns true. */
+  /** Limits `unserved: 'skip'` to the Services for which this function returns true. */
   readonly maySkip?: (reference: ServiceReference) => boolean
   readonly onSkip?: (webhook: string) => void
   /**
-   * Returns the IP address at which the pods of a Service answer, or undefined if none runs. By default none does. The address need not be
-   * in `allow`, unless it is one that needs an entry of its own.
+   * Returns the IP address and port at which the pods of a Service answer, or undefined if no pod runs. Without this
+   * option, no Service has a running pod. The address need not be in `allow`, unless it is a loopback, link-local or
+   * cloud metadata address.
    */
   readonly reachService?: (
     reference: ServiceReference,
@@ -40,7 +45,7 @@ export interface Endpoint {
 
 export interface WebhookAccess {
   readonly options: WebhookOptions
-  /** Aborted when the server closes. */
+  /** The signal that is aborted when the API server closes. */
   readonly closed: AbortSignal
 }
 

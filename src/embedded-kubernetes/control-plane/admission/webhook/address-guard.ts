@@ -1,9 +1,12 @@
 /** Decides whether a webhook call may connect to an IP address. */
 import { BlockList, isIP } from 'node:net'
 
-/** Addresses at which a machine reaches itself, or the metadata service of its cloud. */
+/** The ranges in which a machine reaches itself or its cloud's metadata service. Only an `allow` entry inside such a range allows it. */
 const SENSITIVE = ['127.0.0.0/8', '169.254.0.0/16', '100.100.100.200/32', '::1/128', 'fe80::/10', 'fd00:ec2::/32']
-/** A connection to an unspecified address leads to loopback. The IPv6 ranges are other spellings of IPv4 addresses. */
+/**
+ * The ranges that are never allowed. A connection to an unspecified address reaches loopback, and the NAT64 and 6to4
+ * ranges can encode any IPv4 address. The others are multicast or reserved.
+ */
 const NEVER = ['0.0.0.0/8', '224.0.0.0/3', '::/128', 'ff00::/8', '64:ff9b::/96', '2002::/16']
 
 export const ANYWHERE = ['0.0.0.0/0', '::/0']
@@ -24,7 +27,7 @@ const familyOf = (address: string) => (isIP(address) === 4 ? 'ipv4' : 'ipv6')
 const MAPPED = new BlockList()
 MAPPED.addSubnet('::ffff:0:0', 96, 'ipv6')
 
-/** An IPv4-mapped IPv6 address counts as its IPv4 address. */
+/** Reports whether `range` contains `address`. An IPv4-mapped IPv6 address counts as its IPv4 address. */
 function includes(range: string, address: string): boolean {
   const { base, bits } = parse(range)
   if (isIP(address) === 0 || address.includes('%')) return false

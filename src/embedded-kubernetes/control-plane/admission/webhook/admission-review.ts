@@ -1,4 +1,4 @@
-/** One AdmissionReview: what is sent to a webhook, and what its answer means. */
+/** Sends one AdmissionReview to a webhook and interprets the response. */
 import { randomUUID } from 'node:crypto'
 import { quoteGo } from '../../../../base/quote-go.ts'
 import { ApiError } from '../../errors.ts'
@@ -24,20 +24,20 @@ export interface Webhook extends Criteria {
 export interface Invocation {
   readonly webhook: Webhook
   readonly match: Match
-  /** In the matched version. */
+  /** The request, with its objects converted to the API version that the webhook's rule matched. */
   readonly request: AdmissionRequest
 }
 
 const GROUP = 'admission.k8s.io'
 
 /**
- * Returns the operations of the webhook's JSON patch.
- * @throws CallError if the webhook gave no usable answer; ApiError if it denied the request
+ * Calls the webhook, and returns the operations of the JSON patch in its response.
+ * @throws CallError if the webhook gave no usable answer, or ApiError if it denied the request
  */
 export async function review(client: WebhookClient, invocation: Invocation, mayMutate: boolean): Promise<unknown[]> {
   const { webhook, match, request } = invocation
   const version = reviewVersion(webhook.admissionReviewVersions)
-  // An unusable bundle is reported without the address.
+  // This throws if `caBundle` is invalid. It is checked before the call, so that the error message does not include the webhook's URL.
   trustOf(webhook.clientConfig)
   const uid = randomUUID()
   const objects = { object: request.object ?? null, oldObject: request.oldObject ?? null }
@@ -51,7 +51,7 @@ export async function review(client: WebhookClient, invocation: Invocation, mayM
   })
   const { response } = answer
   if (!isObject(response)) throw invalidResponse('webhook response was absent')
-  // Version v1beta1 asks neither for the UID nor for the type of the patch.
+  // Only a v1 response is checked for its UID and patch type, because v1beta1 requires neither.
   const problem = version === 'v1' ? (envelopeProblem(answer, uid) ?? patchProblem(response, mayMutate)) : undefined
   if (problem !== undefined) throw invalidResponse(problem)
   passOn(invocation, response)
@@ -59,7 +59,7 @@ export async function review(client: WebhookClient, invocation: Invocation, mayM
   return mayMutate && response['patch'] ? decodePatch(response) : []
 }
 
-/** Returns the first of a webhook's versions that this server speaks. */
+/** Returns the first of a webhook's review versions that this server supports, or `v1` if there is none. */
 export function reviewVersion(versions: readonly string[] = []): string {
   return versions.find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1'
 }
@@ -75,7 +75,7 @@ function envelopeProblem({ apiVersion, kind, response }: JsonObject, uid: string
   return `expected webhook response of ${GROUP}/v1, Kind=AdmissionReview, got ${describeKind(apiVersion, kind)}`
 }
 
-/** As Go prints a kind: `apps/v1, Kind=Deployment`. */
+/** Formats an API version and kind as Go does, such as `apps/v1, Kind=Deployment`. */
 export function describeKind(apiVersion: unknown, kind: unknown): string {
   const version = textOf(apiVersion)
   return `${version.includes('/') ? '' : '/'}${version}, Kind=${textOf(kind)}`
@@ -89,7 +89,10 @@ function patchProblem({ patch, patchType }: JsonObject, mayMutate: boolean): str
   return !patch && hasType ? 'webhook returned response.patchType but not response.patch' : undefined
 }
 
-/** Headers hold far fewer, but a webhook could send millions. */
+/**
+ * The maximum number of warnings taken from one response. The `Warning` headers have room for far fewer, but a webhook
+ * could send millions.
+ */
 const MAX_WARNINGS = 100
 
 function passOn({ webhook, request }: Invocation, { warnings, auditAnnotations }: JsonObject): void {
@@ -104,7 +107,7 @@ function denial(name: string, { code, reason, message, details }: JsonObject): A
   const status = Number.isInteger(code) && Number(code) >= 400 && Number(code) < 600 ? Number(code) : 400
   const text = why === '' ? `${denied} without explanation` : `${denied}: ${why}`
   if (!isObject(details)) return new ApiError(status, textOf(reason), text)
-  // It becomes a header, so only a number may pass.
+  // `retryAfterSeconds` becomes the `Retry-After` header, so it is dropped unless it is an integer.
   const { retryAfterSeconds: seconds, ...rest } = details
   return new ApiError(status, textOf(reason), text, { details: Number.isInteger(seconds) ? details : rest })
 }

@@ -1,4 +1,4 @@
-/** Why a call to a webhook failed, in the words of kube-apiserver where it has them. */
+/** Describes why a call to a webhook failed, using kube-apiserver's messages where it has any. */
 
 import { CodedError } from '../../../../base/error-code.ts'
 import { errorMessage } from '../../../../base/error-message.ts'
@@ -7,7 +7,13 @@ import { parseJson } from '../../../../base/parse-json.ts'
 import { quoteGo } from '../../../../base/quote-go.ts'
 import type { Endpoint } from './access.ts'
 
-/** `Unserved`: no pod runs behind its Service. `Forbidden`: its address is not allowed. `Unreached`: no connection came about. */
+/**
+ * The cause of a failed webhook call.
+ * - `Unserved`: no pod runs behind the webhook's Service.
+ * - `Forbidden`: the webhook's address is not allowed.
+ * - `Unreached`: no connection could be made.
+ * - `Failed`: any other failure, such as a timeout or an invalid response.
+ */
 type CallErrorCode = 'Unserved' | 'Forbidden' | 'Unreached' | 'Failed'
 
 export class CallError extends CodedError<CallErrorCode> {
@@ -66,10 +72,10 @@ const STATUS_TEXTS: Readonly<Record<number, string>> = {
   504: 'the server was unable to return a response in the time allotted, but may still be processing the request',
 }
 
-/** Only the start of a body is quoted `[k8s maxUnstructuredResponseTextBytes]`. */
+/** The maximum number of characters of a response body that an error message quotes `[k8s maxUnstructuredResponseTextBytes]`. */
 const MAX_QUOTED = 2048
 
-/** Describes a response that is not a success. */
+/** Returns the error for a response whose HTTP status is not a success. */
 export function statusError(status: number, contentType: string, body: string): CallError {
   const parsed = parseJson(body)
   if (isRecord(parsed) && parsed['kind'] === 'Status' && parsed['status'] === 'Failure')

@@ -1,6 +1,7 @@
 /**
- * Calls webhooks. A name is resolved once for each call, and the connection goes to the very address that the guard has checked.
- * Neither redirects nor proxies are followed, and no credential is sent.
+ * Makes the HTTPS calls to webhooks. A host name is resolved once for each call, and the connection goes to exactly the
+ * address that was checked against the allow list, so a second DNS answer cannot bypass the check. The client follows
+ * no redirects, uses no proxy and sends no credentials.
  */
 
 import { lookup } from 'node:dns/promises'
@@ -23,17 +24,20 @@ import { CallError, statusError, transportError } from './call-error.ts'
 
 interface Network {
   lookup(host: string): Promise<readonly string[]>
-  /** Default: a TLS connection. */
+  /** Opens the connection for a call. The default is a TLS connection. */
   connect?(options: RequestOptions): Duplex
 }
 
 const SYSTEM: Network = { lookup: async (host) => (await lookup(host, { all: true })).map(({ address }) => address) }
 
 const IDLE_MS = 30_000
-/** An answer may be this long, or four times as long as the request. A patch in base64 for the largest object fits. */
+/**
+ * The size limit of a webhook's response, unless four times the size of the request is more. A base64 patch for the
+ * largest allowed object fits within it.
+ */
 const ANSWER_BYTES = 8 * 1024 * 1024
 
-/** Where a webhook is served. `isOwn` means that pods of the cluster answer there. */
+/** The host and port at which a webhook is served. `isOwn` means that the cluster's own pods answer there. */
 type Route = Endpoint & { readonly isOwn?: true }
 
 interface Call {
@@ -75,7 +79,7 @@ export class WebhookClient {
     return this.#access.options.unserved === 'fail'
   }
 
-  /** Returns the reason if the webhook is not to be called, because no running pod serves its Service. */
+  /** Returns the reason to skip a webhook whose Service has no running pod, or undefined if the webhook should be called. */
   async whySkipped({ service }: ClientConfig): Promise<string | undefined> {
     if (service === undefined || this.isStrict) return undefined
     const reference = { ...service, port: service.port ?? 443 }
@@ -84,7 +88,7 @@ export class WebhookClient {
       () => undefined,
       (error: unknown) => {
         if (!(error instanceof CallError) || error.code !== 'Unserved') return undefined
-        // The Service may well have endpoints, which lead to simulated pods.
+        // In a cluster that only simulates pods, the Service may well have endpoints, so "no endpoints available" would mislead.
         const runsNoPods =
           this.#access.options.reachService === undefined && error.message === noEndpoints(service.name)
         return runsNoPods ? 'this cluster runs no containers' : error.message
@@ -92,7 +96,10 @@ export class WebhookClient {
     )
   }
 
-  /** @throws CallError; ApiError 503 once the server closes */
+  /**
+   * Posts `review` to the webhook, and returns the parsed response.
+   * @throws CallError if the call fails, or ApiError 503 if it fails because this API server is closing
+   */
   async post(config: ClientConfig, review: JsonObject, timeoutSeconds: number): Promise<JsonObject> {
     const url = urlOf(config)
     const query = `?timeout=${timeoutSeconds}s`
@@ -107,7 +114,8 @@ export class WebhookClient {
     try {
       answer = await Promise.race([expiry, this.#send(config, url + query, JSON.stringify(review), signal)])
     } catch (error) {
-      // A failure policy must not let a write through because the server has ended the call itself.
+      // A call that failed because this server is closing must not become a CallError, or `failurePolicy: Ignore` would
+      // let the write through.
       if (closed.aborted) throw new ApiError(503, 'ServiceUnavailable', 'the API server is shutting down')
       throw new CallError(
         error instanceof CallError ? error.code : 'Failed',
@@ -167,7 +175,10 @@ export class WebhookClient {
     })
   }
 
-  /** It does not say what a name resolves to, which the caller may have no other way to learn. */
+  /**
+   * Returns the error for an address that is not allowed. It omits the IP address that the host name resolves to,
+   * because the client may have no other way to learn that address.
+   */
   #forbidden({ host }: Route): CallError {
     const { advice } = this.#access.options
     return new CallError('Forbidden', `this API server is not allowed to call ${host}${advice ? `; ${advice}` : ''}`)
@@ -184,7 +195,8 @@ export class WebhookClient {
       accept: 'application/json, */*',
       'user-agent': 'kube-apiserver-admission',
     }
-    // Go trusts each certificate of a bundle, also one that is not a root. envtest puts the serving certificate there.
+    // `allowPartialTrustChain` trusts every certificate in the bundle, even one that is not a root, as Go does. envtest
+    // relies on this, because it puts the serving certificate in the bundle.
     const tls = { ca, allowPartialTrustChain: true, servername: isIP(name) === 0 ? name : '', rejectUnauthorized: true }
     return new Promise((resolve, reject) => {
       const options = {
@@ -202,7 +214,7 @@ export class WebhookClient {
         resolve(readAnswer(response, Math.max(ANSWER_BYTES, 4 * body.length)))
       })
       sent.on('error', (error: NodeJS.ErrnoException) => {
-        // The webhook closed an idle connection just as it was used again.
+        // The call is retried if the webhook closed a kept-alive connection just as it was reused.
         const isStale = sent.reusedSocket && error.code === 'ECONNRESET' && !isAnswered && !this.#access.closed.aborted
         if (isStale && !signal.aborted) resolve(this.#exchange(endpoint, call))
         else reject(error)
@@ -212,7 +224,7 @@ export class WebhookClient {
   }
 }
 
-/** The path loses repeated and final slashes, as in Go's client. envtest writes `//` into its URLs. */
+/** Returns the webhook's URL without repeated or trailing slashes in its path, as Go's client does. envtest writes `//` into its URLs. */
 function urlOf({ url = '', service }: ClientConfig): string {
   const [, origin = url, path = ''] = /^(\w+:\/\/[^/]*)(.*)$/.exec(url) ?? []
   const host = service && `https://${service.name}.${service.namespace}.svc:${service.port ?? 443}`
@@ -220,7 +232,7 @@ function urlOf({ url = '', service }: ClientConfig): string {
   return `${host ?? origin}/${segments.join('/')}`
 }
 
-/** Without a bundle, the roots that Node.js trusts apply. */
+/** Returns the webhook's CA bundle as PEM, or undefined if it has none, in which case Node.js's default root certificates apply. */
 export function trustOf({ caBundle }: ClientConfig): string | undefined {
   if (!caBundle) return undefined
   const pem = Buffer.from(caBundle, 'base64').toString('utf8')
@@ -258,7 +270,7 @@ function parseAnswer({ status, contentType, text }: Answer): JsonObject {
   return value
 }
 
-/** Returns undefined if the text is not JSON, or is nested deeper than any object may be. */
+/** Parses JSON. Returns undefined if the text is not JSON, or is nested deeper than an API object may be. */
 export function parseBounded(text: string): unknown {
   try {
     const value = parseExactJson(text)

@@ -14,16 +14,17 @@ const TIMEOUT_SECONDS = 30
 const GROUP = 'apiextensions.k8s.io'
 
 export interface Conversion {
-  /** The version of the request, which is the source or the target. */
+  /** The resource in the API version that the client requested. That version is either the source or the target of the conversion. */
   readonly definition: ResourceDefinition
   readonly objects: readonly StoredObject[]
-  /** The target. */
+  /** The version to convert the objects to. */
   readonly version: string
 }
 
 /**
- * Returns new objects. If the webhook cannot be reached, versions that have the same fields are converted without it, with a warning.
- * @throws ApiError 500, whose cause is a CallError
+ * Returns converted copies of the objects. If the webhook cannot be reached and the versions have the same fields, only
+ * `apiVersion` is changed and the client gets a warning, unless the option `unserved` is `fail`.
+ * @throws ApiError 500 if the conversion fails. Its cause is a CallError.
  */
 export async function convertAll(core: WriteCore, conversion: Conversion): Promise<StoredObject[]> {
   const { definition, objects, version } = conversion
@@ -90,7 +91,10 @@ function checkEnvelope({ apiVersion, kind, response }: JsonObject, uid: string):
     throw failed(`expected response.uid=${quoteGo(uid)}, got ${quoteGo(textOf(response['uid']))}`)
 }
 
-/** Of the metadata, a webhook may change only the labels and the annotations. */
+/**
+ * Returns the converted object with the original's metadata restored. The only metadata that a conversion webhook may
+ * change are labels and annotations.
+ */
 function restored(original: StoredObject, answer: unknown, apiVersion: string): StoredObject {
   const converted = asObject(answer)
   checkIdentity(original, converted, apiVersion)

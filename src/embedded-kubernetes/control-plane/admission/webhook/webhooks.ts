@@ -1,4 +1,7 @@
-/** The plugins for admission webhooks. Mutating ones are called one by one, ordered by the names of their configurations; validating ones all at once. */
+/**
+ * The admission plugins that call webhooks. Mutating webhooks are called one by one, in the order of their
+ * configurations' names. Validating webhooks are called concurrently.
+ */
 
 import { errorMessage } from '../../../../base/error-message.ts'
 import { quoteGo } from '../../../../base/quote-go.ts'
@@ -39,7 +42,7 @@ export function mutatingWebhooks(host: AdmissionHost, resource: string): Plugin 
 export function validatingWebhooks(host: AdmissionHost, resource: string): Plugin {
   async function validateAll(request: AdmissionRequest, webhooks: readonly Configured[]): Promise<void> {
     const selected = await Promise.all(webhooks.map(({ webhook }) => select(host, request, webhook)))
-    // The client gets the warnings of all, and the refusal that came first.
+    // All calls are awaited, so that the client gets every webhook's warnings. The request fails with the refusal that arrived first.
     const refusals: unknown[] = []
     await Promise.all(
       selected.map(
@@ -56,7 +59,10 @@ export function validatingWebhooks(host: AdmissionHost, resource: string): Plugi
   }
 }
 
-/** Returns the webhooks from the first one that matches. Later ones may match only after it has changed the object. */
+/**
+ * Returns the first webhook that matches the request and all webhooks after it. The later ones are included unchecked,
+ * because they may match only after an earlier webhook has changed the object.
+ */
 function concerned(host: AdmissionHost, resource: string, request: AdmissionRequest): Configured[] {
   const found: Configured[] = []
   if (isExempt(request)) return found
@@ -69,7 +75,11 @@ function concerned(host: AdmissionHost, resource: string, request: AdmissionRequ
   return found
 }
 
-/** Returns undefined if the webhook is not to be called. @throws ApiError */
+/**
+ * Prepares the call to a webhook. Returns undefined if the webhook does not match the request, or is skipped because no
+ * pod serves it.
+ * @throws ApiError if the object cannot be converted for the webhook, or if matching fails
+ */
 async function select(
   host: AdmissionHost,
   request: AdmissionRequest,
@@ -84,7 +94,7 @@ async function select(
     if (!(await meetsConditions(host, invocation))) return undefined
     if (!isSkipped) return invocation
   } catch (error) {
-    // A webhook that is passed over refuses nothing, even if the object cannot be converted for it.
+    // A skipped webhook never refuses a request, even if the object cannot be converted for it.
     if (!isSkipped || !(error instanceof ApiError)) throw error
   }
   reportSkip(request, webhook, why)
@@ -92,7 +102,10 @@ async function select(
   return undefined
 }
 
-/** Nobody reads the warnings that controllers get, so the audit log has the skip too. */
+/**
+ * Reports a skipped webhook in a warning and in the audit log. The audit log is needed because nobody reads the
+ * warnings that controllers get.
+ */
 function reportSkip(request: AdmissionRequest, webhook: Webhook, why: string | undefined): void {
   const { namespace, name } = webhook.clientConfig.service ?? {}
   const text = `no running pod serves its Service ${namespace}/${name} (${why})`
@@ -109,7 +122,11 @@ async function meetsConditions(host: AdmissionHost, { webhook, match, request }:
   throw forbidden(request.definition, request.name, outcome.error)
 }
 
-/** Returns the webhook's patch. @throws ApiError */
+/**
+ * Calls the webhook and returns its JSON patch, which is empty if the call failed and `failurePolicy` is Ignore.
+ * @throws ApiError if the webhook denies the request, does not support a requested dry run, or fails under
+ * `failurePolicy: Fail`
+ */
 async function call(host: AdmissionHost, invocation: Invocation, mayMutate: boolean): Promise<unknown[]> {
   const { webhook, request } = invocation
   if (request.dryRun && !webhook.sideEffects?.startsWith('None'))
@@ -121,7 +138,7 @@ async function call(host: AdmissionHost, invocation: Invocation, mayMutate: bool
     if (webhook.failurePolicy !== 'Ignore')
       throw internalError(`failed calling webhook ${quoteGo(webhook.name)}: ${error.message}`)
     request.annotate(`failed-open.webhook.admission.k8s.io/${webhook.name}`, error.message)
-    // In a real cluster this webhook might have answered, so the client should know.
+    // The client is warned if this server was not allowed to call the address, because in a real cluster the webhook might have answered.
     if (error.code === 'Forbidden')
       request.warn(`admission webhook ${quoteGo(webhook.name)} was ignored: ${error.message}`)
     return []

@@ -1,4 +1,4 @@
-/** IP addresses as numbers and as text in the one canonical form. */
+/** Parses IP addresses into numbers, and formats them in their canonical form. */
 import { isIPv4, isIPv6 } from 'node:net'
 
 export interface Address {
@@ -40,7 +40,7 @@ export function formatAddress({ bits, value }: Address): string {
   return `${groups.slice(0, start).join(':')}::${groups.slice(start + length).join(':')}`
 }
 
-/** The first of the longest runs of zero groups. */
+/** Returns the position of the longest run of zero groups in an IPv6 address. If several runs are equally long, returns the first. */
 function longestZeros(groups: readonly string[]): { start: number; length: number } {
   let best = { start: 0, length: 0 }
   let start = 0
@@ -51,7 +51,7 @@ function longestZeros(groups: readonly string[]): { start: number; length: numbe
   return best
 }
 
-/** The address with only its first bits kept. */
+/** Returns the address with all bits after the first `prefix` set to zero. */
 export function maskAddress({ bits, value }: Address, prefix: number): Address {
   const rest = BigInt(bits - prefix)
   return { bits, value: (value >> rest) << rest }

@@ -1,4 +1,4 @@
-/** IP addresses and networks. [k8s: CEL IP and CIDR libraries] */
+/** The CEL functions for IP addresses and CIDR ranges. [k8s: CEL IP and CIDR libraries] */
 import { CelError } from '../cel-error.ts'
 import { OpaqueValue } from '../cel-value.ts'
 import { type Address, formatAddress, maskAddress, parseAddress } from './address-text.ts'

@@ -12,7 +12,7 @@ const PATH_CHECK = 'kubernetes.authorization.PathCheck'
 const GROUP_CHECK = 'kubernetes.authorization.GroupCheck'
 const DECISION = 'kubernetes.authorization.Decision'
 
-/** A check that still lacks its verb. */
+/** An authorization check that an expression is building. Its verb is added last, by the call `check(verb)`. */
 interface Check extends Omit<Attributes, 'verb'> {
   readonly authorize: Authorizer
 }
@@ -25,7 +25,10 @@ export function authorizerValue(authorize: Authorizer, user: UserInfo): OpaqueVa
   return wrap(AUTHORIZER, { authorize, user })
 }
 
-/** Returns a check with the parts of `value` and of `part`. An empty name, namespace or subresource means none. */
+/**
+ * Returns a copy of the check in `value` with the resource attributes of `part` added. An empty name, namespace or
+ * subresource is left out.
+ */
 export function narrowCheck(value: OpaqueValue, part: Partial<ResourceAttributes>, type = RESOURCE_CHECK): OpaqueValue {
   const check = checkOf(value)
   const { group = '', plural = '', ...others } = { ...check.resource, ...part }
@@ -51,7 +54,7 @@ function decide(value: OpaqueValue, verb: string): OpaqueValue {
   return new OpaqueValue(DECISION, decision, JSON.stringify(decision))
 }
 
-/** RBAC does not look at selectors. */
+/** Implements `fieldSelector` and `labelSelector`. They change nothing, because RBAC ignores selectors. */
 const withSelector = (value: OpaqueValue): OpaqueValue => value
 
 export const AUTHORIZATION: FunctionTable = {
@@ -74,7 +77,7 @@ export const AUTHORIZATION: FunctionTable = {
   [`${PATH_CHECK}.check(string): ${DECISION}`]: decide,
   [`${DECISION}.allowed(): bool`]: (value: OpaqueValue) => decisionOf(value).allowed,
   [`${DECISION}.reason(): string`]: (value: OpaqueValue) => decisionOf(value).reason,
-  // RBAC always reaches a decision.
+  // `errored()` is always false, because RBAC always reaches a decision.
   [`${DECISION}.errored(): bool`]: () => false,
   [`${DECISION}.error(): string`]: () => '',
 }

@@ -1,4 +1,4 @@
-/** Conversions between types, sizes, and the parts of times. */
+/** The CEL functions that convert between types, return sizes, and read the parts of timestamps and durations. */
 import { CelError } from '../cel-error.ts'
 import {
   type CelValue,

@@ -1,4 +1,4 @@
-/** `"%s is %d".format([...])`. [cel-go strings.format] */
+/** Implements the CEL function `format`, as in `"%s is %d".format([name, count])`. [cel-go strings.format] */
 import { CelError } from '../cel-error.ts'
 import { type CelValue, Duration, formatDouble, ListValue, MapValue, Timestamp, TypeName, Uint } from '../cel-value.ts'
 import { formatDuration, formatTimestamp } from '../time-text.ts'
@@ -60,7 +60,7 @@ function printFixed(value: CelValue, print: (number: number) => string): string 
 
 const SUPERSCRIPTS = '⁰¹²³⁴⁵⁶⁷⁸⁹'
 
-/** Formats like `1.500000×10⁰³`. As in kube-apiserver, a requested precision is ignored. */
+/** Formats a number in scientific notation, such as `1.500000×10⁰³`. As in kube-apiserver, a requested precision is ignored. */
 function printScientific(number: number): string {
   const [mantissa = '', exponent = ''] = number.toExponential(6).split('e')
   const digits = exponent
@@ -70,7 +70,7 @@ function printScientific(number: number): string {
   return `${mantissa}\u00d710${exponent.startsWith('-') ? '⁻' : ''}${digits}`
 }
 
-/** Strings inside lists and maps are quoted. */
+/** Formats an element of a list or map. Unlike a top-level value, a string is quoted here. */
 function printInside(value: CelValue): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (value instanceof Uint8Array) return `b${JSON.stringify(Buffer.from(value).toString())}`
@@ -79,7 +79,7 @@ function printInside(value: CelValue): string {
   return printValue(value)
 }
 
-/** As `%s` shows it. */
+/** Formats a value for the clause `%s`. */
 function printValue(value: CelValue): string {
   if (value === null) return 'null'
   if (typeof value === 'number') return formatDouble(value)

@@ -1,4 +1,4 @@
-/** Lists and sets. [k8s: CEL list library; CEL sets extension] */
+/** The CEL functions for lists and sets. [k8s: CEL list library; CEL sets extension] */
 import { CelError, noSuchOverload } from '../cel-error.ts'
 import type { CelType } from '../cel-type.ts'
 import { type CelValue, Duration, ListValue, toDuration, toInt, toUint, Uint } from '../cel-value.ts'
@@ -82,7 +82,10 @@ function sum({ items }: ListValue, type: (typeof SUMMABLE)[number]): CelValue {
   return items.reduce((total, item) => add(total, item), items.length === 0 ? ZEROS[type] : zeroLike(items))
 }
 
-/** An untyped list has no static item type, so the zero is chosen by its first item. */
+/**
+ * Returns the zero that a sum starts from, with the type of the list's first item. The static type cannot be used,
+ * because the list may be `dyn`.
+ */
 function zeroLike([first]: readonly CelValue[]): CelValue {
   if (typeof first === 'number') return 0
   if (first instanceof Uint) return ZEROS.uint

@@ -1,4 +1,4 @@
-/** Operators on values, by the names that they have in messages: `_+_`. */
+/** The CEL operators. Each is registered as a function, under the name that error messages use for it, such as `_+_`. */
 import { CelError } from '../cel-error.ts'
 import {
   type CelValue,
@@ -50,7 +50,10 @@ function divisor(value: bigint, problem: string): bigint {
   return value
 }
 
-/** Concatenating set or map lists keeps the list type. An item in both appears once, with the content from the right. */
+/**
+ * Concatenates two lists. If `left` has the list type `set` or `map`, so does the result, and an item that is in both
+ * lists appears once. In a `map` list, the item from `right` replaces the one with the same keys.
+ */
 function joinLists(left: ListValue, right: ListValue): ListValue {
   if (left.kind === 'set') {
     const added = right.items.filter((item) => !left.items.some((known) => equalValues(known, item)))

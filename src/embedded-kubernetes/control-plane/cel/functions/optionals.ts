@@ -1,4 +1,7 @@
-/** Optional values. `or` and `orValue` are lazy, so they are macros instead of functions. */
+/**
+ * The CEL functions for optional values. `or` and `orValue` are in `macros.ts`, because they evaluate their argument
+ * only if it is needed.
+ */
 import { CelError } from '../cel-error.ts'
 import { type CelValue, ListValue, MapValue, NONE, OptionalValue, Uint } from '../cel-value.ts'
 import type { FunctionTable } from './overload.ts'

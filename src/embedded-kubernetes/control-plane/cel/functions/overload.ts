@@ -1,4 +1,7 @@
-/** Functions of the expression language: one entry per signature, found by name and number of arguments. */
+/**
+ * Builds the index of CEL functions. A function is looked up by its name and number of arguments, and has one overload
+ * for each signature.
+ */
 import { type CelType, parseType } from '../cel-type.ts'
 import type { CelValue } from '../cel-value.ts'
 
@@ -10,8 +13,9 @@ export interface Overload {
 }
 
 /**
- * By signature: `size(string): int`, `string.charAt(int): string`, and `sets.contains(...)` for a function whose name has
- * a namespace. The handler takes what the signature says.
+ * The implementations of CEL functions, keyed by signature: `size(string): int` for a function, `string.charAt(int):
+ * string` for a method, and `sets.contains(...)` for a function in a namespace. An implementation receives the
+ * arguments of its signature, with a method's receiver first.
  */
 export type FunctionTable = Readonly<Record<string, (...args: never[]) => CelValue>>
 
@@ -27,7 +31,7 @@ const NAMESPACES: ReadonlySet<string> = new Set([
   'jsonpatch',
 ])
 
-/** Key of a function: `name/2`, or `.name/2` for a method with one argument besides its receiver. */
+/** Returns the lookup key of a function, such as `name/2`, or `.name/2` for a method. `count` includes a method's receiver. */
 export function functionKey(name: string, count: number, isMethod: boolean): string {
   return `${isMethod ? '.' : ''}${name}/${count}`
 }

@@ -1,4 +1,4 @@
-/** Quantities such as `500m` and `1Gi`, exact to a billionth. [k8s: CEL quantity library] */
+/** The CEL functions for quantities such as `500m` and `1Gi`. Amounts are exact to a billionth. [k8s: CEL quantity library] */
 import { parseQuantity, QUANTITY_RULE, UNIT } from '../../../../base/quantity.ts'
 import { CelError } from '../cel-error.ts'
 import { OpaqueValue } from '../cel-value.ts'
@@ -6,7 +6,10 @@ import type { FunctionTable } from './overload.ts'
 
 const MAX_EXPONENT = 100
 
-/** Unlike a field of an object, the text may not be padded. */
+/**
+ * Returns a quantity's amount in billionths, or undefined if the text is invalid. White space around it is invalid
+ * here, although a quantity field of an object accepts it.
+ */
 const parse = (text: string): bigint | undefined =>
   text === text.trim() ? parseQuantity(text, MAX_EXPONENT)?.amount : undefined
 

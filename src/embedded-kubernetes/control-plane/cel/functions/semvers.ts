@@ -1,4 +1,4 @@
-/** Semantic versions. [k8s: CEL semver library] */
+/** The CEL functions for semantic versions. [k8s: CEL semver library] */
 import { CelError } from '../cel-error.ts'
 import { OpaqueValue } from '../cel-value.ts'
 import type { FunctionTable } from './overload.ts'
@@ -63,7 +63,7 @@ function comparePre(left: readonly string[], right: readonly string[]): bigint {
   return left.length < right.length ? -1n : 0n
 }
 
-/** Numeric identifiers sort before alphanumeric ones. */
+/** Compares two identifiers of a pre-release version. Numeric identifiers sort before alphanumeric ones. */
 function comparePart(left: string, right: string): bigint {
   if (left === right) return 0n
   const a = /^\d+$/.test(left)

@@ -1,4 +1,4 @@
-/** Text. Positions count code points; letters change case within ASCII only. [k8s: CEL strings extension] */
+/** The CEL functions for strings. Positions count code points, and only ASCII letters change case. [k8s: CEL strings extension] */
 
 import { ESCAPES } from '../../../../base/quote-go.ts'
 import { CelError } from '../cel-error.ts'
@@ -39,7 +39,7 @@ const EXTENSIONS: FunctionTable = {
   'list<string>.join(string): string': join,
 }
 
-/** Unicode white space as Go knows it. */
+/** Matches leading and trailing white space, using Go's set of Unicode white space characters. */
 const TRIMMED =
   /^[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+|[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+$/g
 

@@ -1,4 +1,4 @@
-/** Named formats of Kubernetes, such as that of a DNS label. [k8s: CEL format library] */
+/** The CEL functions that check a string against a named format, such as `dns1123Label`. [k8s: CEL format library] */
 
 import {
   DNS_1035_LABEL,
@@ -16,7 +16,7 @@ import type { FunctionTable } from './overload.ts'
 /** Returns the problems with a string, or an empty list if it is valid. */
 type Judge = (text: string) => string[]
 
-/** A name prefix may end in a dash. */
+/** Turns the check of a name into the check of a name prefix, which may also end in a dash. */
 function forPrefix(judge: Judge): Judge {
   return (text) => judge(text.endsWith('-') ? `${text.slice(0, -1)}a` : text)
 }

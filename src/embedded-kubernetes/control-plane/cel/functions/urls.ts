@@ -1,4 +1,4 @@
-/** URLs, absolute or beginning with a slash. [k8s: CEL URL library] */
+/** The CEL functions for URLs. A URL must be absolute or begin with a slash. [k8s: CEL URL library] */
 import { unbracketed } from '../../../../base/unbracketed.ts'
 import { CelError } from '../cel-error.ts'
 import { ListValue, MapValue, OpaqueValue } from '../cel-value.ts'
