@@ -1,56 +1,53 @@
-/**
- * Annotations that script the simulated world; see docs/reference/simulated-nodes.md and docs/reference/embedded-clusters.md.
- * A value that cannot be parsed counts as absent.
- */
+/** Defines the annotations that control how simulated nodes and pods behave. A value that cannot be parsed counts as absent. The field comments are printed in docs/reference/simulated-nodes.md and docs/reference/embedded-clusters.md. */
 import type { KubeObject } from '../../api/resource.ts'
 
 const PREFIX = 'sim.kobe.kunobi.ninja'
 
 export const NODE_ANNOTATIONS = {
-  /** `simulated`: this Node is run by the simulated kubelet. */
+  /** If set to `simulated`, the simulated kubelet runs this Node. */
   kubelet: `${PREFIX}/kubelet`,
-  /** `on` (default) or `off`. */
+  /** Whether the node's machine is powered `on` (the default) or `off`. */
   power: `${PREFIX}/power`,
-  /** The duration from power-on until the kubelet runs. Default 2s. */
+  /** The time from power-on until the kubelet runs. The default is 2s. */
   bootDelay: `${PREFIX}/boot-delay`,
-  /** The duration for which a restarted kubelet renews its Lease, and leaves the Node's status as it was. Default 0s. */
+  /** The time for which a restarted kubelet renews its Lease but does not yet update the Node's status. The default is 0s. */
   statusDelay: `${PREFIX}/status-delay`,
-  /** The duration from the kubelet's first status until the node is Ready. Default 500ms. */
+  /** The time from the kubelet's first status update until the node is Ready. The default is 500ms. */
   readyDelay: `${PREFIX}/ready-delay`,
-  /** `true`: the kubelet runs, and the node never becomes Ready. */
+  /** If `true`, the kubelet runs but the node never becomes Ready. */
   neverReady: `${PREFIX}/never-ready`,
-  /** `true`: the node cannot pull images, so its new pods wait in `ImagePullBackOff`. */
+  /** If `true`, the node cannot pull images, so its new pods wait in `ImagePullBackOff`. */
   noImage: `${PREFIX}/no-image`,
-  /** `true`: the kubelet reports the condition `DiskPressure`. It evicts no pod. */
+  /** If `true`, the kubelet reports the condition `DiskPressure`. It does not evict any pod. */
   diskPressure: `${PREFIX}/disk-pressure`,
-  /** Names, separated by commas. Each gets a mirror pod in kube-system. */
+  /** The names of the node's static pods, separated by commas. Each gets a mirror pod in kube-system. */
   staticPods: `${PREFIX}/static-pods`,
-  /** Written by the simulation: `running`, `stopped` or `booting`. */
+  /** The state of the node's machine: `running`, `stopped` or `booting`. The simulation writes this annotation. */
   machine: `${PREFIX}/machine`,
-  /** Written by the simulation: when that state began, in RFC 3339 with milliseconds. */
+  /** The time at which the machine entered its current state, in RFC 3339 with milliseconds. The simulation writes this annotation. */
   machineSince: `${PREFIX}/machine-since`,
 } as const
 
 export const POD_ANNOTATIONS = {
-  /** The duration until the containers run, and that of each init container. Default 500ms. */
+  /** The time until the pod's containers run. Each init container takes this long too. The default is 500ms. */
   startDelay: `${PREFIX}/start-delay`,
-  /** `true`: its image cannot be pulled, so it waits in `ImagePullBackOff`. */
+  /** If `true`, the pod's image cannot be pulled, so the pod waits in `ImagePullBackOff`. */
   noImage: `${PREFIX}/no-image`,
-  /** The duration from running to Ready. Default 300ms. */
+  /** The time from the start of the containers until the pod is Ready. The default is 300ms. */
   readyDelay: `${PREFIX}/ready-delay`,
-  /** The duration from deletion until the containers have stopped, at most the grace period. Default 300ms. */
+  /** The time from the pod's deletion until its containers have stopped, limited by the grace period. The default is 300ms. */
   stopDelay: `${PREFIX}/stop-delay`,
-  /** `true`: the containers run and never become ready. */
+  /** If `true`, the containers run but never become ready. */
   neverReady: `${PREFIX}/never-ready`,
-  /** `true`: the containers only end when the grace period is over. */
+  /** If `true`, the containers of a deleted pod keep running until the grace period is over. */
   ignoreTermination: `${PREFIX}/ignore-termination`,
-  /** The containers exit with code 0 after this duration. Default 1s, unless the restart policy is Always. */
+  /** The time after which the containers exit with code 0. The default is 1s, but with the restart policy Always they keep running by default. */
   runFor: `${PREFIX}/run-for`,
-  /** The containers exit with code 1 after this duration. */
+  /** The time after which the containers exit with code 1. */
   crashAfter: `${PREFIX}/crash-after`,
-  /** Another exit code, from 0 to 255. */
+  /** The exit code, from 0 to 255, that replaces the 0 of `run-for` or the 1 of `crash-after`. */
   exitCode: `${PREFIX}/exit-code`,
-  /** What a program would write on a real cluster, such as `secret/tls,configmap/ca-*`. The pod starts without it. */
+  /** The objects that a program would create on a real cluster, such as `secret/tls,configmap/ca-*`. The pod starts even if they are missing. */
   assumePresent: `${PREFIX}/assume-present`,
 } as const
 

@@ -3,10 +3,10 @@ import { isWorking } from './kubelet/plan-node.ts'
 import type { NodeSpec } from './node-spec.ts'
 
 const POLL_MS = 20
-/** Somebody may have switched a node off, and the workloads must not wait for it. */
+/** The longest wait for the nodes. It is limited because a node may have been powered off, and workloads must still start. */
 const MAX_WAIT_MS = 5_000
 
-/** Resolves when these nodes take pods. */
+/** Waits until pods can be scheduled on all the given nodes, but no longer than `MAX_WAIT_MS`. */
 export async function awaitNodes(
   { caches, clock }: ManagerDeps,
   specs: readonly NodeSpec[],

@@ -1,9 +1,10 @@
 /**
- * Waits until the controllers have acted on every write. They have once all of this holds, in this order:
+ * Waits until the simulation's controllers have acted on every write. That is the case when all of the following are
+ * true, checked in this order:
  *
- *   whatever is held up has been tried again, and no controller has work left
- *   no pod is between two stages
- *   the server has no object that the caches lacked before the first step
+ * 1. Every blocked object has been retried, and no controller has work left.
+ * 2. No pod is about to move to its next stage, such as from Pending to Running.
+ * 3. The API server has no change that the caches lacked before step 1.
  */
 import type { Pod } from '../../api/builtin/pod.ts'
 import { isDeleting, type KubeObject } from '../../api/resource.ts'
@@ -24,7 +25,7 @@ interface World extends ManagerDeps, Checked {
   readonly held: () => readonly KubeObject[]
 }
 
-/** Returns false if the time has run out. */
+/** Waits until the controllers have acted on every write. Returns false if that takes longer than `timeoutMs`. */
 export async function catchUp(world: World, timeoutMs: number): Promise<boolean> {
   const { clock, caches, controllers, held, checks } = world
   const startedAt = clock.monotonic()
@@ -36,7 +37,8 @@ export async function catchUp(world: World, timeoutMs: number): Promise<boolean>
     return false
   }
   const isQuiet = () => controllers.every(({ controller }) => controller.isIdle()) && !hasMovingPod(world)
-  // The kubelet may hold a pod because of an answer that it got before the last write.
+  // The kubelet may be blocking a pod because of a cached API response from before the last write, so wait until such
+  // responses have expired.
   const isFresh = () => !checks?.strict || held().length === 0 || clock.monotonic() >= startedAt + ANSWER_TTL_MS
   const watched = [...new Set(controllers.flatMap(({ needs }) => needs))].filter((one) => one !== caches.nodeLeases)
   while (await waitUntil(() => isQuiet() && isFresh())) {
@@ -53,7 +55,7 @@ function retry(controllers: World['controllers'], object: KubeObject): void {
     if (needs[0]?.type.kind === object.kind) controller.enqueue(objectKey(object))
 }
 
-/** Returns a check of whether the server still has what the cache has now. */
+/** Records the current state of the cache. Returns a function that reports whether the API server still has exactly that state. */
 function markCache({ client }: World, cache: Informer<KubeObject>): () => Promise<boolean> {
   const version = cache.lastResourceVersion()
   const count = cache.list().length
@@ -63,13 +65,17 @@ function markCache({ client }: World, cache: Informer<KubeObject>): () => Promis
   }
 }
 
-/** A pod that is scripted to be slow may take any time, so nothing waits for it. */
+/**
+ * Reports whether any pod is about to move to its next stage. A pod whose annotations delay or block it is ignored,
+ * because it may take any amount of time.
+ */
 function hasMovingPod({ caches, held, checks }: World): boolean {
   const waiting = new Set(held().map(({ metadata }) => metadata.uid))
   return caches.pods.list().some((pod) => {
     if (waiting.has(pod.metadata.uid) || pod.status?.startTime === undefined || isFinished(pod)) return false
     if (pod.status.phase === 'Pending') return !hasAny(pod, [POD_ANNOTATIONS.startDelay, POD_ANNOTATIONS.noImage])
-    // What follows, such as the next pod of a rollout, can fail the job of a strict cluster.
+    // A strict cluster also waits for running pods to become Ready or to exit, because what happens next, such as the
+    // next pod of a rollout, can still fail the job that uses the cluster.
     return checks?.strict === true && !staysAsItIs(pod) && !hasAny(pod, SCRIPTS)
   })
 }

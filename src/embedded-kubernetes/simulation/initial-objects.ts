@@ -1,6 +1,6 @@
 /**
- * What a new cluster contains, complete with status and defaults, so that it can be stored without running a controller.
- * Every member loads this module: it must not import the client or the caches.
+ * Builds the objects that a new cluster contains. They include status and defaults, so that they can be stored without
+ * running a controller. Every embedded cluster loads this module, so it must not import the client or the caches.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -12,7 +12,10 @@ import { type NodeSpec, renderNode } from './node-spec.ts'
 
 export const VOLUME_DRIVER = 'sim.kobe.kunobi.ninja'
 
-/** It has the name of kind's default class, which manifests for tests often spell out. */
+/**
+ * The default StorageClass. It is named `standard` like the default class of a kind cluster, because test manifests
+ * often use that name.
+ */
 const STORAGE_CLASS = {
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
@@ -31,7 +34,7 @@ export function initialObjects(specs: readonly NodeSpec[], now: number) {
   ]
 }
 
-/** The Node as the simulated kubelet leaves it after a boot, so that the kubelet takes it over without a change. */
+/** Returns a Node as the simulated kubelet leaves it after a boot, so that the kubelet can take it over without changing it. */
 function readyNode(spec: NodeSpec, now: number) {
   const draft = renderNode(spec)
   const annotations = {
@@ -45,7 +48,10 @@ function readyNode(spec: NodeSpec, now: number) {
   return { ...node, status: { ...status, daemonEndpoints: { kubeletEndpoint: { Port: 0 } } } }
 }
 
-/** Charts read them to write NetworkPolicies that admit the API server. */
+/**
+ * Returns the Endpoints and EndpointSlice of the `kubernetes` Service. Charts read them to write NetworkPolicies that
+ * allow traffic with the API server.
+ */
 function apiServerEndpoints(ip: string) {
   const names = { namespace: 'default', name: 'kubernetes' }
   const ports = [{ name: 'https', port: 6443, protocol: 'TCP' }]

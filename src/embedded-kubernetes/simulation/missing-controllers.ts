@@ -1,6 +1,6 @@
 /**
- * Finds the controllers that an API server lacks. A real one that holds its leader election Lease is not simulated,
- * because the two would conflict.
+ * Finds the controllers that must be simulated for an API server. A real kube-controller-manager or kube-scheduler that
+ * holds its leader election Lease is not simulated, because the two would conflict.
  */
 
 import { LEASES } from '../../api/builtin/coordination.ts'
@@ -8,10 +8,13 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { NODES_ONLY, WORLD_CONTROLLERS, type WorldControllerName } from './world.ts'
 
-/** A leader renews every few seconds, so one that has not renewed for this long is gone. */
+/** The time after which a leader that has not renewed its Lease counts as gone. A live leader renews every few seconds. */
 const GONE_AFTER_MS = 60_000
 
-/** @throws KubeError when the Leases cannot be read. */
+/**
+ * Returns the names of the controllers to simulate.
+ * @throws KubeError if the leader election Leases cannot be read
+ */
 export async function missingControllers(client: KubeClient, now: number): Promise<readonly WorldControllerName[]> {
   const [manager, scheduler] = await Promise.all(
     ['kube-controller-manager', 'kube-scheduler'].map((name) => isLed(client, name, now)),

@@ -1,4 +1,4 @@
-/** The nodes that a simulated world begins with. */
+/** Describes the nodes that a simulated cluster starts with, and builds their Node objects. */
 
 import type { Node, Taint } from '../../api/builtin/node.ts'
 import type { Draft } from '../../api/resource.ts'
@@ -7,25 +7,28 @@ import { NODE_ANNOTATIONS } from './annotations.ts'
 
 export interface NodeSpec {
   readonly name: string
-  /** Added to the usual ones. */
+  /** Labels to add to the standard ones, such as `kubernetes.io/hostname`. */
   readonly labels?: Readonly<Record<string, string>>
-  /** Such as the script of the node. */
+  /** Annotations for the Node, such as those that control its simulated behaviour. */
   readonly annotations?: Readonly<Record<string, string>>
   readonly taints?: readonly Taint[]
-  /** The label `topology.kubernetes.io/zone`. By default the node has none. */
+  /** The value of the label `topology.kubernetes.io/zone`. By default the node has no zone. */
   readonly zone?: string
   readonly providerID?: string
-  /** Quantities; default 4 CPUs, 16Gi memory, 110 pods. */
+  /** The node's capacity as Kubernetes quantities. The defaults are 4 CPUs, 16Gi of memory and 110 pods. */
   readonly capacity?: Readonly<Record<string, string>>
-  /** Names of static pods that its kubelet keeps in kube-system. */
+  /** The names of the node's static pods. The kubelet keeps a mirror pod for each in kube-system. */
   readonly staticPods?: readonly string[]
-  /** Default: that of the built-in schemas. */
+  /** The kubelet version that the node reports. The default is the Kubernetes version of the built-in API schemas. */
   readonly kubeletVersion?: string
 }
 
 const MAX_NODES = 5_000
 
-/** @throws RangeError for a number below 0 or above 5 000. */
+/**
+ * Returns `nodes` if it is a list, and otherwise that many nodes named `sim-1`, `sim-2` and so on.
+ * @throws RangeError if the number is not an integer from 0 to 5,000
+ */
 export function nodeSpecs(nodes: number | readonly NodeSpec[]): readonly NodeSpec[] {
   if (typeof nodes !== 'number') return nodes
   if (!Number.isInteger(nodes) || nodes < 0 || nodes > MAX_NODES) {
@@ -66,7 +69,7 @@ export function renderNode(spec: NodeSpec): Draft<Node> {
   })
 }
 
-/** The API server requires all of these fields. The kubelet fills in the rest when it starts. */
+/** Returns a `nodeInfo` with only the kubelet version. The simulated kubelet fills in the other fields when it starts. */
 function nodeInfo(kubeletVersion: string): Record<string, string> {
   return { kubeletVersion }
 }

@@ -1,25 +1,25 @@
-/** How fast the simulated world is. All in milliseconds. */
+/** Defines the delays of simulated pods and nodes. All are in milliseconds. */
 
 export interface Timings {
-  /** From a pod's start on its node until its containers run. Default 500. */
+  /** The time from a pod's arrival on its node until its containers run. The default is 500. */
   readonly startDelayMs: number
-  /** From running to ready. Default 300. */
+  /** The time from the start of a pod's containers until the pod is Ready. The default is 300. */
   readonly readyDelayMs: number
-  /** From the request to end until the containers have ended; never longer than the pod's grace period. Default 300. */
+  /** The time from a pod's deletion until its containers have stopped, limited by its grace period. The default is 300. */
   readonly stopDelayMs: number
-  /** How long containers run in a pod that is not always restarted, such as a Job's. Default 1 000. */
+  /** How long the containers run in a pod whose `restartPolicy` is not Always, such as a Job's pod. The default is 1,000. */
   readonly runForMs: number
-  /** First wait before a container that ended is started again; doubles up to 30 times that. Default 10 000. */
+  /** The first backoff delay for a container that keeps exiting. The delay doubles, up to 30 times this value. The default is 10,000. */
   readonly restartBackoffMs: number
-  /** From power on to a kubelet that runs. Default 2 000. */
+  /** The time from a machine's power-on until its kubelet runs. The default is 2,000. */
   readonly bootDelayMs: number
-  /** From a kubelet that runs to a Ready node. Default 500. */
+  /** The time from the kubelet's start until the node is Ready. The default is 500. */
   readonly nodeReadyDelayMs: number
-  /** How often a node's Lease is renewed. Default 10 000. */
+  /** The interval at which a node's Lease is renewed. The default is 10,000. */
   readonly leaseRenewMs: number
-  /** A node whose Lease was not renewed for this long becomes Ready=Unknown. Default 40 000. */
+  /** The time after which a node whose Lease has not been renewed becomes Ready=Unknown. The default is 40,000. */
   readonly nodeGraceMs: number
-  /** Pods whose node no longer exists are removed after this long. Default 5 000. */
+  /** The time after which the pods of a deleted node are removed. The default is 5,000. */
   readonly orphanGraceMs: number
 }
 
@@ -36,7 +36,10 @@ const DEFAULTS: Timings = {
   orphanGraceMs: 5_000,
 }
 
-/** Fills in the defaults. @throws RangeError for a time that is negative or not a number. */
+/**
+ * Returns `given` with the defaults filled in.
+ * @throws RangeError if a time is negative or not a finite number
+ */
 export function resolveTimings(given: Partial<Timings> = {}): Timings {
   const timings = { ...DEFAULTS, ...given }
   for (const [name, value] of Object.entries(timings)) {

@@ -1,4 +1,7 @@
-/** Simulated volumes hold nothing. Unless the cluster is strict, a claim that would stay Pending gets a volume and a warning. */
+/**
+ * Binds claims to simulated volumes, which store no data. Unless the cluster is strict, a claim that would stay Pending
+ * on a real cluster gets a volume and a warning.
+ */
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { isDeleting } from '../../api/resource.ts'

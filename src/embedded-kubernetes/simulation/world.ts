@@ -1,7 +1,8 @@
 /**
- * A cluster's world without machines: the controllers, the scheduler and the kubelets that a Kubernetes API server needs
- * so that workloads run. Pods are only objects that change as if something ran: there are no containers and no logs.
- * Knows nothing but a client, so it also runs, as scheduler and kubelet alone, beside real controllers.
+ * Runs the controllers, the scheduler and the simulated kubelets that a Kubernetes API server needs in order to run
+ * workloads without machines. Pods change their status as if they ran, but they have no containers and no logs. The
+ * simulation needs only an API client, so it can also run just the scheduler and the kubelets beside a real
+ * kube-controller-manager.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -30,7 +31,7 @@ import { planSimulatedClaim } from './volumes.ts'
 export type { NodeSpec } from './node-spec.ts'
 export type { Timings } from './timings.ts'
 
-/** A name under `.invalid` never resolves. */
+/** Returns the address of a simulated load balancer. It is a host name under `.invalid`, which never resolves. */
 const simulatedAddress: AddressOf = ({ metadata }) => ({
   hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid`,
 })
@@ -51,53 +52,62 @@ const CONTROLLERS = {
 
 export type WorldControllerName = keyof typeof CONTROLLERS
 
-/** What a cloud would provide. Off by default: a host may have real volumes and load balancers. */
+/**
+ * The controllers that simulate what a cloud would provide. They are off by default, because the cluster may have real
+ * volumes and load balancers.
+ */
 export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer', 'autoscaler']
 
-/** Off by default: in a cluster of an earlier release, they would add objects for those that exist. */
+/**
+ * The controllers that only new clusters run. They are off by default, because in a cluster that an earlier release
+ * created they would add objects, such as Endpoints, for what already exists.
+ */
 export const NEW_CLUSTER_CONTROLLERS: readonly WorldControllerName[] = [
   'endpoints',
   'ephemeralvolume',
   'replicationcontroller',
 ]
 
-/** Off by default: they matter only where Services carry traffic and volumes hold data. */
+/** The controllers that are off by default because they matter only with real pods, where Services carry traffic and volumes hold data. */
 const REAL_POD_CONTROLLERS: readonly WorldControllerName[] = ['endpointmirror', 'claimprotection', 'volumeprotection']
 
 export const WORLD_CONTROLLERS = (Object.keys(CONTROLLERS) as WorldControllerName[]).filter(
   (name) => ![...CLOUD_CONTROLLERS, ...NEW_CLUSTER_CONTROLLERS, ...REAL_POD_CONTROLLERS].includes(name),
 )
 
-/** What a real API server with a real kube-controller-manager lacks. */
+/** The controllers to run beside a real API server and a real kube-controller-manager. */
 export const NODES_ONLY: readonly WorldControllerName[] = ['scheduler', 'machine', 'kubelet']
 
 export interface SimulatedWorldOptions extends ManagerOptions, Checked {
-  /** How many nodes `sim-1` to `sim-N`, or which. Present Nodes of these names stay as they are. */
+  /** The nodes to create, as a list or as a number N for `sim-1` to `sim-N`. An existing Node with one of these names is left unchanged. */
   readonly nodes: number | readonly NodeSpec[]
-  /** Default: `WORLD_CONTROLLERS`. */
+  /** The controllers to run. The default is `WORLD_CONTROLLERS`. */
   readonly controllers?: readonly WorldControllerName[]
   readonly timings?: Partial<Timings>
   /**
-   * Holds workloads back until the nodes are Ready. Otherwise those that already exist crowd on the first node, and a DaemonSet
-   * reports that it has rolled out to none. Default false.
+   * If true, the other controllers start only once the nodes are Ready. Otherwise the pods of existing workloads all
+   * land on the first node, and a DaemonSet reports a finished rollout with no pods. The default is false.
    */
   readonly nodesFirst?: boolean
 }
 
 export interface SimulatedWorld {
-  /** Makes one more node, at any time; a Node of that name stays as it is. To take one away, delete the Node. */
+  /** Creates one more node, unless a Node of that name exists. To remove a node, delete its Node object. */
   addNode(spec: NodeSpec): Promise<void>
-  /** What waits and what was let through. Empty without `checks`. */
+  /** Returns the objects that are blocked, and those that were let through with a warning. Both are empty without the option `checks`. */
   findings(): Findings
-  /** The same for a job that has ended. It first waits until the controllers have acted on the last writes. */
+  /**
+   * Returns the findings once the job that uses the cluster has ended. It first waits, up to `timeoutMs`, until the
+   * controllers have acted on the last writes.
+   */
   finalFindings(timeoutMs: number): Promise<Findings>
-  /** Ends all controllers. Nodes and pods stay as they are, and go on with the next start. */
+  /** Stops all controllers. Nodes and pods stay as they are, and continue when a simulation is started again. */
   stop(): Promise<void>
 }
 
 /**
- * Resolves when all controllers run and the nodes are made.
- * @throws KubeError when the API server refuses the nodes; RangeError for timings or a number of nodes that make no sense.
+ * Starts the simulation. Resolves when all controllers are running and the nodes have been created.
+ * @throws KubeError if the API server refuses a node, or RangeError if a timing or the number of nodes is invalid
  */
 export async function startSimulatedWorld(options: SimulatedWorldOptions): Promise<SimulatedWorld> {
   const specs = nodeSpecs(options.nodes)
@@ -147,7 +157,10 @@ const POD_MAKERS: readonly WorldControllerName[] = [
   'job',
 ]
 
-/** A workload whose pods were refused would otherwise wait for the end of its backoff. */
+/**
+ * Requeues the workloads of a namespace whenever a ServiceAccount is created in it. A workload whose pods were refused
+ * for a missing account would otherwise wait until its backoff ends.
+ */
 function retryWithNewAccounts(
   { caches }: KubeletDeps,
   controllers: readonly (ManagedController & { name: WorldControllerName })[],

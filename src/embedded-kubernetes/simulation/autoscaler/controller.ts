@@ -1,4 +1,4 @@
-/** Tells the owner of a HorizontalPodAutoscaler why it has no effect: simulated pods have no metrics. */
+/** Records an Event on each HorizontalPodAutoscaler to say that it has no effect, because simulated pods have no metrics. */
 
 import type { ManagerDeps } from '../../workload-controllers/engine/deps.ts'
 import { NOTHING } from '../../workload-controllers/engine/plan.ts'

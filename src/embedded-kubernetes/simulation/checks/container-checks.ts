@@ -1,4 +1,7 @@
-/** What the kubelet requires of one container, in its order: the image's name, variables, mounts, the user, hooks and probes. */
+/**
+ * Checks what a kubelet requires of one container, in the kubelet's order: the image name, environment variables,
+ * mounts, the user, lifecycle hooks and probes.
+ */
 import type { Container, Pod } from '../../../api/builtin/pod.ts'
 import { imageNameProblem } from './image-name.ts'
 import { containersOf, type Missing, type Obstacle } from './obstacle.ts'
@@ -22,7 +25,7 @@ export function containerObstacles(pod: Pod, container: Container, sourceOf: Sou
   const badName = imageNameProblem(image)
   const unparsed = `Failed to apply default image tag "${image}": couldn't parse image name "${image}": ${badName}`
   const unread = unreadVariables(pod, container, sourceOf)
-  // The values of a missing object are unknown, so a path that may use them cannot be judged.
+  // `subPathExpr` is checked only if all variables can be read, because it may use values from a missing Secret or ConfigMap.
   const config: Problem[] = [
     ...unread,
     ...(unread.length > 0 ? [] : badSubPaths(pod, container, sourceOf)),
@@ -62,9 +65,9 @@ function unreadVariables(pod: Pod, container: Container, sourceOf: SourceOf): Pr
 export const unknownContainer = (pod: Pod, name: string | undefined): Problem[] =>
   !name || containersOf(pod).some((one) => one.name === name) ? [] : [{ message: `container ${name} not found` }]
 
-/** `$$` escapes a dollar sign. */
+/** Matches a reference such as `$(NAME)`, or `$$`, which is an escaped dollar sign. */
 const PLACEHOLDER = /\$\$|\$\(([^)]*)\)/g
-/** The kubelet adds variables of these forms for Services. */
+/** Matches the environment variables that the kubelet adds for Services, such as `WEB_SERVICE_HOST`. */
 const SERVICE_VARIABLE = /^[A-Z0-9_]+_(SERVICE_HOST|SERVICE_PORT|PORT)(_[A-Z0-9_]+)?$/
 
 function badSubPaths(pod: Pod, container: Container, sourceOf: SourceOf): Problem[] {
@@ -86,7 +89,10 @@ function badSubPaths(pod: Pod, container: Container, sourceOf: SourceOf): Proble
   })
 }
 
-/** A value that only the node knows, such as the pod's address, is represented by the variable's name. */
+/**
+ * Returns the container's environment variables. If only the node knows a value, such as the pod's IP address, the
+ * variable's name is used as its value.
+ */
 function variablesOf(pod: Pod, { envFrom = [], env = [] }: Container, sourceOf: SourceOf): Map<string, string> {
   const entriesOf = (reference: Reference): [string, string][] =>
     Object.entries(sourceOf(reference)?.data ?? {})
@@ -114,7 +120,10 @@ function metadataValue({ metadata }: Pod, fieldPath = ''): string | undefined {
   return map === undefined ? undefined : ((map === 'labels' ? metadata.labels : metadata.annotations)?.[key] ?? '')
 }
 
-/** Without `runAsUser`, the image decides. */
+/**
+ * Returns a problem if the container has both `runAsNonRoot` and `runAsUser: 0`. Without `runAsUser`, the user comes
+ * from the image, which the simulation cannot inspect.
+ */
 function rootUser({ metadata, spec }: Pod, { name, securityContext }: Container): Problem[] {
   const { runAsNonRoot, runAsUser } = { ...spec.securityContext, ...securityContext }
   if (!runAsNonRoot || runAsUser !== 0) return []
@@ -122,18 +131,25 @@ function rootUser({ metadata, spec }: Pod, { name, securityContext }: Container)
   return [{ message: `container's runAsUser breaks non-root policy (pod: "${pod}", container: ${name})` }]
 }
 
-/** A name counts only among the container's own ports. */
+/**
+ * Returns the kubelet's error if `port` is a name that the container does not declare. Ports of the pod's other
+ * containers do not count.
+ */
 export function unknownPort({ ports = [] }: Container, port: string | number | undefined): string | undefined {
   const isKnown = typeof port !== 'string' || ports.some(({ name }) => name === port)
   return isKnown ? undefined : `strconv.Atoi: parsing "${port}": invalid syntax`
 }
 
-/** A probe that cannot be made has no result. A liveness probe therefore does no harm, and the others never succeed. */
+/**
+ * Returns an obstacle for each startup or readiness probe that names an unknown port, and so can never succeed.
+ * Liveness probes are ignored, because one that cannot run never restarts the container.
+ */
 export function probeObstacles({ spec }: Pod, container: Container): Obstacle[] {
   const probes = { Startup: container.startupProbe, Readiness: container.readinessProbe }
   return Object.entries(probes).flatMap(([kind, probe]): Obstacle[] => {
     const problem = unknownPort(container, (probe?.httpGet ?? probe?.tcpSocket)?.port)
-    // What follows a sidecar waits for its start. A pod that runs to its end need not be Ready.
+    // A sidecar's startup probe blocks the pod, because later containers wait for it. Other probes only keep the pod
+    // from becoming Ready, which does not matter for a pod that runs to completion.
     const holds = kind === 'Startup' && !spec.containers.includes(container)
     if (problem === undefined || !(holds || (spec.restartPolicy ?? 'Always') === 'Always')) return []
     const message = `${kind} probe errored and resulted in unknown state: ${problem}`

@@ -1,6 +1,7 @@
 /**
- * What waits, and why. A holdup ends when its object goes on. It outlasts the deletion of the object, because test tools delete a
- * release whose pods they have not waited for, unless its workload was changed or has started another pod since.
+ * Tracks holdups: the pods, workloads and claims that are blocked, and why. A holdup ends when its object makes
+ * progress. It is kept after the object is deleted, because test tools uninstall a Helm release without waiting for its
+ * pods. It is dropped, however, if its workload has been changed or has started another pod since.
  */
 import { LRUCache } from 'lru-cache'
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -16,14 +17,20 @@ import { isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import { stageKey, stageOf } from '../kubelet/container-stage.ts'
 import { lineageOf } from './lineage.ts'
 
-/** While a chart is applied, a correct pod may wait a moment for its claim or its Secret. */
+/**
+ * How long an object must be blocked before it is reported. While a chart is installed, a correct pod may briefly wait
+ * for its claim or Secret.
+ */
 const PATIENCE_MS = 3_000
-/** What is deleted sooner may have been about to start: the kubelet checks a pod twice in this time. */
+/**
+ * How long a pod must have been blocked before its workload was deleted to count as unable to start. A pod that was
+ * deleted sooner may have been about to start. The kubelet rechecks a blocked pod twice in this time.
+ */
 const MIN_PROOF_MS = 1_000
 
 interface Holdup {
   readonly about: KubeObject
-  /** The topmost controller of `about`, or itself. */
+  /** The topmost controller of the blocked object, such as a pod's Deployment, or the object itself if it has no controller. */
   readonly workload: KubeObject
   readonly finding: Finding
   readonly since: number
@@ -32,9 +39,9 @@ interface Holdup {
 
 export class Holdups {
   readonly #deps: ManagerDeps
-  /** By the UID of what is held up. */
+  /** The holdups, by the UID of the blocked object. */
   readonly #all = new LRUCache<string, Holdup>({ max: MAX_FINDINGS })
-  /** When each workload last started a pod, by its UID. */
+  /** The time at which each workload last started a pod, by the workload's UID. */
   readonly #startedAt = new LRUCache<string, number>({ max: MAX_FINDINGS })
 
   constructor(deps: ManagerDeps) {
@@ -45,7 +52,8 @@ export class Holdups {
   }
 
   add(about: KubeObject, workload: KubeObject, finding: Finding): void {
-    // While a release is uninstalled, its remaining pods lose what they name.
+    // Ignore an object whose workload is being deleted or is already gone. While a Helm release is uninstalled, its
+    // remaining pods lose the objects that they refer to.
     const owner = controllerRef(workload)
     if (isDeleting(workload) || (owner !== undefined && cacheOf(this.#deps.caches, owner.kind) !== undefined)) return
     const { uid } = about.metadata
@@ -62,12 +70,15 @@ export class Holdups {
     this.#startedAt.set(workload.metadata.uid, this.#deps.clock.now())
   }
 
-  /** The objects that are held up now. */
+  /** Returns the objects that are blocked now. */
   objects(): KubeObject[] {
     return [...this.#all.values()].map(({ about }) => about).filter((about) => this.#isHeld(about))
   }
 
-  /** Oldest first, and each finding once. */
+  /**
+   * Returns the findings about blocked objects, oldest first and without duplicates. With `isFinal`, it includes
+   * objects that have only just become blocked, and those that were deleted while blocked.
+   */
   list(isFinal: boolean, remedyFor: (about: KubeObject) => Partial<Finding>): Waiting[] {
     const now = this.#deps.clock.now()
     const isDue = ({ about, workload, since, deletedAt }: Holdup): boolean => {
@@ -101,7 +112,11 @@ export class Holdups {
     return (this.#current(workload)?.metadata.generation ?? 0) > (workload.metadata.generation ?? 0)
   }
 
-  /** A refusal may arrive after the change that has mended its workload, and then carries the new generation. */
+  /**
+   * Reports whether the object or one of its controllers has zero replicas, like a ReplicaSet that a fixed Deployment
+   * has replaced. Comparing generations is not enough, because a warning that arrives after the fix already carries the
+   * workload's new generation.
+   */
   #isScaledToZero(about: KubeObject): boolean {
     const lineage: (KubeObject & { spec?: { replicas?: number } })[] = lineageOf(
       this.#current(about) ?? about,
@@ -122,13 +137,16 @@ export class Holdups {
     if (about.kind !== 'Pod') return true
     const then = about as Pod
     const now = current as Pod
-    // No Event marks the start of an init container.
+    // No Event is recorded when an init container starts, so progress is detected by comparing the pod's stages.
     if (stageOf(then).kind === 'init') return stageKey(then) === stageKey(now)
     return !isReady(now) && now.status?.phase !== 'Succeeded'
   }
 }
 
-/** A claim may wait for good without harm, and a pod that crashes was scripted to. */
+/**
+ * Reports whether the finding keeps a pod from starting. A Pending claim does not count, because no pod may need it.
+ * Neither does a pod that crashes or is never Ready, because its annotations ask for that.
+ */
 function stopsPod(about: KubeObject & { spec?: { template?: KubeObject } }, { reason }: Finding): boolean {
   const isStopped = about.kind === 'Pod' ? (about as Pod).status?.phase !== 'Running' : reason === 'FailedCreate'
   return isStopped && !isSet({ ...about, ...about.spec?.template }, POD_ANNOTATIONS.neverReady)

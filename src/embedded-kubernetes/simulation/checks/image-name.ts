@@ -1,4 +1,4 @@
-/** The grammar of image references: `[registry[:port]/]path[:tag][@digest]`. */
+/** Validates image references, which have the form `[registry[:port]/]path[:tag][@digest]`. */
 
 const LABEL = '[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?'
 const REGISTRY = new RegExp(`^(?:${LABEL}(?:\\.${LABEL})*|\\[[a-fA-F0-9:]+\\])(?::\\d+)?$`)
@@ -8,7 +8,7 @@ const SUM_LENGTHS: Readonly<Record<string, number>> = { sha256: 64, sha384: 96, 
 const MAX_PATH_LENGTH = 255
 const INVALID = 'invalid reference format'
 
-/** Returns why the kubelet cannot parse the name, if it cannot. */
+/** Returns the kubelet's error for an image name that it cannot parse, or undefined for a valid name. */
 export function imageNameProblem(image: string): string | undefined {
   if (/^[a-f0-9]{64}$/.test(image))
     return `invalid repository name (${image}), cannot specify 64-byte hexadecimal strings`
@@ -16,7 +16,7 @@ export function imageNameProblem(image: string): string | undefined {
   const [repository = ''] = rest.split(':')
   if (repository !== repository.toLowerCase()) return `${INVALID}: repository name (${repository}) must be lowercase`
   const { path = '', algorithm, sum = '' } = REST.exec(rest)?.groups ?? {}
-  // What is no host name may still be the first part of a path.
+  // A first segment that is not a valid host name may still be valid as the first part of the path.
   const isValid = REGISTRY.test(registry) || PATH_PART.test(registry)
   if (!isValid || !path.split('/').every((part) => PATH_PART.test(part))) return INVALID
   if (path.length > MAX_PATH_LENGTH) return `repository name must not be more than ${MAX_PATH_LENGTH} characters`

@@ -1,6 +1,6 @@
 /**
- * Gathers what the checks of a pod need. Secrets and ConfigMaps are read when a pod needs them: a cache would double a member's largest
- * objects, and could lag behind the pod.
+ * Reads the objects that a pod's checks need, and runs the checks. Secrets and ConfigMaps are read on demand, because a
+ * cache would hold a second copy of the cluster's largest objects and could lag behind the pod.
  */
 
 import { CONFIG_MAPS, SECRETS, SERVICE_ACCOUNTS } from '../../../api/builtin/core.ts'
@@ -58,14 +58,17 @@ function neighboursOf({ spec, status }: Pod, { caches }: ManagerDeps): Pod[] | u
   return caches.pods.byIndex(BY_NODE, spec.nodeName ?? '').filter((other) => other.status?.startTime !== undefined)
 }
 
-/** Returns the objects that the pod names, by `kind/name`. */
+/**
+ * Reads the Secrets, ConfigMaps and CSIDrivers that the pod refers to. Returns them by `kind/name`, with undefined for
+ * a missing object.
+ */
 async function readNamed({ client }: ManagerDeps, pod: Pod): Promise<Map<string, (KubeObject & Source) | undefined>> {
   const drivers = (pod.spec.volumes ?? []).flatMap(({ csi }) => (csi ? { kind: 'CSIDriver', name: csi.driver } : []))
   const wanted = new Map([...referencesOf(pod), ...drivers].map((one) => [`${one.kind}/${one.name}`, one]))
   const reads = [...wanted].map(async ([key, { kind, name }]) => {
     const type = TYPES[kind]
     const ref = type?.namespaced ? { namespace: pod.metadata.namespace ?? '', name } : { name }
-    // A volume may name anything, also what is no path segment.
+    // A volume may contain any string as a name. One that is not safe in a URL path is treated as missing, without a request.
     return [
       key,
       type && /^[a-z0-9][-a-z0-9.]*$/i.test(name) ? await getIfPresent(client, type, ref) : undefined,
@@ -74,7 +77,10 @@ async function readNamed({ client }: ManagerDeps, pod: Pod): Promise<Map<string,
   return new Map(await Promise.all(reads))
 }
 
-/** What admission and the scheduler refuse in a strict cluster, and have let through in this one. */
+/**
+ * Returns the problems for which admission or the scheduler would have stopped the pod, such as a missing
+ * ServiceAccount. It is used in a cluster that is not strict, where both let such a pod through.
+ */
 async function earlierObstacles({ client, caches }: ManagerDeps, pod: Pod): Promise<Obstacle[]> {
   const { namespace = '' } = pod.metadata
   const name = pod.spec.serviceAccountName ?? 'default'

@@ -1,4 +1,7 @@
-/** Keeps the simulation's warnings for the cluster's holder. Events do not serve: they go with their namespace, which test tools delete. */
+/**
+ * Collects the simulation's warnings for the report that the cluster's user gets. Events cannot be used for that,
+ * because they are deleted with their namespace, and test tools delete their namespaces.
+ */
 import { LRUCache } from 'lru-cache'
 import type { KubeObject } from '../../../api/resource.ts'
 import {
@@ -17,20 +20,29 @@ import { lineageOf } from './lineage.ts'
 import { describeObject, type Obstacle } from './obstacle.ts'
 
 export interface Ledger {
-  /** Returns a recorder that also enters the Events here. */
+  /** Returns an Event recorder that also adds the warnings that it records to the report. */
   readonly recorder: ManagerDeps['recorder']
-  /** A final report also has what has only just begun to wait, and what was deleted while it waited. */
+  /**
+   * Returns the report. A final report also includes objects that have only just become blocked, and those that were
+   * deleted while blocked.
+   */
   findings(isFinal?: boolean): Findings
   held(): KubeObject[]
-  /** An Event names only the first obstacle of a pod, and is not repeated when the others change. */
+  /**
+   * Stores everything that currently keeps a pod from starting. Events are not enough, because an Event names only the
+   * first obstacle and is not repeated when the others change.
+   */
   inspected(pod: KubeObject, obstacles: readonly Obstacle[]): void
 }
 
-/** The pods of a workload, and the attempts to create one, differ only in their names. */
+/** Removes the pod's name from a message, so that the same problem in several pods of a workload is reported once. */
 const withoutPodName = (message: string): string =>
   message.replace(/\(pod: "[^"]*", /, '(').replace(/^.*?pods "[^"]*" is/, 'its pods are')
 
-/** Kubernetes gives the cause of a Pending claim in a Normal Event. */
+/**
+ * Reports whether an Event belongs in the report. Normal Events count only for claims, because Kubernetes explains a
+ * Pending claim in a Normal Event.
+ */
 const isFinding = ({ kind }: KubeObject, { type, reason }: Note): boolean =>
   type === 'Normal' ? kind === 'PersistentVolumeClaim' : reason !== 'NotSimulated'
 

@@ -1,9 +1,9 @@
-/** The workload that a pod belongs to. */
+/** Finds the workload that a pod belongs to. */
 import type { KubeObject } from '../../../api/resource.ts'
 import { type Caches, cacheOf } from '../../workload-controllers/engine/caches.ts'
 import { controllerRef } from '../../workload-controllers/objects/pods.ts'
 
-/** A pod, its ReplicaSet and its Deployment. The limit also ends a cycle of owners. */
+/** The length of the longest chain of owners, such as a pod, its ReplicaSet and its Deployment. The limit also stops a cycle of owners. */
 const MAX_LINEAGE_LENGTH = 3
 
 /** Returns the object, followed by its controllers as far as they are built-in workloads. */

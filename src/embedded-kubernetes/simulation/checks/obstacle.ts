@@ -1,4 +1,7 @@
-/** What keeps a pod from becoming Ready on Kubernetes. The reasons and messages are those that its components report. */
+/**
+ * Defines obstacles: the problems that would keep a pod from becoming Ready on a real cluster. Their reasons and
+ * messages are those that Kubernetes reports.
+ */
 import { matchesGlob } from 'node:path'
 import type { Container, Pod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
@@ -7,15 +10,21 @@ import type { Note } from '../../workload-controllers/engine/plan.ts'
 import { annotationOf, POD_ANNOTATIONS } from '../annotations.ts'
 
 export interface CheckOptions {
-  /** If true, pods and claims wait at an obstacle. Otherwise they pass it with a warning. */
+  /** If true, a pod or claim that would be blocked on a real cluster is blocked here too. Otherwise it proceeds with a warning. */
   readonly strict: boolean
-  /** Patterns such as `secret/*-tls`. */
+  /**
+   * Glob patterns, such as `secret/*-tls`, for objects that a program would create on a real cluster. Pods start even
+   * if these are missing.
+   */
   readonly assumePresent: readonly string[]
-  /** If true, the rights of a workload excuse nothing. */
+  /**
+   * If true, a missing object is tolerated only if it is declared in `assumePresent`, and not because some workload has
+   * permission to create it.
+   */
   readonly declaredOnly?: boolean | undefined
 }
 
-/** Without `checks`, pods start whatever they name. */
+/** The options of a simulation that checks its pods. Without `checks`, a pod starts even if the objects that it refers to are missing. */
 export interface Checked {
   readonly checks?: CheckOptions | undefined
   readonly onInspected?: ((pod: Pod, obstacles: readonly Obstacle[]) => void) | undefined
@@ -24,30 +33,34 @@ export interface Checked {
 export type SourceKind = 'Secret' | 'ConfigMap'
 
 export interface Missing {
-  /** A `Sysctl` is missing from those that the kubelet allows. */
+  /** The kind of what is missing. `Sysctl` stands for a sysctl that is not on the kubelet's allow list. */
   readonly kind: SourceKind | 'Sysctl'
   readonly name: string
-  /** `content`: the object exists and has no keys at all. */
+  /** What is missing: the whole `object`, all of its `content` (the object exists but has no keys), or one `key`. */
   readonly lacks: 'object' | 'content' | 'key'
 }
 
 export interface Obstacle {
   /**
+   * What the obstacle does to the pod:
    * - `rejects`: the kubelet fails the pod.
-   * - `holds`: the container waits, or without a container all of them.
-   * - `unready`: the containers run, and the pod is never Ready.
+   * - `holds`: the container that is named in `container` does not start. If none is named, no container starts.
+   * - `unready`: the containers run, but the pod never becomes Ready.
    */
   readonly effect: 'rejects' | 'holds' | 'unready'
-  /** The reason of the Event. */
+  /** The `reason` of the Event that reports the obstacle, such as `FailedMount`. */
   readonly reason: string
   readonly message: string
   readonly container?: string
-  /** The reason in the container's state, if that shows the obstacle. */
+  /** The `state.waiting.reason` of the container, such as `CreateContainerConfigError`, if the obstacle shows there. */
   readonly waiting?: string
   readonly missing?: Missing | undefined
-  /** Why the missing object would be there on a real cluster. The pod then starts. */
+  /** The reason to assume that the missing object would exist on a real cluster. If this is set, the pod starts anyway. */
   readonly excuse?: string | undefined
-  /** The entry of `assumePresent` that would cover it, unless one does. */
+  /**
+   * The entry, such as `secret/tls`, that the user could add to `assumePresent` to let the pod start. It is undefined
+   * if an entry already matches.
+   */
   readonly declaration?: string
   /** A workload that has the right to write the missing object. */
   readonly writer?: string | undefined
@@ -61,7 +74,7 @@ export const wouldNotStart = ({ reason, message }: Pick<Note, 'reason' | 'messag
   message: `${reason}: ${message}`,
 })
 
-/** The Event of a pod that starts in spite of the obstacle. */
+/** Returns the warning Event for a pod that starts in spite of the obstacle. */
 export function passingNote({ excuse, waiting, reason, message }: Obstacle): Note {
   if (excuse === undefined) return wouldNotStart({ reason: waiting ?? reason, message })
   return { type: 'Warning', reason: ASSUMED_PRESENT, message: `${message}; the pod starts because ${excuse}` }

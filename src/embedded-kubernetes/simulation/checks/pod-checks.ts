@@ -1,4 +1,4 @@
-/** Everything that stops a pod which has a node, in the kubelet's order: its admission, volumes, the sandbox, and each container. */
+/** Finds everything that would stop a scheduled pod, in the kubelet's order: node admission, volumes, the sandbox, and each container. */
 import type { Node } from '../../../api/builtin/node.ts'
 import type { Pod, Volume } from '../../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../../api/builtin/storage.ts'
@@ -15,7 +15,7 @@ import { type SourceOf, unmet, usedVolumes, volumeReferences } from './sources.t
 export interface PodFacts {
   readonly pod: Pod
   readonly node: Node
-  /** The pods that the node has accepted. Only needed for a pod that no scheduler has seen. */
+  /** The pods that the node has already accepted. They are given only for a pod that bypassed the scheduler, to check that it fits. */
   readonly neighbours: readonly Pod[] | undefined
   readonly sourceOf: SourceOf
   readonly claimNamed: (name: string) => PersistentVolumeClaim | undefined
@@ -72,7 +72,7 @@ function forbiddenSysctls({ spec }: Pod): Obstacle[] {
     }))
 }
 
-/** The API still accepts these types, but the kubelet has no plugin for them. */
+/** The volume types that the API still accepts, although the kubelet has no plugin for them. */
 const REMOVED_TYPES = [
   'cephfs',
   'flocker',
@@ -139,10 +139,17 @@ function claimProblem(volume: Volume, { pod, claimNamed }: PodFacts): string | u
 }
 
 const MAX_HOSTNAME_LENGTH = 64
-/** No process starts in less, whatever its image. Such a limit is a mistaken unit: `128m` or `128` for `128Mi`. */
+/**
+ * The memory limit below which no process can start, whatever its image. Such a limit comes from a wrong unit, such as
+ * `128m` or `128` for `128Mi`.
+ */
 const MIN_MEMORY_BYTES = 64 * 1024
 
-/** These volumes are kept in memory, within the limit of the whole pod. A container without a limit lifts that. */
+/**
+ * Reports whether the pod's memory limit is too low for a Secret, projected or downward API volume. These volumes are
+ * kept in memory and count against the limit of the whole pod. Without a pod-level limit, one container without a limit
+ * makes the pod unlimited.
+ */
 function isOutOfSpace({ projected, secret, downwardAPI }: Volume, pod: Pod): boolean {
   const limitOf = ({ resources }: Pick<Pod['spec'], 'resources'>) =>
     quantityOf(resources?.limits?.['memory']) || Number.POSITIVE_INFINITY

@@ -1,4 +1,4 @@
-/** The Secrets and ConfigMaps that a pod reads, through its variables and its volumes. */
+/** Finds the Secrets and ConfigMaps that a pod reads through its environment variables and volumes. */
 import type { Container, Pod, Volume } from '../../../api/builtin/pod.ts'
 import { containersOf, type Missing, type SourceKind } from './obstacle.ts'
 
@@ -14,7 +14,7 @@ export interface Source {
   readonly binaryData?: Readonly<Record<string, string>>
 }
 
-/** Returns the object from the pod's namespace. */
+/** Returns the Secret or ConfigMap of that name in the pod's namespace, or undefined if it does not exist. */
 export type SourceOf = (reference: Pick<Reference, 'kind' | 'name'>) => Source | undefined
 
 interface Selector {
@@ -47,13 +47,13 @@ export const variableReferences = ({ valueFrom }: NonNullable<Container['env']>[
   ...referenceTo('Secret', valueFrom?.secretKeyRef),
 ]
 
-/** In the order in which the kubelet reads them. */
+/** Returns the Secrets and ConfigMaps that a container's environment refers to, in the order in which the kubelet reads them. */
 export const environmentReferences = ({ envFrom = [], env = [] }: Container): Reference[] => [
   ...envFrom.flatMap(importReferences),
   ...env.flatMap(variableReferences),
 ]
 
-/** The kubelet sets up only the volumes that a container uses. */
+/** Returns the volumes that at least one container uses. The kubelet does not set up the others. */
 export function usedVolumes(pod: Pod): Volume[] {
   const uses = containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [] }) => [
     ...volumeMounts,
@@ -67,7 +67,10 @@ export const referencesOf = (pod: Pod): Reference[] => [
   ...containersOf(pod).flatMap(environmentReferences),
 ]
 
-/** Returns what a required reference does not find. */
+/**
+ * Returns a problem if the referenced Secret or ConfigMap is missing, or one for each key that it lacks. An optional
+ * reference has no problems.
+ */
 export function unmet(
   { kind, name, keys, optional }: Reference,
   source: Source | undefined,

@@ -11,19 +11,19 @@ import type { CheckOptions, Missing, SourceKind } from './obstacle.ts'
 import { declarationOf, describeObject, isDeclared, type Obstacle } from './obstacle.ts'
 
 interface Writer {
-  /** Such as `Job shop/make-certificate`. */
+  /** The workload's kind, namespace and name, such as `Job shop/make-certificate`. */
   readonly workload: string
   readonly namespace: string
   readonly account: string
   readonly releases: readonly string[]
   readonly isHook: boolean
-  /** What a pod that has ended could create in its namespace. */
+  /** The kinds that the pod was allowed to create in its namespace when it started. This is set only for a pod that runs to completion. */
   readonly created?: readonly SourceKind[]
 }
 
 const KINDS: readonly SourceKind[] = ['Secret', 'ConfigMap']
 const MAX_REMEMBERED = 1000
-/** Waiting pods ask the same questions again and again. */
+/** How long API responses are cached. Blocked pods are rechecked often, and each check would repeat the same requests. */
 export const ANSWER_TTL_MS = 1_000
 
 export class Writers {
@@ -37,7 +37,10 @@ export class Writers {
     this.#options = options
   }
 
-  /** Call it before a pod starts. */
+  /**
+   * Remembers whether a pod that runs to completion may create Secrets or ConfigMaps, so that it still counts as their
+   * possible writer after it is deleted. Call this before the pod starts.
+   */
   async note(pod: Pod): Promise<void> {
     if ((pod.spec.restartPolicy ?? 'Always') === 'Always') return
     const writer = this.#writerOf(pod)
@@ -71,7 +74,10 @@ export class Writers {
     }
   }
 
-  /** Where pods do not wait, the reader may start a moment before its writer. */
+  /**
+   * Returns the workloads that could have written a missing object. In a strict cluster, only pods that have started
+   * count. Otherwise all pods count, because a pod may start a moment before the one that writes its Secret.
+   */
   #candidates(): Writer[] {
     const hasRun = ({ status }: Pod) =>
       !this.#options.strict || status?.phase === 'Running' || status?.phase === 'Succeeded'
@@ -119,7 +125,10 @@ export class Writers {
     return undefined
   }
 
-  /** Discovery is far smaller than the list of CRDs. */
+  /**
+   * Returns the list URLs of all custom resources, for the namespace. It uses API discovery, whose responses are far
+   * smaller than the list of CRDs.
+   */
   async #customLists(namespace: string): Promise<string[]> {
     const { groups = [] } = await this.#read<{ groups?: { name: string; versions: { groupVersion: string }[] }[] }>(
       '/apis',
@@ -135,7 +144,10 @@ export class Writers {
     return (await Promise.all(lists)).flat()
   }
 
-  /** A kind that has just gone, or whose conversion webhook does not run, has no objects that could be read. */
+  /**
+   * Sends a GET request and caches the response. NotFound and server errors give an empty result, because a CRD may
+   * just have been deleted, or its conversion webhook may not be running.
+   */
   #read<T extends object>(path: string): Promise<Partial<T>> {
     const answer =
       this.#answers.get(path) ??
@@ -147,7 +159,10 @@ export class Writers {
   }
 }
 
-/** Helm does not mark hooks with their release, so one without labels counts for every release in its namespace. */
+/**
+ * Reports whether two workloads belong to the same Helm release. Helm does not mark a hook with its release, so a hook
+ * without release labels counts as part of every release in its namespace.
+ */
 function sharesRelease(writer: Writer, reader: Writer): boolean {
   const isUnmarkedHook = ({ isHook, releases }: Writer): boolean => isHook && releases.length === 0
   if (isUnmarkedHook(writer) || isUnmarkedHook(reader))
@@ -157,7 +172,10 @@ function sharesRelease(writer: Writer, reader: Writer): boolean {
   return writer.releases.some((release) => reader.releases.includes(release))
 }
 
-/** An object names what has its own name, or a name that stands anywhere in its spec. One with a `secretName` names no other Secret. */
+/**
+ * Reports whether a custom object refers to the missing object, either by having the same name or by containing that
+ * name anywhere in its spec. An object with `spec.secretName` refers to no other Secret.
+ */
 function names({ metadata, spec }: KubeObject & { spec?: unknown }, { kind, name }: Missing): boolean {
   if (kind === 'Secret' && isRecord(spec) && typeof spec['secretName'] === 'string') return spec['secretName'] === name
   return metadata.name === name || JSON.stringify(spec ?? '').includes(`"${name}"`)

@@ -1,17 +1,17 @@
 /**
- * What a pod's containers are doing, read from its status and written into it. All containers of a pod act as one; init
- * containers come before them, one after the other, and those with `restartPolicy: Always` keep running.
+ * Reads from a pod's status which stage its simulated containers are in. All main containers of a pod change state
+ * together. Init containers run before them, one after the other, and those with `restartPolicy: Always` keep running.
  */
 import type { ContainerStatus, Pod } from '../../../api/builtin/pod.ts'
 import { isFinished } from '../../workload-controllers/objects/pods.ts'
 
 export type Stage =
-  /** Seen by the kubelet for the first time. */
+  /** The kubelet has not accepted the pod yet. */
   | { readonly kind: 'new' }
   | { readonly kind: 'init'; readonly index: number }
   | { readonly kind: 'creating' }
   | { readonly kind: 'running'; readonly startedAt: string }
-  /** Ended, and to be started again. */
+  /** The containers have exited and are waiting to be restarted. */
   | { readonly kind: 'backoff'; readonly finishedAt: string }
   | { readonly kind: 'ended' }
 
@@ -32,7 +32,7 @@ function isInitDone(statuses: readonly ContainerStatus[] = [], name: string): bo
   return state?.terminated !== undefined || state?.running !== undefined
 }
 
-/** Distinguishes repeated visits to the same stage. */
+/** Returns a string that changes whenever the pod enters a stage, even if it re-enters the same stage after a restart. */
 export function stageKey(pod: Pod): string {
   if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const stage = stageOf(pod)

@@ -1,4 +1,4 @@
-/** The simulated kubelet, for all simulated nodes at once: one controller of machines, one of their pods. */
+/** The simulated kubelet, which serves all simulated nodes at once. One controller manages their machines, and another runs their pods. */
 
 import { NODE_LEASE_NAMESPACE } from '../../../api/builtin/coordination.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -23,7 +23,7 @@ import { type ObservedPod, planPod } from './plan-pod.ts'
 
 export interface KubeletDeps extends ManagerDeps, Checked {
   readonly timings: Timings
-  /** Fresh UUIDs, for boot IDs. */
+  /** Returns a new UUID, for use as a boot ID. */
   readonly uuid: () => string
 }
 
@@ -55,16 +55,19 @@ export function createMachineController(deps: KubeletDeps): ManagedController {
 }
 
 const RECHECK_MS = 500
-/** With many waiting pods, each is checked less often. */
+/** How much each blocked pod adds to the interval between rechecks, so that many blocked pods are each checked less often. */
 const RECHECK_MS_PER_POD = 20
 
 export function createKubelet(deps: KubeletDeps): ManagedController {
   const { nodes, pods, claims, serviceAccounts } = deps.caches
   const { checks } = deps
   const inspect = checks && createInspector(deps, checks)
-  /** The last warning about each pod that waits at an obstacle, by key. */
+  /** The message of the last warning about each pod that cannot start, by the pod's key. */
   const held = new Map<string, { readonly uid: string; readonly message: string }>()
-  /** When each pod entered its current stage, by key. Timestamps in objects are only whole seconds. */
+  /**
+   * The time at which each pod entered its current stage, by the pod's key. It is kept here because timestamps in
+   * objects have only whole seconds.
+   */
   const stages = new Map<string, { readonly stage: string; readonly since: number }>()
 
   function sinceOf(pod: Pod): number {
@@ -77,7 +80,10 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
     return since
   }
 
-  /** After a restart of this process the object says how long a container has been running. */
+  /**
+   * Returns when a pod that this process sees for the first time entered its stage. A running pod's status gives the
+   * time, which matters after a restart of this process. Any other pod starts counting now.
+   */
   function toldBy(pod: Pod): number {
     const now = deps.clock.now()
     const stage = stageOf(pod)
@@ -138,7 +144,10 @@ export function createKubelet(deps: KubeletDeps): ManagedController {
   })
 }
 
-/** Only a strict kubelet rejects a new pod. */
+/**
+ * Reports whether the pod's containers have yet to start, so that the pod must be checked for obstacles. A pod that the
+ * kubelet has not accepted yet is checked only in a strict cluster, because only there can it be rejected.
+ */
 function isStarting(pod: Pod, strict: boolean): boolean {
   const { kind } = stageOf(pod)
   return !isDeleting(pod) && (kind === 'init' || kind === 'creating' || (kind === 'new' && strict))

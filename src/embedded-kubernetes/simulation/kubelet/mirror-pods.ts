@@ -1,4 +1,4 @@
-/** Static pods: the kubelet publishes each as a mirror pod, and recreates it if it is deleted. */
+/** Builds the mirror pods of a node's static pods. The kubelet creates one for each static pod, and recreates it if it is deleted. */
 
 import { NODES, type Node } from '../../../api/builtin/node.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'

@@ -1,11 +1,11 @@
-/** A kubelet's updates to its Lease. */
+/** Builds and renews the Lease that a simulated kubelet uses as its heartbeat. */
 import { type CoordinationLease, NODE_LEASE_NAMESPACE } from '../../../api/builtin/coordination.ts'
 import { NODES, type Node } from '../../../api/builtin/node.ts'
 import { apiVersionOf, type Draft } from '../../../api/resource.ts'
 
 const LEASE_SECONDS = 40
 
-/** Leases count in microseconds. */
+/** Formats a time with microseconds, as a Lease's `renewTime` requires. */
 function microTime(now: number): string {
   return new Date(now).toISOString().replace('Z', '000Z')
 }

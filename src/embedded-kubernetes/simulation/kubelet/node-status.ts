@@ -1,4 +1,4 @@
-/** A kubelet's updates to its Node. */
+/** Builds the status that a simulated kubelet writes to its Node. */
 import { hash } from 'node:crypto'
 import { type CoreCondition, findCondition } from '../../../api/builtin/common.ts'
 import type { Node, NodeStatus } from '../../../api/builtin/node.ts'
@@ -9,13 +9,13 @@ const KUBELET_VERSION = 'v1.36.3'
 
 export interface Boot {
   readonly bootId: string
-  /** `starting`: not yet; `never`: a runtime that does not come up. */
+  /** The node's readiness. `starting` means that it is not Ready yet, and `never` that its container runtime does not come up. */
   readonly ready: 'ready' | 'starting' | 'never'
 }
 
 const CAPACITY = { cpu: '4', memory: '16Gi', pods: '110', 'ephemeral-storage': '100Gi' }
 
-/** Fields that a person has set in the status stay: capacity, kubelet version. */
+/** Returns the Node's new status. Fields that are already set, such as the capacity or the kubelet version, are kept. */
 export function renderNodeStatus(node: Node, boot: Boot, now: number): NodeStatus {
   const status = node.status ?? {}
   const capacity = { ...CAPACITY, ...status.capacity }
@@ -36,7 +36,7 @@ export function renderNodeStatus(node: Node, boot: Boot, now: number): NodeStatu
   }
 }
 
-/** A server fills in fields that nobody has given with empty text. */
+/** Returns the `nodeInfo` fields that are not empty. The API server stores an empty string for each field that nobody has set. */
 function given(facts: NodeStatus['nodeInfo'] = {}): Record<string, string> {
   return Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== ''))
 }
@@ -56,7 +56,7 @@ function nodeFacts({ metadata }: Node): Record<string, string> {
   }
 }
 
-/** An address of 10.96.0.0/12 that belongs to the name. */
+/** Returns an IP address in 10.96.0.0/12 that is derived from the node's name. */
 export function nodeAddress({ metadata }: Node): string {
   const [a = 0, b = 0, c = 0] = hash('sha256', metadata.name, 'buffer')
   return `10.${96 + (a % 16)}.${b}.${1 + (c % 254)}`
@@ -97,7 +97,7 @@ const READY: Readonly<Record<Boot['ready'], Omit<Wanted, 'type'>>> = {
   never: { status: 'False', reason: 'KubeletNotReady', message: 'container runtime is down' },
 }
 
-/** Heartbeats go into the Lease; a condition is only written when it changes. */
+/** Returns the Node's conditions. A condition is rewritten only when it changes, because heartbeats are written to the node's Lease. */
 function conditions(node: Node, { ready }: Boot, now: number): CoreCondition[] {
   const { status } = node
   const time = formatTimestamp(now)

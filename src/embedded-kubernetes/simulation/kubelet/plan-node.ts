@@ -1,12 +1,13 @@
 /**
- * A simulated machine and its kubelet, as far as the Node object goes:
+ * Plans how a simulated machine and its kubelet update their Node. The machine has three states:
  *
- *   (new) ----------------> running                 a boot ID, all of the status
- *   running --power off---> stopped                 nothing is written any more, the Lease runs out
- *   stopped --power on----> booting --boot delay--> running      a NEW boot ID, Ready only after the ready delay
+ * - A new Node becomes `running` at once, and gets a boot ID and a full status.
+ * - After a power-off it is `stopped`. Nothing more is written, so its Lease expires.
+ * - After a power-on it is `booting` for the boot delay. It then becomes `running` with a new boot ID, and is Ready
+ *   after the ready delay.
  *
- * With a status delay it stays `booting` for that much longer, and only renews its Lease meanwhile.
- * While it runs it renews its Lease, keeps its status, and keeps a mirror pod for each static pod.
+ * With a status delay, the machine stays `booting` for that much longer, and only renews its Lease meanwhile. A running
+ * machine renews its Lease, updates its status, and keeps a mirror pod for each static pod.
  */
 
 import { type CoordinationLease, LEASES } from '../../../api/builtin/coordination.ts'
@@ -26,9 +27,9 @@ import { type Boot, renderNodeStatus } from './node-status.ts'
 export interface ObservedMachine {
   readonly node: Node
   readonly lease: CoordinationLease | undefined
-  /** Pods bound to it. */
+  /** The pods that are bound to the node. */
   readonly pods: readonly Pod[]
-  /** For a boot in this pass. */
+  /** The boot ID to use if the machine boots during this reconcile. */
   readonly freshBootId: string
   readonly timings: Timings
 }
@@ -36,7 +37,7 @@ export interface ObservedMachine {
 export const MACHINE_STATES = { running: 'running', stopped: 'stopped', booting: 'booting' } as const
 export type MachineState = keyof typeof MACHINE_STATES
 
-/** Undefined for a Node that the simulation has not touched yet. */
+/** Returns the machine's state and when it began, or undefined for a Node that the simulation has not handled yet. */
 export function machineOf(node: Node): { readonly state: MachineState; readonly since: number } | undefined {
   const state = annotationOf(node, NODE_ANNOTATIONS.machine)
   const since = Date.parse(annotationOf(node, NODE_ANNOTATIONS.machineSince) ?? '')
@@ -48,7 +49,7 @@ export function isSimulated(node: Node): boolean {
   return annotationOf(node, NODE_ANNOTATIONS.kubelet) === 'simulated'
 }
 
-/** Its kubelet runs pods. */
+/** Reports whether the simulated kubelet runs pods on the node, which requires that the node is powered on, booted and Ready. */
 export function isWorking(node: Node): boolean {
   const ready = conditionOf(node.status?.conditions, 'Ready')?.status === 'True'
   return isSimulated(node) && !isDeleting(node) && machineOf(node)?.state === 'running' && isPoweredOn(node) && ready
@@ -72,7 +73,10 @@ export function planNode(observed: ObservedMachine, now: number): Plan<'Lease' |
   return left > 0 ? { actions: [], notes: [], requeueAfterMs: left } : afterReboot(observed, now + left, now)
 }
 
-/** A real kubelet renews its Lease and posts its status in separate loops, so a fresh Lease can stand beside the old boot ID. */
+/**
+ * Completes a reboot once the status delay is over, and only renews the Lease until then. A real kubelet renews its
+ * Lease and posts its status in separate loops, so a node can have a fresh Lease and still show its old boot ID.
+ */
 function afterReboot(observed: ObservedMachine, startedAt: number, now: number): Plan<'Lease'> {
   const left = startedAt + (durationMs(annotationOf(observed.node, NODE_ANNOTATIONS.statusDelay)) ?? 0) - now
   if (left <= 0) return boot(observed, 'Rebooted', now)
@@ -89,7 +93,10 @@ function startBooting(observed: ObservedMachine, now: number): Plan {
   return { actions, notes: [], requeueAfterMs: bootDelay(observed) }
 }
 
-/** The boot ID first: a crash between the two writes makes it boot once more, never run under the old ID. */
+/**
+ * Plans a boot. The new boot ID is written before the machine is marked `running`, so a crash between the two writes
+ * causes another boot, and never a running machine with the old ID.
+ */
 function boot(observed: ObservedMachine, reason: string, now: number): Plan<'Lease'> {
   const { node, freshBootId, timings } = observed
   const status = renderNodeStatus(node, { bootId: freshBootId, ready: readyAfterBoot(observed) }, now)
@@ -97,7 +104,8 @@ function boot(observed: ObservedMachine, reason: string, now: number): Plan<'Lea
     reason === 'Rebooted'
       ? `Node ${node.metadata.name} has been rebooted, boot id: ${freshBootId}`
       : 'Starting kubelet.'
-  // With an expired Lease, the node would be marked Unknown between those writes, and each conflict would start another boot.
+  // The Lease is renewed first. If it had expired, the node would be marked Unknown between the next two writes, and
+  // each resulting conflict would start another boot.
   const renewal = observed.lease === undefined ? [] : renewLease(observed, now).actions
   return {
     actions: [...renewal, { kind: 'PatchStatus', type: NODES, object: node, status }, setMachine(node, 'running', now)],
@@ -163,7 +171,8 @@ function renewLease(
   }
   const renewedAt = Date.parse(lease.spec?.renewTime ?? '') || 0
   const left = renewedAt + timings.leaseRenewMs - now
-  // The clock went back, or the time is not ours: renew rather than wait for ever.
+  // A `renewTime` in the future means that the clock went back or that someone else wrote it. The Lease is then renewed
+  // at once, because the wait could be very long.
   if (left > 0 && renewedAt <= now) return { actions: [], nextInMs: left }
   const action: Action<'Lease'> = { kind: 'Patch', type: LEASES, object: lease, spec: renewedSpec(lease, node, now) }
   return { actions: [action], nextInMs: timings.leaseRenewMs }

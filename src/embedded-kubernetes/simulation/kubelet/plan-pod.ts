@@ -1,14 +1,16 @@
 /**
- * What a simulated kubelet does for one pod on its node. First hit wins:
+ * Plans what the simulated kubelet does for one pod on its node. The first case that matches applies:
  *
- *   going       -> the containers end after the stop delay, at the latest with the grace period; then the pod is removed
- *   ended       -> nothing
- *   new         -> accepted: Pending, ContainerCreating; if strict, Failed when the node cannot take it
- *   init        -> each init container in order, one start delay each; if strict, none passes an obstacle
- *   creating    -> Running after the start delay, with a warning for each obstacle that it passes
- *   started before the last boot of the node -> started again
- *   running     -> Ready after the ready delay; ends when its script says so: restarted, Succeeded or Failed
- *   backoff     -> started again, the first time at once, then with doubling waits
+ * - Being deleted: the containers stop after the stop delay, or when the grace period ends. Then the pod is removed.
+ * - `ended`: nothing happens.
+ * - `new`: the pod becomes Pending. In a strict cluster, it fails if the node cannot take it.
+ * - `init`: the init containers run in order, and each takes one start delay. In a strict cluster, an obstacle such as
+ *   a missing Secret blocks them.
+ * - `creating`: the pod becomes Running after the start delay, with a warning for each obstacle that did not block it.
+ * - Started before the node's last boot: the containers are restarted.
+ * - `running`: the pod becomes Ready after the ready delay. If its containers exit, they restart or the pod becomes
+ *   Succeeded or Failed.
+ * - `backoff`: the containers restart, at once the first time and then after doubling delays.
  */
 
 import { type ContainerState, PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -28,20 +30,20 @@ import { type Change, changedStatus, heldStatus, initStatuses } from './pod-stat
 export interface ObservedPod {
   readonly pod: Pod
   readonly nodeIp: string
-  /** When the node booted, epoch milliseconds. */
+  /** The time at which the node booted, in epoch milliseconds. */
   readonly bootedAt: number
   /** Whether the node cannot pull any image. */
   readonly cannotPull?: boolean
-  /** When the pod came into its present stage, epoch milliseconds. */
+  /** The time at which the pod entered its current stage, in epoch milliseconds. */
   readonly since: number
   readonly timings: Timings
-  /** Whether obstacles stop the pod. Default false. */
+  /** Whether an obstacle such as a missing Secret blocks the pod, instead of only causing a warning. The default is false. */
   readonly strict?: boolean
-  /** Known until the containers run. */
+  /** The problems that would stop the pod on a real cluster. They are given only until its containers run. */
   readonly obstacles?: readonly Obstacle[]
   /** The message of the last Event about an obstacle. */
   readonly reported?: string | undefined
-  /** How soon a pod that waits is checked again, in milliseconds. */
+  /** The delay before a blocked pod is checked again, in milliseconds. */
   readonly recheckMs?: number
 }
 
@@ -130,7 +132,10 @@ function reject(situation: Situation): Plan | undefined {
   }
 }
 
-/** Returns undefined if the init container at `index` may start, or without an index the main containers. */
+/**
+ * Returns a plan that keeps the pod waiting if an obstacle blocks the init container at `index`, or the main containers
+ * if there is no index. Returns undefined if nothing blocks them.
+ */
 function hold(situation: Situation, index?: number): Plan | undefined {
   const { pod, reported, recheckMs } = situation
   const next = index === undefined ? pod.spec.containers : (pod.spec.initContainers ?? []).slice(index, index + 1)
@@ -149,7 +154,7 @@ function hold(situation: Situation, index?: number): Plan | undefined {
   }
 }
 
-/** Undefined if the image is there. */
+/** Returns a plan that keeps the pod in `ImagePullBackOff`, or undefined if its image can be pulled. */
 function pull(situation: Situation): Plan | undefined {
   const { pod, script } = situation
   if (!script.noImage && !situation.cannotPull) return undefined
@@ -181,7 +186,10 @@ function start(situation: Situation, restartCount: number): Plan {
 
 type Running = Extract<Stage, { kind: 'running' }>
 
-/** Times in objects are whole seconds, so the boot is cut to seconds too. */
+/**
+ * Reports whether the containers started before the node's last boot. The boot time is rounded down, because
+ * `startedAt` has only whole seconds.
+ */
 function isOfFormerBoot({ startedAt }: Running, bootedAt: number): boolean {
   return (parseTimestamp(startedAt) ?? 0) < Math.floor(bootedAt / 1000) * 1000
 }
@@ -202,7 +210,7 @@ function keepRunning(situation: Situation, stage: Running): Plan {
   if (endsInMs !== undefined && endsInMs <= 0) return endByItself(situation, stage)
   const shouldBeReady = readyInMs !== undefined && readyInMs <= 0
   const requeueAfterMs = earliest(...[endsInMs, readyInMs].filter((wait) => wait !== undefined && wait > 0))
-  // Also when somebody else, such as the node controller, has said otherwise in the meantime.
+  // Readiness is also corrected if something else, such as the node lifecycle controller, has changed it in the meantime.
   const differs = (shouldBeReady || script.neverReady) && !showsReadiness(pod, shouldBeReady)
   const state = pod.status?.containerStatuses?.[0]?.state ?? {}
   const actions =
@@ -259,7 +267,7 @@ function planEnd(situation: Situation): Plan<'Pod'> {
   const remove: Action<'Pod'> = { kind: 'Delete', type: PODS, object: pod, gracePeriodSeconds: 0 }
   const held = finalizers.length > 0
   return {
-    // A finalizer keeps the object: it is to show that nothing runs any more.
+    // If a finalizer keeps the pod, its status is updated first, to show that its containers have stopped.
     actions: [
       ...(held && !isFinished(pod) ? [endStatus(situation)] : []),
       ...(held && deletionGracePeriodSeconds === 0 ? [] : [remove]),
@@ -271,7 +279,7 @@ function planEnd(situation: Situation): Plan<'Pod'> {
 function endStatus(situation: Situation): Action {
   const { pod, script, now } = situation
   const { startedAt = formatTimestamp(now) } = pod.status?.containerStatuses?.[0]?.state?.running ?? {}
-  // A pod that is meant to run to its end has not succeeded when it is stopped early.
+  // A pod that should run to completion has not succeeded if it is stopped early, so it exits with 143, the code for SIGTERM.
   const terminated = (pod.spec.restartPolicy ?? 'Always') === 'Always' ? 0 : 143
   const exitCode = script.ignoreTermination ? 137 : terminated
   const state = { terminated: terminatedState(exitCode, startedAt, now) }

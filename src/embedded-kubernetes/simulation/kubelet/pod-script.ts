@@ -1,4 +1,7 @@
-/** How a pod behaves: its annotations, with the timings of the world as defaults. All times in milliseconds. */
+/**
+ * Reads a pod's script, which is how the simulated pod behaves, from its annotations. The simulation's timings are the
+ * defaults. All times are in milliseconds.
+ */
 
 import type { Pod } from '../../../api/builtin/pod.ts'
 import { durationMs } from '../../../base/go-duration.ts'
@@ -34,7 +37,10 @@ export function scriptOf(pod: Pod, timings: Timings, strict = false): PodScript 
   })
 }
 
-/** The earliest scripted exit applies. A pod that is not always restarted exits even without a script. */
+/**
+ * Returns when and with which code the containers exit. If both `crash-after` and `run-for` are set, the earlier
+ * applies. A pod whose `restartPolicy` is not Always exits even without an annotation.
+ */
 function endOf(pod: Pod, timings: Timings): PodScript['end'] {
   const code = Number(annotationOf(pod, POD_ANNOTATIONS.exitCode) ?? Number.NaN)
   const exitCode = (otherwise: number) => (Number.isInteger(code) && code >= 0 && code <= 255 ? code : otherwise)

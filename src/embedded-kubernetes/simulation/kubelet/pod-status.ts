@@ -1,4 +1,4 @@
-/** Statuses as a kubelet writes them. */
+/** Builds pod and container statuses as a kubelet writes them. */
 
 import type { CoreCondition } from '../../../api/builtin/common.ts'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../../api/builtin/pod.ts'
@@ -8,7 +8,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { withCondition } from '../../workload-controllers/objects/conditions.ts'
 import type { Obstacle } from '../checks/obstacle.ts'
 
-/** An address of 10.128.0.0/9 that belongs to the pod. */
+/** Returns an IP address in 10.128.0.0/9 that is derived from the pod's UID. */
 function podAddress({ metadata }: Pod): string {
   const hex = metadata.uid.replaceAll('-', '').padEnd(6, '0')
   const [a = 0, b = 0, c = 0] = [0, 2, 4].map((at) => Number.parseInt(hex.slice(at, at + 2), 16) || 0)
@@ -17,7 +17,7 @@ function podAddress({ metadata }: Pod): string {
 
 export interface Change {
   readonly phase: string
-  /** State of all containers. */
+  /** The state that all main containers get. */
   readonly state: ContainerState
   readonly ready: boolean
   readonly restartCount?: number
@@ -26,7 +26,7 @@ export interface Change {
   readonly nodeIp: string
 }
 
-/** The status after a change of all main containers. */
+/** Returns the pod's status after `change` is applied to all of its main containers. */
 export function changedStatus(pod: Pod, change: Change, now: number): PodStatus {
   const { phase, ready, nodeIp, initContainerStatuses = pod.status?.initContainerStatuses } = change
   const started = change.state.running !== undefined
@@ -48,7 +48,10 @@ export function changedStatus(pod: Pod, change: Change, now: number): PodStatus 
   }
 }
 
-/** Shows the obstacle in the state of its container, and takes an earlier one out of the others. */
+/**
+ * Returns the status of a pod that an obstacle blocks. The affected container shows the obstacle as its waiting reason,
+ * and the other waiting containers are reset to the usual reason.
+ */
 export function heldStatus({ spec, status }: Pod, { container, waiting: reason, message }: Obstacle): PodStatus {
   const usual = { reason: spec.initContainers?.length ? 'PodInitializing' : 'ContainerCreating' }
   const held = (one: ContainerStatus): ContainerStatus => {
@@ -62,7 +65,7 @@ export function heldStatus({ spec, status }: Pod, { container, waiting: reason, 
   })
 }
 
-/** A sidecar is stopped once the main containers have ended for good. */
+/** Returns the status of an init container after the pod has finished. A sidecar that is still running becomes terminated. */
 function stopped(status: ContainerStatus, now: number): ContainerStatus {
   const running = status.state?.running
   if (running === undefined) return status
@@ -87,7 +90,10 @@ function containerStatus(pod: Pod, container: Container, change: Change): Contai
   })
 }
 
-/** Debug containers end at once: `kubectl debug -it` then prints their log, which says that nothing runs. */
+/**
+ * Returns the statuses of ephemeral containers, which terminate at once. `kubectl debug -it` then prints their log,
+ * which says that no container runs.
+ */
 function ephemeralStatuses({ spec, status }: Pod, now: number): Pick<PodStatus, 'ephemeralContainerStatuses'> {
   const time = formatTimestamp(now)
   const state = { terminated: { exitCode: 0, reason: 'Completed', startedAt: time, finishedAt: time } }
@@ -138,7 +144,7 @@ function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: numb
   )
 }
 
-/** The statuses of init containers when the one at `index` has done its part. */
+/** Returns the statuses of the init containers once the one at `index` has completed, or has started if it is a sidecar. */
 export function initStatuses(pod: Pod, index: number, now: number): ContainerStatus[] {
   const time = formatTimestamp(now)
   return (pod.spec.initContainers ?? []).map((container, at) => {

@@ -1,4 +1,7 @@
-/** Gives the objects of declared custom resources the status that clients wait for. */
+/**
+ * Sets the condition Ready on the objects of the custom resources that the user has declared with `assumeReady`. No
+ * controller runs in a simulated pod to set it, and clients wait for it.
+ */
 
 import type { KubeObject } from '../../../api/resource.ts'
 import { ASSUMED_READY } from '../../../api/simulation-report.ts'
@@ -10,10 +13,10 @@ import { describeObject } from '../checks/obstacle.ts'
 import { type CustomObject, typeWithStatus } from './custom-objects.ts'
 import type { ClusterReview } from './review.ts'
 
-/** Returns a function that stops it. */
+/** Marks each current and future object of `resource` as Ready. Returns a function that stops doing so. */
 export function assumeReady(client: KubeClient, review: ClusterReview, resource: string): () => Promise<void> {
   const { objects } = review
-  // One write at a time keeps the generations of an object in order.
+  // The writes run one at a time, so that the status of an older generation cannot overwrite that of a newer one.
   let last = Promise.resolve()
   const mark = (object: KubeObject | undefined, before?: KubeObject): void => {
     if (object !== undefined && object.metadata.generation !== before?.metadata.generation)

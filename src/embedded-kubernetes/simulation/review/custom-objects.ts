@@ -1,4 +1,4 @@
-/** Custom objects that a client waits for, although their controller is only a simulated pod. */
+/** Finds the custom objects that a client waits for in vain, because their controller is only a simulated pod. */
 
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../api/builtin/extensions.ts'
 import { type KubeObject, kindsOf, type ResourceType } from '../../../api/resource.ts'
@@ -8,14 +8,17 @@ import type { WatchScope } from '../../../base/object-view.ts'
 import { describeObject } from '../checks/obstacle.ts'
 import { getStored, type Objects, type Reader } from './objects.ts'
 
-/** A controller that runs beside the cluster gets this long to write a status. Timestamps are whole seconds. */
+/**
+ * How long a controller that runs outside the cluster gets to write an object's status before the object is reported.
+ * The object's age is only known to the second.
+ */
 const PATIENCE_MS = 4_000
 
 export interface CustomObject extends KubeObject {
   readonly status?: { readonly observedGeneration?: unknown; readonly conditions?: unknown }
 }
 
-/** Returns the type of a custom resource that has the status subresource. */
+/** Returns the type of a custom resource, or undefined if its storage version has no status subresource. */
 export function typeWithStatus(objects: Reader, resource: string): ResourceType | undefined {
   const { spec } = getStored(objects, CUSTOM_RESOURCE_DEFINITIONS, undefined, resource) ?? {}
   const version = spec?.versions.find(({ storage, subresources }) => storage && subresources?.status)
@@ -38,7 +41,10 @@ export function awaitedCustomObjects(objects: Objects, now: number): Waiting[] {
   return [...new Map(awaited.map((one) => [one.subject, one])).values()].slice(0, MAX_FINDINGS)
 }
 
-/** `kubectl wait` watches one object. Helm watches a kind, and waits for those objects whose default status says so. */
+/**
+ * Returns the objects that the client of a watch is waiting for. `kubectl wait` watches one object by name. Helm
+ * watches a whole kind, and waits for the objects whose default status shows that they are not ready yet.
+ */
 const awaitedIn = (objects: Reader, { resource, namespace, name }: WatchScope): KubeObject[] =>
   name === undefined
     ? objects.list(resource, namespace).filter(isInProgress)

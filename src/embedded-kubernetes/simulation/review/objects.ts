@@ -1,4 +1,4 @@
-/** Reads the cluster's objects in its own process. Unlike a cache, that neither lags nor holds a second copy. */
+/** Reads objects directly from the store of the API server in this process. Unlike a cache, this never lags and keeps no second copy. */
 
 import {
   DAEMON_SETS,
@@ -28,7 +28,7 @@ export const getStored = <T extends KubeObject>(
 export const listStored = <T extends KubeObject>(objects: Reader, type: ResourceType<T>, namespace?: string): T[] =>
   objects.list(resourceOf(type), type.namespaced ? namespace : undefined) as T[]
 
-/** A pod, or what makes pods. */
+/** A pod, or a workload that has a pod template. */
 export interface PodOwner extends KubeObject {
   readonly spec?: object & {
     readonly replicas?: number

@@ -1,6 +1,7 @@
 /**
- * Reports the broken references of a job. Test tools uninstall a release before the job ends, so objects are also checked just before
- * a deletion. A deleted object is reported only for a reference that was broken at every check since the object last changed.
+ * Reports the broken references in the objects that a test job creates in the cluster. Test tools uninstall a Helm
+ * release before the job ends, so objects are also checked as they were just before a deletion. A deleted object is
+ * reported only for a reference that was broken at every check since the object last changed.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { NAMESPACES } from '../../../api/builtin/core.ts'
@@ -20,7 +21,10 @@ interface Suspect {
 export class ReferenceLog {
   readonly #objects: Objects
   readonly #options: CheckOptions
-  /** Both by kind, namespace and name, so that an object which is created again starts anew. */
+  /**
+   * The objects that may have a broken reference. This map and `#deleted` are keyed by kind, namespace and name, so an
+   * object that is created again loses its earlier findings.
+   */
   readonly #suspects = new Map<string, Suspect>()
   readonly #deleted = new Map<string, readonly Finding[]>()
   #hasChanged = false
@@ -53,7 +57,10 @@ export class ReferenceLog {
     return [...present, ...[...this.#deleted.values()].flat()].slice(0, MAX_FINDINGS)
   }
 
-  /** These outlast what they refer to when a release is uninstalled. */
+  /**
+   * Reports whether the object may outlive what it refers to when a Helm release is uninstalled: it is a Helm hook, has
+   * a Helm resource policy, or is in a namespace that is being deleted.
+   */
   #isLeftOver(object: KubeObject): boolean {
     const home = getStored(this.#objects, NAMESPACES, undefined, object.metadata.namespace ?? '')
     return (
@@ -95,7 +102,7 @@ export class ReferenceLog {
 
 const intentOf = (object: KubeObject): object => ({ ...object, metadata: object.metadata.labels, status: undefined })
 
-/** The cluster as it was just before `deleted` went. */
+/** Returns a view of the cluster as it was just before `deleted` was removed. */
 function withRestored(objects: Reader, from: string, deleted: KubeObject): Reader {
   const isHome = (resource: string, namespace: string | undefined) =>
     resource === from && (namespace === undefined || namespace === deleted.metadata.namespace)

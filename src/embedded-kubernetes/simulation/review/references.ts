@@ -1,4 +1,7 @@
-/** References that lead nowhere. Kubernetes accepts them, and no pod waits for them during an installation. */
+/**
+ * Finds broken references, such as an Ingress that names a missing Service. Kubernetes accepts them and they block no
+ * pod, so an installation succeeds in spite of them.
+ */
 import { posix } from 'node:path'
 import {
   CONFIG_MAPS,
@@ -25,7 +28,7 @@ import { declaredPorts, declaresTarget, podOwnersIn, selectedOwners } from './se
 
 interface Broken {
   readonly message: string
-  /** The entry of `assumePresent` that excuses it. */
+  /** The entry that the user could add to `assumePresent` to suppress this finding. */
   readonly declaration?: string
 }
 
@@ -52,7 +55,7 @@ const CHECKS = new Map([
 ])
 
 export const REFERRING_RESOURCES: readonly string[] = [...CHECKS.keys()]
-/** The further resources that the checks read. */
+/** The resources that the checks read in addition to `REFERRING_RESOURCES`. */
 export const REFERRED_RESOURCES: readonly string[] = [
   SECRETS,
   CONFIG_MAPS,
@@ -62,7 +65,10 @@ export const REFERRED_RESOURCES: readonly string[] = [
   CLUSTER_ROLES,
 ].map(resourceOf)
 
-/** What a workload or the API server has made is not the user's to correct. */
+/**
+ * Reports whether the user created the object. Objects that a workload or the API server created are not checked,
+ * because the user cannot correct them directly.
+ */
 export const isUsersOwn = (object: KubeObject): boolean =>
   !POD_OWNERS.some(({ kind }) => kind === controllerOf(object)?.kind) &&
   object.metadata.labels?.['kubernetes.io/bootstrapping'] === undefined
@@ -125,7 +131,10 @@ function inSubPaths({ spec }: Pod, { name, volumeMounts = [] }: Container, sourc
   })
 }
 
-/** The checks of a pod's start judge an object that is missing or empty. */
+/**
+ * Reports whether a Secret or ConfigMap volume has files, but none at `subPath`. A missing or empty object is not
+ * reported here, because the checks at a pod's start cover it.
+ */
 function lacksPath({ secret, configMap }: k8s.Volume, source: Source | undefined, subPath: string): boolean {
   const { items = [] } = secret ?? configMap ?? {}
   const files =
@@ -135,7 +144,7 @@ function lacksPath({ secret, configMap }: k8s.Volume, source: Source | undefined
 
 const asFolder = (path: string): string => posix.join('/', path, '/')
 
-/** The kubelet would find these only when the schedule is due. */
+/** Returns the missing objects that a CronJob's pods would need. The kubelet would notice them only when the schedule is due. */
 function inLaterPod(pod: Pod, objects: Reader, sourceOf: SourceOf): Broken[] {
   const { namespace } = pod.metadata
   const { serviceAccountName, volumes = [] } = pod.spec
@@ -159,7 +168,7 @@ function inService(service: Service, objects: Reader, { declaredOnly }: CheckOpt
   if (Object.keys(selector).length === 0 || type === 'ExternalName') return []
   const declaration = declarationOf({ kind: 'Endpoints', name: service.metadata.name })
   const owners = selectedOwners(objects, service)
-  // A headless Service often serves only for DNS names, and its clients choose the port.
+  // The ports of a headless Service are not checked, because it often exists only for its DNS names, and its clients choose the port.
   if (owners.length > 0)
     return clusterIP === 'None' ? [] : wrongTargets(service, owners).map((message) => ({ message, declaration }))
   if (service.metadata.namespace === SYSTEM_NAMESPACE || (!declaredOnly && mayGetPods(service, objects))) return []
@@ -167,10 +176,17 @@ function inService(service: Service, objects: Reader, { declaredOnly }: CheckOpt
   return [{ message: `no pod or pod template has the labels ${labels.join(',')}`, declaration }]
 }
 
-/** On a real cluster it has pods and accounts that an embedded one lacks. */
+/**
+ * The namespace whose pods and ServiceAccounts are not reported as missing, because a real cluster has some there that
+ * an embedded one lacks.
+ */
 const SYSTEM_NAMESPACE = 'kube-system'
 
-/** A container need not declare a port number, so one counts as wrong only if the Service reaches none of those that are declared. */
+/**
+ * Returns a message for each Service port whose `targetPort` no selected pod declares. A container may listen on a port
+ * number that it does not declare, so a number is reported only if all the pods declare ports and the Service reaches
+ * none of them.
+ */
 function wrongTargets({ spec }: Service, owners: readonly PodOwner[]): string[] {
   const { ports = [] } = spec ?? {}
   const unmatched = ports.filter((port) => !owners.some((owner) => declaresTarget(owner, port)))
@@ -183,7 +199,11 @@ function wrongTargets({ spec }: Service, owners: readonly PodOwner[]): string[] 
     )
 }
 
-/** Operators create pods and label leaders. The sign of that is a label that no template has, and a role that may write pods. */
+/**
+ * Reports whether an operator may later create or label pods that match the Service, as it does for a database's
+ * leader. That is assumed if the selector has a label key that no pod template has, and one of the user's roles may
+ * write pods or workloads.
+ */
 function mayGetPods({ metadata: { namespace }, spec }: Service, objects: Reader): boolean {
   const known = podOwnersIn(objects, namespace).flatMap((owner) => Object.keys(podOfOwner(owner).metadata.labels ?? {}))
   if (Object.keys(spec?.selector ?? {}).every((key) => known.includes(key))) return false
@@ -217,7 +237,10 @@ function inServicePort(
       ]
 }
 
-/** Some controllers define a backend in an annotation that ends in its name. */
+/**
+ * Returns the Ingress backends whose Service or port is missing. A backend is skipped if an annotation's key ends in
+ * its name, because some ingress controllers define backends that way.
+ */
 function inIngress({ metadata: { namespace, annotations = {} }, spec }: Ingress, objects: Reader): Broken[] {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
   return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)]
@@ -252,7 +275,11 @@ function inBinding({ metadata, roleRef, subjects = [] }: k8s.RoleBinding, object
   ]
 }
 
-/** An account in a namespace that only a real cluster fills belongs to something else, unless another namespace has its name. */
+/**
+ * Reports a binding's ServiceAccount if it is missing. An account in kube-system or in a namespace that does not exist
+ * may be present on a real cluster. It is reported only if an account of that name, other than `default`, exists
+ * elsewhere, which suggests a wrong namespace.
+ */
 function inAccount(objects: Reader, namespace: string, name: string): Broken[] {
   const missing = ifMissing(objects, SERVICE_ACCOUNTS, namespace, name)
   const isOwn = namespace !== SYSTEM_NAMESPACE && getStored(objects, NAMESPACES, undefined, namespace) !== undefined

@@ -1,4 +1,7 @@
-/** The part of a member's report that comes from its objects and its requests. It needs no running simulation. */
+/**
+ * Produces the part of an embedded cluster's report that comes from its objects and API requests, such as broken
+ * references and skipped webhooks. It works without a running simulation.
+ */
 
 import { type Finding, type Findings, MAX_FINDINGS } from '../../../api/simulation-report.ts'
 import type { ObjectView } from '../../../base/object-view.ts'

@@ -1,4 +1,4 @@
-/** Where a Service leads. */
+/** Finds the pods and ports that a Service sends traffic to. */
 
 import { SERVICES, type Service, type ServicePort } from '../../../api/builtin/core.ts'
 import { type ContainerPort, isFinished } from '../../../api/builtin/pod.ts'
@@ -8,11 +8,14 @@ import { isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import { containersOf } from '../checks/obstacle.ts'
 import { getStored, listStored, POD_OWNERS, type PodOwner, podOfOwner, type Reader } from './objects.ts'
 
-/** Controllers add these to the labels of a template. */
+/** Matches the labels that the StatefulSet and Job controllers add to pods, which a pod template therefore lacks. */
 const ADDED_LABEL =
   /^(statefulset\.kubernetes\.io\/pod-name|apps\.kubernetes\.io\/pod-index|(batch\.kubernetes\.io\/)?job-name)$/
 
-/** A Deployment keeps the ReplicaSets of earlier revisions, which make no pods. */
+/**
+ * Returns the pods and workloads in a namespace. ReplicaSets that have a controller are left out, because a Deployment
+ * keeps those of earlier revisions, which create no pods.
+ */
 export const podOwnersIn = (objects: Reader, namespace: string | undefined): PodOwner[] =>
   POD_OWNERS.flatMap((type) => listStored(objects, type, namespace)).filter(
     (owner) => !isDeleting(owner) && (owner.kind !== 'ReplicaSet' || controllerOf(owner) === undefined),
