@@ -45,13 +45,13 @@ export const WORKLOAD_CONTROLLERS = {
 
 export interface ManagerOptions {
   readonly client: KubeClient
-  /** Default: the system's. */
+  /** The clock that the controllers use. The default is the system clock. */
   readonly clock?: Clock
   readonly random?: Random
   readonly log?: Log
-  /** Ends it, like `stop`. */
+  /** Stops the controllers when it is aborted, as `stop` does. */
   readonly signal?: AbortSignal
-  /** Controllers create no more pods once there are this many. Default: no limit. */
+  /** The number of pods in the cluster at which the controllers stop creating more. By default there is no limit. */
   readonly maxPods?: number
 }
 
@@ -93,7 +93,7 @@ export function createManager(options: ManagerOptions): Manager {
   }
 }
 
-/** One for each component that reports. */
+/** Creates Event recorders on demand, one for each component that reports Events. */
 function createRecorders({ client, clock = systemClock, log = silentLog }: ManagerOptions) {
   const recorders = new Map<string, EventRecorder>()
   const of = (component: string): EventRecorder => {

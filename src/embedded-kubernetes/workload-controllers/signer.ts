@@ -22,7 +22,7 @@ const USAGES = ['client auth', 'digital signature', 'key encipherment']
 const MIN_VALIDITY_SECONDS = 600
 const MAX_VALIDITY_SECONDS = 365 * 86_400
 
-/** Resolves after the signal has aborted. */
+/** Signs approved requests until `signal` is aborted, and resolves once it has stopped. */
 export async function runSigner(
   { client, log, signal }: { readonly client: KubeClient; readonly log: Log; readonly signal: AbortSignal },
   authority: () => Authority,
@@ -47,7 +47,8 @@ export async function runSigner(
 }
 
 /**
- * Returns undefined if there is nothing to do for the request.
+ * Returns the request's new status, with either a certificate or the condition Failed. Returns undefined if the request
+ * is for another signer, is not approved, or has already been handled.
  * @internal
  */
 export async function signedStatus(
@@ -85,7 +86,10 @@ function whyRefused({ signerName, usages = [] }: SigningRequest['spec'], subject
     : undefined
 }
 
-/** The path is computed, which keeps the X.509 library out of the bundle that every member with a workload loads. */
+/**
+ * Imports the X.509 code on first use. The path is computed at run time, which keeps that library out of the bundle
+ * that every embedded cluster with a workload loads.
+ */
 function loadCertificates(): Promise<{
   readSigningRequest: typeof readSigningRequest
   signClientRequest: typeof signClientRequest

@@ -13,11 +13,11 @@ import { localTimestamp, runsOf } from './schedule.ts'
 
 export interface ObservedCronJob {
   readonly cronJob: CronJob
-  /** The Jobs that it controls. */
+  /** The Jobs that the CronJob controls. */
   readonly jobs: readonly Job[]
 }
 
-/** A timer cannot wait for a yearly run in one go. */
+/** The longest delay before the next reconcile. A timer overflows on a very long delay, such as the wait for a yearly run. */
 const MAX_WAIT_MS = 3_600_000
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 
@@ -50,13 +50,19 @@ function newestFirst(jobs: readonly Job[], outcome: 'Complete' | 'Failed'): Job[
 
 const nameOfRun = ({ metadata }: CronJob, due: number): string => `${metadata.name}-${Math.floor(due / 60_000)}`
 
-/** A Job that somebody has made by hand, as with `kubectl create job --from`, is in the history, but it is no run. */
+/**
+ * Reports whether the schedule created the Job. A Job that a user created, as with `kubectl create job --from`, counts
+ * towards the history limits but is not an active run.
+ */
 function isRun(cronJob: CronJob, { metadata }: Job): boolean {
   const due = parseTimestamp(metadata.annotations?.[SCHEDULED_AT])
   return due !== undefined && metadata.name === nameOfRun(cronJob, due)
 }
 
-/** Oldest first. A Job that is being deleted may still have pods, and counts unless it was replaced. */
+/**
+ * Returns the CronJob's unfinished Jobs, oldest first. A Job that is being deleted may still have pods, so it counts
+ * for as long as `status.active` lists it. A Job that `concurrencyPolicy: Replace` deletes leaves that list at once.
+ */
 function activeOf({ cronJob, jobs }: ObservedCronJob): Job[] {
   const isListed = (job: Job) => cronJob.status?.active?.some(({ uid }) => uid === job.metadata.uid)
   return jobs
@@ -116,7 +122,10 @@ function startRun(observed: ObservedCronJob, due: number, now: number): Plan<'Jo
   }
 }
 
-/** Named after the minute of its run, so that a repeated pass cannot start it twice. */
+/**
+ * Builds the Job for the run that is due. It is named after the minute of the run, so that a repeated reconcile cannot
+ * start the run twice.
+ */
 function renderJob(cronJob: CronJob, due: number): Draft<Job> {
   const { namespace = '' } = cronJob.metadata
   const { metadata, spec } = cronJob.spec.jobTemplate

@@ -1,15 +1,15 @@
-/** Schedules as CronJobs write them. All times are epoch milliseconds. */
+/** Computes the run times of a CronJob's schedule. All times are in epoch milliseconds. */
 import { Cron } from 'croner'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { durationNanos } from '../../../base/go-duration.ts'
 
 interface Runs {
-  /** The latest run after `since` that is not in the future. */
+  /** The latest scheduled time after `since` that is not in the future, or undefined if no run is due. */
   readonly due: number | undefined
   readonly next: number | undefined
 }
 
-/** RFC 3339, with the offset that the zone has at that time. */
+/** Formats a time in RFC 3339, with the UTC offset that `timeZone` has at that time. */
 export function localTimestamp(time: number, timeZone: string | undefined): string {
   if (timeZone === undefined) return formatTimestamp(time)
   const named = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }).format(time)
@@ -18,7 +18,10 @@ export function localTimestamp(time: number, timeZone: string | undefined): stri
   return formatTimestamp(time - Date.parse(`1970-01-01T00:00:00${offset}`)).replace('Z', offset)
 }
 
-/** @throws Error for a schedule or time zone that cannot be read */
+/**
+ * Returns the run that is due and the next run of a schedule.
+ * @throws Error if the schedule or the time zone is invalid
+ */
 export function runsOf(
   spec: { readonly schedule: string; readonly timeZone?: string },
   since: number,
@@ -30,12 +33,13 @@ export function runsOf(
     const latest = now - ((now - since) % period)
     return { due: latest > since ? latest : undefined, next: latest + period }
   }
-  // If both days are restricted, either one suffices. A step of 1 restricts nothing.
+  // If a schedule restricts both the day of the month and the day of the week, a match of either is enough. `?` and a
+  // step of 1 are rewritten to `*`, so that they do not count as a restriction.
   const pattern = spec.schedule.replaceAll('?', '*').replaceAll(/\*\/1\b/g, '*')
   const cron = new Cron(pattern, { timezone: spec.timeZone ?? 'UTC', sloppyRanges: true })
   const after = (time: number) => cron.nextRun(new Date(time))?.getTime()
   const first = after(since)
   if (first === undefined || first > now) return { due: undefined, next: first }
-  // `previousRuns` leaves out the second that it is given.
+  // `previousRuns` excludes the second that it is given, so it gets the next second in order to include a run that is due now.
   return { due: cron.previousRuns(1, new Date(now - (now % 1000) + 1000))[0]?.getTime(), next: after(now) }
 }

@@ -14,7 +14,7 @@ const BACKOFF = { baseMs: 1000, maxMs: 900_000 }
 
 export function createDaemonSetController(deps: ManagerDeps): ManagedController {
   const { daemonSets, nodes, pods, revisions } = deps.caches
-  /** For each DaemonSet and node, how many failed pods were deleted, and when the next one may be. */
+  /** The backoff state of each DaemonSet on each node: how many failed pods were deleted, and the time until which the next one is kept. */
   const failures = new Map<string, Map<string, { count: number; until: number }>>()
 
   function noteFailure(daemonSet: DaemonSet, node: string): void {
@@ -25,7 +25,10 @@ export function createDaemonSetController(deps: ManagerDeps): ManagedController 
     failures.set(key, recent.set(node, { count, until: now + backoffMs(count, BACKOFF) }))
   }
 
-  /** Only what decides where daemons run: a node's heartbeat concerns no DaemonSet. */
+  /**
+   * Returns the parts of a Node that decide whether daemon pods run on it. Other changes, such as heartbeats, do not
+   * requeue the DaemonSets.
+   */
   const whereDaemonsRun = ({ metadata, spec }: Readonly<Node>): object => ({
     labels: metadata.labels ?? {},
     taints: spec?.taints ?? [],

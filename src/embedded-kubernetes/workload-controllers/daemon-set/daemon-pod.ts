@@ -1,4 +1,4 @@
-/** Which nodes a DaemonSet's template fits, and the pod that it makes for one. */
+/** Decides on which nodes a DaemonSet runs, and builds its pod for a node. */
 
 import { DAEMON_SETS, type DaemonSet } from '../../../api/builtin/apps.ts'
 import type { Node } from '../../../api/builtin/node.ts'
@@ -14,7 +14,10 @@ const GENERATION_LABEL = 'pod-template-generation'
 
 interface Fit {
   readonly shouldRun: boolean
-  /** Whether an existing pod may stay. Only a NoExecute taint evicts it. */
+  /**
+   * Whether an existing pod may stay on the node. It may unless the node does not match the template, or has a
+   * NoExecute taint that the pod does not tolerate.
+   */
   readonly shouldContinue: boolean
 }
 
@@ -27,7 +30,7 @@ export function fitOf({ spec }: DaemonSet, node: Node): Fit {
   return { shouldRun: daemonRunsOn(template.spec, node), shouldContinue: !drivenAway }
 }
 
-/** The node that a pod of a DaemonSet is made for; the scheduler binds it there. */
+/** Returns the node that a DaemonSet's pod was created for, from the pod's node affinity. The scheduler binds the pod to that node. */
 export function pinnedNode({ spec }: Pod): string | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   const field = required?.nodeSelectorTerms[0]?.matchFields?.find(({ key }) => key === NAME_FIELD)

@@ -1,10 +1,11 @@
 /**
- * What a DaemonSet needs: one pod on every node that its template fits [k8s daemon controller]. In order:
+ * Plans a DaemonSet, which needs one pod on every node that its template matches [k8s daemon controller]. The steps
+ * are:
  *
- *   1. nodes that should have a pod and have none get one; finished pods are made again
- *   2. pods on nodes that should have none, and surplus ones, go
- *   3. pods of another template go, those that are not available first, up to `maxUnavailable` at a time; with
- *      `maxSurge`, that many nodes get their new pod first
+ * 1. Create a pod on each node that should have one and has none. Finished pods are replaced.
+ * 2. Delete duplicate pods, and pods on nodes that should have none.
+ * 3. Replace the pods of older templates. Unavailable pods are replaced first, and available ones within
+ *    `maxUnavailable`. With `maxSurge`, that many nodes get their new pod before the old one is deleted.
  */
 
 import { type ControllerRevision, DAEMON_SETS, type DaemonSet } from '../../../api/builtin/apps.ts'
@@ -21,10 +22,13 @@ import { fitOf, pinnedNode, renderDaemonPod } from './daemon-pod.ts'
 export interface ObservedDaemonSet {
   readonly daemonSet: DaemonSet
   readonly nodes: readonly Node[]
-  /** The pods that it controls. */
+  /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[]
   readonly revisions: readonly ControllerRevision[]
-  /** For how much longer a pod that has failed stays on a node. A kubelet that refuses it would refuse the next one at once. */
+  /**
+   * Returns how much longer a failed pod on the node is kept before it is replaced. Without this delay, a kubelet that
+   * rejects the pod would reject each replacement in a tight loop.
+   */
   readonly backoffMs?: (node: string) => number
 }
 
@@ -32,7 +36,7 @@ interface NodeView {
   readonly name: string
   readonly shouldRun: boolean
   readonly shouldContinue: boolean
-  /** Oldest first. */
+  /** The DaemonSet's pods on this node. Scheduled pods come first, and older ones before newer ones. */
   readonly pods: readonly Pod[]
 }
 
@@ -93,7 +97,7 @@ function byAge(a: Pod, b: Pod): number {
 }
 
 interface Steps {
-  /** Names of nodes. */
+  /** The names of the nodes on which to create a pod. */
   readonly create: readonly string[]
   readonly remove: readonly Pod[]
 }
@@ -102,7 +106,7 @@ function podSteps(update: Update): Steps {
   const { type = 'RollingUpdate', rollingUpdate } = update.daemonSet.spec.updateStrategy ?? {}
   const wanted = update.views.filter(({ shouldRun }) => shouldRun).length
   const surge = type === 'RollingUpdate' ? resolveIntOrPercent(rollingUpdate?.maxSurge ?? 0, wanted, 'up') : 0
-  // Without a surge, a pod that is still ending keeps the place: two daemons must not meet on one node.
+  // Without `maxSurge`, a node gets no new pod while its old one is still terminating, so that two never run on one node.
   const empty = update.views.filter(
     ({ shouldRun, pods }) => shouldRun && !pods.some((pod) => surge === 0 || isActive(pod)),
   )
@@ -119,7 +123,7 @@ function surplusOn({ shouldContinue, pods }: NodeView, update: Update, surges: b
   return pods.filter((pod) => !isDeleting(pod) && !(shouldContinue && staying.includes(pod)))
 }
 
-/** The old pod stays for as long as it serves and the new one does not. */
+/** Returns the pods to keep on a node during a surge update. The old pod is kept while it is Ready and the new one is not yet available. */
 function stayingInSurge(pods: readonly Pod[], update: Update): (Pod | undefined)[] {
   const { old, updated } = generationsOf(pods, update)
   return old && updated && (!isReady(old) || isAvailable(updated, update)) ? [updated] : [old, updated]
@@ -164,7 +168,10 @@ function surgeSteps(update: Update, surge: number): string[] {
   return brokenAndSome(waiting, ({ old }) => isAvailable(old, update), surge - surging).map(({ name }) => name)
 }
 
-/** An old pod on a node that takes no new one goes once enough others are available. */
+/**
+ * Returns the old pods to delete from nodes that will get no new pod. An available pod is deleted only if enough others
+ * remain available.
+ */
 function withoutSuccessor(update: Update, wanted: number): Pod[] {
   const nodes = update.views.map(({ shouldRun, pods }) => ({ shouldRun, ...generationsOf(pods, update) }))
   const available = nodes.filter(({ old, updated }) => isAvailable(old ?? updated, update)).length
@@ -172,7 +179,10 @@ function withoutSuccessor(update: Update, wanted: number): Pod[] {
   return brokenAndSome(left, (pod) => isAvailable(pod, update), available - wanted)
 }
 
-/** Replacing what does not work costs nothing. */
+/**
+ * Returns all items that do not work, and up to `count` that do. Replacing a broken pod is not limited, because it does
+ * not reduce availability.
+ */
 const brokenAndSome = <T>(all: readonly T[], works: (one: T) => boolean, count: number): T[] => [
   ...all.filter((one) => !works(one)),
   ...all.filter(works).slice(0, Math.max(0, count)),

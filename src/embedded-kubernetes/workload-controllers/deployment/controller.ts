@@ -1,4 +1,4 @@
-/** The Deployment controller: what it watches and gathers for its planner. */
+/** The Deployment controller. It watches Deployments, ReplicaSets and pods, and collects the input for `planDeployment`. */
 
 import type { ReplicaSet } from '../../../api/builtin/apps.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -32,7 +32,10 @@ export function createDeploymentController(deps: ManagerDeps): ManagedController
     return left.filter((pod) => !isFinished(pod)).length
   }
 
-  /** Recreate waits for pods that go: only their end concerns a Deployment directly. */
+  /**
+   * Returns the key of a terminating pod's Deployment, because the Recreate strategy waits until the old pods are gone.
+   * Other pod changes do not requeue a Deployment directly.
+   */
   function deploymentOf(pod: Readonly<Pod>): string[] {
     if (pod.metadata.deletionTimestamp === undefined) return []
     const keys = ownerKeys('ReplicaSet')(pod)

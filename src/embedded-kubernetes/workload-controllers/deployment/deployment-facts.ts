@@ -6,12 +6,12 @@ export const REVISION = 'deployment.kubernetes.io/revision'
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas'
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas'
 
-/** Revisions have 64 bits. */
+/** Returns the ReplicaSet's revision, or 0 if it has none. The result is a bigint, because a revision is a 64-bit integer. */
 export function revisionOf({ metadata }: ReplicaSet): bigint {
   return BigInt(/^\d+$/.exec(metadata.annotations?.[REVISION] ?? '')?.[0] ?? 0)
 }
 
-/** They record the size that a ReplicaSet was last scaled for. */
+/** Returns the annotations that record, on a ReplicaSet, the size of the Deployment that it was last scaled for. */
 export function scaleAnnotations(deployment: Deployment): Record<string, string> {
   const desired = desiredOf(deployment)
   return { [DESIRED_REPLICAS]: `${desired}`, [MAX_REPLICAS]: `${desired + limitsOf(deployment).maxSurge}` }
@@ -39,7 +39,10 @@ interface RolloutLimits {
   readonly maxUnavailable: number
 }
 
-/** Surge rounds up, unavailable down; when both come to 0, one pod may be unavailable, or nothing would ever move. */
+/**
+ * Returns `maxSurge` and `maxUnavailable` as numbers of pods. A percentage rounds up for `maxSurge` and down for
+ * `maxUnavailable`. If both are 0, one pod may be unavailable, because the rollout could otherwise never progress.
+ */
 export function limitsOf(deployment: Deployment): RolloutLimits {
   const desired = desiredOf(deployment)
   const { type = 'RollingUpdate', rollingUpdate = {} } = deployment.spec.strategy ?? {}

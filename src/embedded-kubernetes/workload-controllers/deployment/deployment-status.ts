@@ -1,4 +1,4 @@
-/** The status of a Deployment: counts, and whether the rollout moves, has ended, or takes too long. */
+/** Computes the status of a Deployment: its replica counts, and whether its rollout is progressing, complete or past its deadline. */
 
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../../api/builtin/apps.ts'
 import type { CoreCondition } from '../../../api/builtin/common.ts'
@@ -10,7 +10,7 @@ import { availableReplicas, desiredOf, limitsOf, specReplicas, sumOf } from './d
 interface DeploymentStatusPlan {
   readonly status: DeploymentStatus
   readonly isComplete: boolean
-  /** When the rollout is to be declared too slow. */
+  /** The delay until the rollout would exceed its progress deadline, if it is still in progress. */
   readonly requeueAfterMs: number | undefined
 }
 
@@ -66,7 +66,7 @@ interface Progress extends Input {
   readonly isComplete: boolean
 }
 
-/** The first matching rule wins. Returns undefined if the condition stays as it is. */
+/** Returns the new Progressing condition, or undefined if the condition stays as it is. */
 function progressCondition(progress: Progress, now: number): CoreCondition | undefined {
   const { deployment, current, isComplete } = progress
   const old = conditionOf(deployment.status?.conditions, 'Progressing')
@@ -85,7 +85,7 @@ function underWay(
   now: number,
 ): CoreCondition | undefined {
   const name = current?.metadata.name
-  // Scaling, or losing a pod, is no rollout.
+  // After a completed rollout, scaling or losing a pod does not count as a new rollout, so the condition is left unchanged.
   if (old?.reason === 'NewReplicaSetAvailable' && counts.replicas === counts.updatedReplicas) return undefined
   const resumed = old === undefined || old.reason === 'DeploymentPaused'
   if (resumed || hasMoved(deployment.status ?? {}, counts)) {
@@ -123,7 +123,7 @@ function deadlineOf(deployment: Deployment, condition: CoreCondition): number | 
 
 function isTooSlow(deployment: Deployment, old: CoreCondition, now: number): boolean {
   if (old.status === 'False') return true
-  // A complete rollout that lost a pod is no rollout that is slow.
+  // The deadline does not apply to a rollout that has completed, even if it has lost a pod since.
   if (old.reason === 'NewReplicaSetAvailable') return false
   const deadline = deadlineOf(deployment, old)
   return deadline !== undefined && now >= deadline
@@ -142,7 +142,10 @@ function deadlineInMs(
   return Math.max(1000, deadline - now)
 }
 
-/** `lastUpdateTime` moves with every progress, `lastTransitionTime` only with the status. */
+/**
+ * Merges the new conditions into the existing ones. `lastUpdateTime` changes whenever a condition changes or the
+ * rollout progresses, and `lastTransitionTime` only when a condition's status changes.
+ */
 function merged(deployment: Deployment, next: readonly CoreCondition[], now: number): CoreCondition[] {
   const old = deployment.status?.conditions ?? []
   const time = formatTimestamp(now)

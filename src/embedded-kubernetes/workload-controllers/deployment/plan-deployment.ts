@@ -1,11 +1,12 @@
 /**
- * What a Deployment needs next [k8s deployment controller]. In order:
+ * Plans the next step of a Deployment [k8s deployment controller]:
  *
- *   1. the ReplicaSet of the present template is found by comparing templates, or made (unless paused)
- *   2. revisions: the present one has the highest number, also after a rollback
- *   3. scaling: Recreate ends all old pods first; RollingUpdate keeps within maxSurge and maxUnavailable
- *   4. ReplicaSets beyond the history limit go, once the rollout is complete
- *   5. status, with the conditions that end `kubectl rollout status`
+ * 1. Find the current ReplicaSet by comparing pod templates, or create it unless the Deployment is paused.
+ * 2. Give the current ReplicaSet the highest revision number, even after a rollback.
+ * 3. Scale the ReplicaSets. Recreate removes all old pods first, and RollingUpdate stays within maxSurge and
+ *    maxUnavailable.
+ * 4. Once the rollout is complete or paused, delete the ReplicaSets beyond the history limit.
+ * 5. Write the status, including the conditions that `kubectl rollout status` waits for.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -22,9 +23,12 @@ import { isResized, planScales } from './plan-scales.ts'
 
 export interface ObservedDeployment {
   readonly deployment: Deployment
-  /** The ReplicaSets that it controls. */
+  /** The ReplicaSets that the Deployment controls. */
   readonly replicaSets: readonly ReplicaSet[]
-  /** Pods of old ReplicaSets that still exist, ending or not: Recreate waits for them. */
+  /**
+   * Returns the number of unfinished pods, including terminating ones, in all ReplicaSets but `current`. The Recreate
+   * strategy waits for these pods.
+   */
   readonly oldPodsLeft: (current: ReplicaSet | undefined) => number
 }
 
@@ -37,13 +41,14 @@ export function planDeployment(observed: ObservedDeployment, now: number): Plan<
   const floors = replicaSets.map((one) => revisionOf(one) + (one === current ? 0n : 1n))
   const wanted = String([1n, ...floors].sort((a, b) => Number(a - b)).at(-1))
   const status = planDeploymentStatus({ deployment, current, replicaSets }, now)
-  // A resize comes first, because the room for a new ReplicaSet depends on it.
+  // If `replicas` has changed, the old ReplicaSets are rescaled before a new one is created, because its initial size depends on theirs.
   const made =
     current === undefined && !old.some((one) => isResized(deployment, one))
       ? createCurrent(observed, old, wanted)
       : NONE
   const marks = current === undefined ? [] : markCurrent(deployment, current, wanted)
-  // Both would write the annotations and the spec of one ReplicaSet. The marks bring another pass.
+  // Scaling waits while the current ReplicaSet's annotations are updated, because both patches would write its
+  // annotations and spec. That update triggers another reconcile.
   const scaled =
     marks.length > 0 ? NONE : planScales({ deployment, current, old, oldPodsLeft: observed.oldPodsLeft(current) })
   return {
@@ -101,7 +106,7 @@ function createCurrent(
   return { actions: [{ kind: 'Create', type: REPLICA_SETS, object }], notes }
 }
 
-/** Returns as many replicas as the surge allows. */
+/** Returns the initial size of a new ReplicaSet: as many replicas as `maxSurge` allows beside the old ones. */
 function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[]): number {
   const desired = desiredOf(deployment)
   const { maxSurge } = limitsOf(deployment)
@@ -109,13 +114,16 @@ function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[]): numb
   return Math.max(0, Math.min(desired, desired + maxSurge - existing))
 }
 
-/** The change cause is copied to the ReplicaSet, where `kubectl rollout history` reads it. */
+/**
+ * Returns the Deployment's annotations that are copied to its ReplicaSet. They include the change cause, which `kubectl
+ * rollout history` reads there.
+ */
 function ownAnnotations({ metadata }: Deployment): Record<string, string> {
   const { [REVISION]: _, [LAST_APPLIED]: __, ...others } = metadata.annotations ?? {}
   return others
 }
 
-/** The revision history of a ReplicaSet that becomes the present one again. */
+/** The annotation that lists the earlier revision numbers of a ReplicaSet that became the current one again, as after a rollback. */
 const HISTORY = 'deployment.kubernetes.io/revision-history'
 
 function markCurrent(deployment: Deployment, current: ReplicaSet, revision: string): Action[] {

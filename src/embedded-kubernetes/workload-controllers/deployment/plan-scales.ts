@@ -1,10 +1,11 @@
 /**
- * How many pods each ReplicaSet of a Deployment is to have.
+ * Decides how many replicas each ReplicaSet of a Deployment should have.
  *
- *   paused, resized -> the active ones share what the Deployment wants, in proportion to their sizes
- *   Recreate        -> old ones to 0; the present one only when no pod of theirs is left
- *   RollingUpdate   -> the present one grows into the surge; then of the old ones first those pods go that are not ready
- *                      anyway, then available ones down to `desired - maxUnavailable`
+ * - If the Deployment is paused, or its `replicas` changes under RollingUpdate, the ReplicaSets that have replicas
+ *   share the desired number in proportion to their sizes.
+ * - With Recreate, the old ReplicaSets are scaled to 0, and the current one is scaled up once all their pods are gone.
+ * - With RollingUpdate, the current ReplicaSet grows as far as `maxSurge` allows. The old ones then lose their
+ *   unavailable pods first, and then available ones down to `desired - maxUnavailable`.
  */
 
 import { type Deployment, REPLICA_SETS, type ReplicaSet } from '../../../api/builtin/apps.ts'
@@ -23,7 +24,7 @@ import {
 interface ScaleInput {
   readonly deployment: Deployment
   readonly current: ReplicaSet | undefined
-  /** Oldest first. */
+  /** The ReplicaSets of earlier templates, oldest first. */
   readonly old: readonly ReplicaSet[]
   readonly oldPodsLeft: number
 }
@@ -39,7 +40,7 @@ export function planScales(input: ScaleInput): { actions: Action[]; notes: Note[
   return { actions: writes.map((entry) => scale(deployment, ...entry)), notes: wanted.filter(differs).map(noteOf) }
 }
 
-/** Whether the ReplicaSet has pods for another size of the Deployment. */
+/** Reports whether the ReplicaSet has replicas and was last scaled for a different `replicas` of the Deployment. */
 export function isResized(deployment: Deployment, one: ReplicaSet): boolean {
   const recorded = one.metadata.annotations?.[DESIRED_REPLICAS]
   return specReplicas(one) > 0 && recorded !== undefined && Number(recorded) !== desiredOf(deployment)
@@ -65,7 +66,11 @@ function sharedScales({ deployment, current, old }: ScaleInput, all: readonly Re
   return isSaturated ? new Map(old.map((one) => [one, 0])) : proportionalScales(deployment, active)
 }
 
-/** The largest goes first and takes what rounding leaves. Among equals, the newer one grows and the older one shrinks. */
+/**
+ * Spreads a change of the Deployment's size over its ReplicaSets, in proportion to their sizes. The largest is scaled
+ * first and takes the remainder from rounding. Of two with the same size, the newer one grows first and the older one
+ * shrinks first.
+ */
 function proportionalScales(deployment: Deployment, active: readonly ReplicaSet[]): Scales {
   const desired = desiredOf(deployment)
   const total = sumOf(active, specReplicas)
@@ -99,7 +104,8 @@ function rollingScales({ deployment, current, old }: ScaleInput): Scales {
   const grown =
     specReplicas(current) + Math.max(0, Math.min(desired + maxSurge - total, desired - specReplicas(current)))
   scales.set(current, specReplicas(current) > desired ? desired : grown)
-  // Like the real controller, takes one step at a time so that removals are based on observed state.
+  // Like kube-controller-manager, this never scales up and down in the same reconcile, so that pods are removed only on
+  // the basis of observed state.
   if (scales.get(current) !== specReplicas(current)) return scales
   shrinkOld({ scales, old, current, minAvailable: desired - maxUnavailable, total })
   return scales

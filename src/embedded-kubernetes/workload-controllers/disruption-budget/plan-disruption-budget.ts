@@ -1,12 +1,14 @@
 /**
- * How many pods of a DisruptionBudget may be evicted now [k8s disruption controller]:
+ * Computes the status of a PodDisruptionBudget, which says how many of its pods may be evicted now [k8s disruption
+ * controller].
  *
- *   expectedPods     a number in `minAvailable`: the pods that match; else the wanted size of their controllers
- *   desiredHealthy   percentages round up, in favour of the pods with `minAvailable`, of the eviction with `maxUnavailable`
- *   currentHealthy   Ready, not ending, and not among those whose eviction was granted and is not seen yet
- *   disruptionsAllowed = currentHealthy - desiredHealthy, never below 0, and 0 when nothing is expected
+ * - `expectedPods` is the number of matching pods if `minAvailable` is an integer. Otherwise it is the total of the
+ *   desired replicas of their controllers.
+ * - `desiredHealthy` comes from `minAvailable` or `maxUnavailable`. A percentage in either is rounded up.
+ * - `currentHealthy` counts the pods that are Ready, are not terminating, and have no granted eviction pending.
+ * - `disruptionsAllowed` is `currentHealthy - desiredHealthy`, but not below 0. It is 0 if no pods are expected.
  *
- * A granted eviction that deletes nothing within two minutes no longer counts.
+ * A granted eviction stops counting if its pod is not deleted within two minutes.
  */
 
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -20,17 +22,20 @@ import { withCondition } from '../objects/conditions.ts'
 import { isActive, isReady } from '../objects/pods.ts'
 
 export interface Scales {
-  /** Wanted replicas of all controllers of the pods, each counted once. */
+  /** The total of the desired replicas of the pods' controllers. Each controller is counted once. */
   readonly controllersWant: number
-  /** No event will tell when one of them is scaled. */
+  /**
+   * True if one of the controllers is not in a cache, such as a custom resource. No watch event reports when it is
+   * scaled, so it is polled.
+   */
   readonly isUnwatched?: boolean
-  /** Why that number is not known. */
+  /** The reason why `controllersWant` could not be determined, if it could not. */
   readonly failure?: string
 }
 
 export interface ObservedBudget extends Scales {
   readonly budget: DisruptionBudget
-  /** Those that its selector matches. */
+  /** The pods that the budget's selector matches. */
   readonly pods: readonly Pod[]
 }
 
@@ -106,12 +111,16 @@ function isHealthy(pod: Pod): boolean {
   return isReady(pod) && isActive(pod)
 }
 
-/** Both timestamps are whole seconds, so their order within one second is unknown until a later reconcile. */
+/**
+ * How long an eviction counts against a pod that was created in the same second. Both timestamps are whole seconds, so
+ * it is unknown whether this pod was evicted or is the replacement.
+ */
 const SAME_SECOND_MS = 2_000
 
 /**
- * How long a granted eviction counts while its deletion is not seen, milliseconds. A StatefulSet makes its pod again under the same
- * name: when the end of the old one was never looked at, the new one would hold up every other eviction for two minutes.
+ * Returns how long a granted eviction counts against the budget while the pod is not seen to be deleted, in
+ * milliseconds. It does not count against a pod that was created later. A StatefulSet recreates a pod under the same
+ * name, and if no reconcile saw the old pod terminate, the new one would block other evictions for two minutes.
  */
 function countsForMs({ metadata }: Pod, disruptedAt: number): number {
   const createdAt = parseTimestamp(metadata.creationTimestamp) ?? 0
@@ -119,7 +128,7 @@ function countsForMs({ metadata }: Pod, disruptedAt: number): number {
   return createdAt === disruptedAt ? SAME_SECOND_MS : DISRUPTION_TIMEOUT_MS
 }
 
-/** Granted evictions whose deletion is not seen yet. */
+/** Returns the granted evictions whose pods are not yet seen to be deleted, and the delay until the first of them expires. */
 function openDisruptions({ status }: DisruptionBudget, pods: readonly Pod[], now: number) {
   const disruptedPods: Record<string, string> = {}
   let nextInMs: number | undefined

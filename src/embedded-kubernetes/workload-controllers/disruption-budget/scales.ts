@@ -1,4 +1,4 @@
-/** How many pods the controllers of some pods want. */
+/** Reads the desired replicas of the controllers of a PodDisruptionBudget's pods. */
 import type { Pod } from '../../../api/builtin/pod.ts'
 import { apiVersionOf, type KubeObject, type OwnerReference } from '../../../api/resource.ts'
 import type { Informer } from '../../../kube/cache/informer.ts'
@@ -30,7 +30,10 @@ export async function readScales(client: KubeClient, caches: ByKind, pods: reado
   return { controllersWant: [...replicas.values()].reduce((sum, count) => sum + count, 0), isUnwatched }
 }
 
-/** The size of a rollout is what the Deployment wants, however many ReplicaSets share it at the moment. */
+/**
+ * Returns a pod's controller from the caches. For a ReplicaSet of a Deployment it returns the Deployment, because
+ * during a rollout several ReplicaSets share the Deployment's replicas.
+ */
 function cachedOwner(
   caches: ByKind,
   namespace: string,
@@ -43,7 +46,7 @@ function cachedOwner(
   return (kind === 'ReplicaSet' && above?.kind === 'Deployment' && cachedOwner(caches, namespace, above)) || owner
 }
 
-/** Returns the reason if there is no scale. */
+/** Reads the `scale` subresource of a pod's controller. If that fails, returns the reason as a string. */
 async function readScale(client: KubeClient, namespace: string, owner: OwnerReference): Promise<Scaled | string> {
   try {
     const type = await discoverKind(client, owner.apiVersion, owner.kind)

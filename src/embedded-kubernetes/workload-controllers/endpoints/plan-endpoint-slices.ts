@@ -11,7 +11,7 @@ export interface ObservedService {
   readonly service: Service
   /** The pods that the Service's selector matches. */
   readonly pods: readonly Pod[]
-  /** The slices that it controls. */
+  /** The EndpointSlices that the Service controls. */
   readonly slices: readonly EndpointSlice[]
   readonly zoneOf?: (node: string) => string | undefined
 }
@@ -30,7 +30,7 @@ export function planEndpointSlices({ service, pods, slices, zoneOf }: ObservedSe
   const groups = [...byPorts.values()].flatMap((group) => [
     ...Map.groupBy(group, (_, at) => Math.floor(at / MAX_ENDPOINTS)).values(),
   ])
-  // An empty slice tells readers that the Service was seen.
+  // A Service without pods gets one empty EndpointSlice, so that clients can tell that the controller has processed it.
   const wanted = (groups.length === 0 ? [[]] : groups).map(
     (group): Content => ({
       addressType: 'IPv4',

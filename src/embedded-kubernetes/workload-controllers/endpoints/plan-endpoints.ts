@@ -1,4 +1,4 @@
-/** The Endpoints of a Service with a selector: the content of its EndpointSlice, in the older form. */
+/** Plans the Endpoints object of a Service with a selector. It has the same content as the Service's EndpointSlices, in the older API. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../../api/builtin/core.ts'
@@ -23,7 +23,7 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
   const subsets = subsetsOf(service, pods)
   const labels = { ...inheritedLabels(service), 'endpoints.kubernetes.io/managed-by': 'endpoint-controller' }
   if (endpoints === undefined) {
-    // The owner reference has the garbage collector delete them with the Service.
+    // The owner reference makes the garbage collector delete the Endpoints together with the Service.
     const ownerReferences = [ownerReferenceTo(SERVICES, service)]
     const { name, namespace = '' } = metadata
     const object = { metadata: { name, namespace, labels, ownerReferences }, subsets }
@@ -34,7 +34,7 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
   return { actions: [{ kind: 'Replace', type: ENDPOINTS, object }], notes: [] }
 }
 
-/** Ports that lead to the same pods share a subset. */
+/** Returns the `subsets` of the Service's Endpoints. Ports that are served by the same pods share a subset. */
 function subsetsOf(service: Service, pods: readonly Pod[]): NonNullable<Endpoints['subsets']> {
   const backends = backendsOf(service, pods).filter(
     ({ endpoint: { conditions } }) => conditions?.ready || !conditions?.terminating,
@@ -72,7 +72,7 @@ function addressOf({ addresses, hostname, nodeName, targetRef }: Endpoint): Endp
   return omitUndefined({ ip: addresses[0] ?? '', hostname, nodeName, targetRef })
 }
 
-/** The server leaves out empty lists, and what is compared with its answer must do the same. */
+/** Returns undefined for an empty list. The API server omits empty lists, so an object that kept them would never equal the stored one. */
 function unlessEmpty<T>(list: T[]): T[] | undefined {
   return list.length === 0 ? undefined : list
 }

@@ -1,4 +1,4 @@
-/** The EndpointSlices for Endpoints that somebody writes for a Service without a selector [k8s endpointslicemirroring]. */
+/** Mirrors the Endpoints that a user writes for a Service without a selector into EndpointSlices [k8s endpointslicemirroring]. */
 
 import { isIPv6 } from 'node:net'
 import { ENDPOINTS, type Endpoints, type Service } from '../../../api/builtin/core.ts'
@@ -10,7 +10,7 @@ import { type Content, writeSlices } from './write-slices.ts'
 
 export interface ObservedMirror {
   readonly endpoints: Endpoints
-  /** The Service of the same name. */
+  /** The Service that has the same name as the Endpoints, if it exists. */
   readonly service: Service | undefined
   /** The slices that the Endpoints control. */
   readonly slices: readonly EndpointSlice[]
@@ -28,7 +28,7 @@ export function planMirror({ endpoints, service, slices }: ObservedMirror): Plan
   }
 }
 
-/** One for each subset and address family. */
+/** Returns the content of one EndpointSlice for each subset and IP family of the Endpoints. */
 function contentsOf({ subsets }: Endpoints): Content[] {
   return (subsets ?? []).flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
     const listed = (list: typeof addresses, ready: boolean) =>

@@ -1,4 +1,4 @@
-/** Which Services select which pods. */
+/** Matches Services with the pods that they select. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -6,7 +6,7 @@ import { labelsMatch } from '../../../base/label-selector.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { BY_NAMESPACE, type Caches } from '../engine/caches.ts'
 
-/** Returns the keys of the Services. */
+/** Returns the keys of the Services that select the pod. */
 export function servicesOf({ services }: Caches, pod: Readonly<Pod>): string[] {
   const near = services.byIndex(BY_NAMESPACE, pod.metadata.namespace ?? '')
   return near.filter((service) => selects(service, pod)).map((service) => objectKey(service))

@@ -1,4 +1,7 @@
-/** Brings the EndpointSlices of one owner to the wanted contents. They change in place where possible, so that traffic goes on. */
+/**
+ * Plans the writes that give the EndpointSlices of one Service or Endpoints object the wanted contents. A slice is
+ * updated in place where possible, so that traffic is not interrupted.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINT_SLICES, type EndpointSlice } from '../../../api/builtin/networking.ts'
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
@@ -46,7 +49,7 @@ export function writeSlices(
   return [...writes, ...unused.map((object): Action<'EndpointSlice'> => ({ kind: 'Delete', type, object }))]
 }
 
-/** An empty list may come back from the server as null. */
+/** Reports whether the slice already has this content and these labels. The API server may return null for an empty list. */
 const holds = ({ addressType, endpoints, ports, metadata }: EndpointSlice, content: Content, labels: object): boolean =>
   isDeepStrictEqual(
     [{ addressType, endpoints: endpoints ?? [], ports: ports ?? [] }, metadata.labels],

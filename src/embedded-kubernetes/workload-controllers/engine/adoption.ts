@@ -1,6 +1,6 @@
 /**
- * A workload adopts the objects without a controller that its selector matches, and releases its own that no longer match
- * [k8s ControllerRefManager]. Pure.
+ * Plans adoption, without side effects. A workload adopts the objects that match its selector and have no controller,
+ * and releases its own objects that have stopped matching [k8s ControllerRefManager].
  */
 
 import { isDeleting, type KubeObject, type ResourceType } from '../../../api/resource.ts'
@@ -14,16 +14,19 @@ export interface Claimant {
   readonly selector: LabelSelector | undefined
   /** A further condition for an object to belong to the owner. */
   readonly fits?: ((object: KubeObject) => boolean) | undefined
-  /** Is added to what it adopts. */
+  /** A finalizer to add to each object that the owner adopts. */
   readonly finalizer?: string
-  /** It neither adopts nor releases. */
+  /** If true, the owner neither adopts nor releases any object. */
   readonly isPassive?: boolean
 }
 
 export const belongsTo = ({ selector, fits }: Pick<Claimant, 'selector' | 'fits'>, object: KubeObject): boolean =>
   selectorMatches(selector, object.metadata.labels) && (fits?.(object) ?? true)
 
-/** `objects` are the owner's own, and those of its namespace that have no controller. */
+/**
+ * Returns the patches that adopt or release objects. `objects` must be those that the owner controls, and those in its
+ * namespace that have no controller.
+ */
 export function planAdoption(claimant: Claimant, type: ResourceType, objects: readonly KubeObject[]): Action[] {
   const { owner, finalizer, isPassive } = claimant
   if (isDeleting(owner) || isPassive) return []

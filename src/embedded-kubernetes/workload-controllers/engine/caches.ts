@@ -1,4 +1,4 @@
-/** The caches of the simulated world; only those that a running controller needs are started. */
+/** Creates the informer caches that the controllers share. Only those that a running controller needs are started. */
 
 import {
   AUTOSCALERS,
@@ -76,7 +76,7 @@ export function createCaches({ client, clock, log }: CachesOptions) {
   }
 }
 
-/** The cache that a written object belongs to. */
+/** Returns the cache for a kind, or undefined if the kind has none. */
 export function cacheOf(caches: Caches, kind: string): Informer<KubeObject> | undefined {
   const all = Object.values(caches) as Informer<KubeObject>[]
   return all.find(({ type }) => type.kind === kind)

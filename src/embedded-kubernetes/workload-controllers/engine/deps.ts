@@ -14,7 +14,7 @@ export interface ManagerDeps {
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
-  /** Events in the name of the component that would report them in a cluster. */
+  /** Returns a recorder whose Events name `component` as their source, such as `deployment-controller`. */
   readonly recorder: (component: string) => EventRecorder
   readonly maxPods: number | undefined
 }

@@ -1,4 +1,4 @@
-/** Carries out a plan in order, and notes which creations and deletions the caches have yet to show. */
+/** Executes the actions of a plan in order, and records the creations and deletions that the caches do not show yet. */
 
 import type { DraftObject } from '../../../api/resource.ts'
 import type { CreateObject, DeleteObject } from '../../../api/write.ts'
@@ -13,7 +13,7 @@ import type { Action } from './plan.ts'
 export interface Execution {
   readonly deps: ManagerDeps
   readonly expectations: Expectations
-  /** The key of the pass: who waits for what it has written. */
+  /** The key of the object that is being reconciled. Its next reconcile waits until the caches show these creations and deletions. */
   readonly key: string
   readonly write: Writer
 }
@@ -45,7 +45,7 @@ async function createOne({ deps, expectations, key, write }: Execution, action: 
   }
 }
 
-/** Characters that form no words. */
+/** The characters for generated name suffixes. They include no vowels, so that a suffix cannot spell a word. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 
 function named(object: DraftObject, random: Random): DraftObject {
@@ -64,7 +64,7 @@ async function deleteOne({ expectations, key, write }: Execution, action: Delete
     await write({ ...action, propagationPolicy: 'Background' })
   } catch (error) {
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(key, expected)
-    // Another UID under the name: the one that was meant has gone.
+    // A Conflict means that the name now belongs to an object with another UID, so the object to delete is already gone.
     if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
   }
 }

@@ -1,22 +1,28 @@
 import type { KubeObject } from '../../../api/resource.ts'
 import type { CreateObject, DeleteObject, Note as PlainNote, Write } from '../../../api/write.ts'
 
-/** A write that may create or delete only objects of the kinds `K`. To a `generateName`, the executor adds five random characters. */
+/**
+ * One write of a plan. It may create or delete only objects of the kinds `K`. If a new object has a `generateName`, the
+ * executor appends five random characters to name it.
+ */
 export type Action<K extends string = never> =
   | Exclude<Write, CreateObject | DeleteObject>
   | ((CreateObject | DeleteObject) & { readonly type: { readonly kind: K } })
 
 export interface Note extends PlainNote {
-  /** Default: the object that the pass is about. */
+  /** The object to record the Event on. The default is the object that is being reconciled. */
   readonly about?: KubeObject
 }
 
 export interface Plan<K extends string = never> {
   readonly actions: readonly Action<K>[]
   readonly notes: readonly Note[]
-  /** The wanted status of the object that the pass is about; no difference, no write. */
+  /** The desired status of the object that is being reconciled. It is written only if it differs from the current status. */
   readonly status?: object
-  /** The status to write instead if the API server refuses an action, for example over a quota. Default: none is written. */
+  /**
+   * Returns the status to write instead if the API server refuses an action, for example because of a quota. Without
+   * this function, no status is written in that case.
+   */
   readonly statusIfRefused?: (message: string) => object
   readonly requeueAfterMs?: number | undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Runs one planner over the objects of one kind: observe from the caches, plan, execute, then say what was done.
- * A pass waits until the caches show what the pass before has created and deleted.
+ * Builds a controller from a planning function. Each reconcile reads its input from the caches, plans, executes the
+ * plan, and records Events. A reconcile waits until the caches show what the previous one created and deleted.
  */
 
 import { isDeleting, type KubeObject } from '../../../api/resource.ts'
@@ -28,23 +28,26 @@ export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) 
 
 interface PlannedControllerOptions<T extends KubeObject, Observed, K extends string> {
   readonly name: string
-  /** Who reports its events, such as `deployment-controller`. */
+  /** The source that the controller's Events name, such as `deployment-controller`. */
   readonly component: string
   readonly subjects: Informer<T>
   /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
   readonly observe: (subject: T) => Observed | undefined | Promise<Observed | undefined>
   readonly plan: (observed: Observed, now: number) => Plan<NoInfer<K>>
-  /** The caches of the kinds that the plan may create or delete. A change in one wakes the object's owner in its namespace, by name. */
+  /**
+   * The caches of the kinds that the plan may create or delete. A change to one of their objects requeues its owner,
+   * which is looked up by name in the same namespace.
+   */
   readonly createsOrDeletes?: Readonly<Record<K, Informer<KubeObject>>>
-  /** Other caches that have to sync before the first pass. */
+  /** Other caches that must have synced before the first reconcile. */
   readonly reads?: readonly Informer<KubeObject>[]
-  /** The kinds that it adopts and releases by their labels. */
+  /** The caches whose objects the controller adopts and releases according to their labels. */
   readonly adopts?: Adoption<T>
-  /** What wakes it besides its subjects. */
+  /** Further triggers for a reconcile, besides changes to `subjects`. */
   readonly sources?: readonly Source[]
-  /** Passes at the same time. Default 2. */
+  /** The number of reconciles that may run at the same time. The default is 2. */
   readonly concurrency?: number
-  /** The subject has gone. */
+  /** Called when an object of `subjects` has been deleted, to drop any state that is kept for its key. */
   readonly forget?: (key: string) => void
   /** Called when the actions of a plan are done. */
   readonly done?: (observed: Observed, plan: Plan<string>) => void
@@ -57,7 +60,7 @@ interface Adoption<T> {
 
 export interface ManagedController {
   readonly controller: Controller
-  /** Caches that have to sync before it runs. */
+  /** The caches that must have synced before the controller runs. */
   readonly needs: readonly Informer<KubeObject>[]
 }
 
@@ -106,7 +109,8 @@ async function pass<T extends KubeObject, Observed>(
   const execution = { deps, expectations, key, write: createWriter(deps.client, options.component) }
   const adoptions = adoptionsBy(options, subject)
   if (adoptions.length > 0) {
-    // The cache may not show yet that the subject is being deleted. What it orphans would be adopted again, and deleted with it.
+    // The owner is read from the API server before it adopts anything, because the cache may not show yet that it is
+    // being deleted. Objects that the deletion orphans would otherwise be adopted again, and deleted with it.
     const live = await getIfPresent(deps.client, type, refOf(subject))
     if (live?.metadata.uid !== subject.metadata.uid || isDeleting(live)) return {}
     await executeActions(execution, adoptions)
@@ -117,8 +121,9 @@ async function pass<T extends KubeObject, Observed>(
   const statusPatch = (status: object | undefined): Action[] =>
     status === undefined ? [] : [{ kind: 'PatchStatus', type, object: subject, status }]
   await executeActions(execution, [...plan.actions, ...statusPatch(plan.status)]).catch(async (error: unknown) => {
-    // Otherwise a workload whose pods the server rejects would stand still without a word. A webhook's denial is a 400
-    // by default, and one that cannot be called causes a 500.
+    // A refusal is recorded as an Event, because a workload whose pods are rejected would otherwise stall with no
+    // explanation. BadRequest and ServerError count too, since a webhook's denial is a 400 by default, and an
+    // unreachable webhook causes a 500.
     if (isKubeError(error, 'Invalid', 'Forbidden', 'BadRequest', 'ServerError')) {
       const { message = error.message } = error.details
       recorder.record(subject, { type: 'Warning', reason: failureReason(plan.actions), message })
@@ -156,12 +161,12 @@ function failureReason(actions: readonly Action<string>[]): string {
   return actions.some(({ kind }) => kind === 'Create') ? 'FailedCreate' : 'FailedUpdate'
 }
 
-/** Wakes a controller with the keys that a change in another cache concerns. */
+/** Returns a Source that, whenever an object in `cache` changes, enqueues the keys that `keysOf` returns for it. */
 export function onChange<T extends KubeObject>(cache: Informer<T>, keysOf: KeysOf<T>): Source {
   return (controller) => enqueueOnChange(cache, controller, keysOf)
 }
 
-/** Any change wakes every object in `subjects` that `concerns` picks. */
+/** Returns a Source that, whenever an object in `cache` changes, enqueues every object in `subjects` for which `concerns` is true. */
 export function wakeAll<T extends KubeObject, S extends KubeObject>(
   cache: Informer<T>,
   subjects: Informer<S>,

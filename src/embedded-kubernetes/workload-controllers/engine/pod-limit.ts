@@ -2,13 +2,16 @@ import { PODS } from '../../../api/builtin/pod.ts'
 import type { ManagerDeps } from './deps.ts'
 import type { Action, Plan } from './plan.ts'
 
-/** Most pods that one pass plans to create; the next pass goes on. */
+/** The maximum number of pods that one reconcile creates. Later reconciles create the rest. */
 export const CREATE_BURST = 100
 const RETRY_MS = 10_000
 
 const createsPod = (action: Action<string>): boolean => action.kind === 'Create' && action.type === PODS
 
-/** Keeps `replicas: 1000000` from using up the memory of the process. Passes that have already begun may overshoot. */
+/**
+ * Removes the creations from a plan that would add pods once the cluster has `maxPods`, so that `replicas: 1000000`
+ * cannot exhaust the process's memory. Reconciles that are already running may exceed the limit.
+ */
 export function withinPodLimit(plan: Plan<string>, { maxPods, caches }: ManagerDeps): Plan<string> {
   if (maxPods === undefined || !plan.actions.some(createsPod) || caches.pods.list().length < maxPods) return plan
   const message = `the simulation creates no more pods once the cluster has ${maxPods}: delete some, or lower the replicas`

@@ -1,4 +1,4 @@
-/** The Job controller, and the one that lets go of pods whose Job has ended or is gone. */
+/** The Job controller, and a second controller that removes the tracking finalizer from pods whose Job has finished or was deleted. */
 
 import type { Job } from '../../../api/builtin/batch.ts'
 import { objectKey } from '../../../kube/object-key.ts'

@@ -1,4 +1,4 @@
-/** What the failure of a pod means to its Job: `podFailurePolicy`, the count for each index, and the wait before the next try. */
+/** Handles the failed pods of a Job: `podFailurePolicy`, the failure count of each index, and the backoff before the next attempt. */
 import type { Job } from '../../../api/builtin/batch.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'
@@ -8,14 +8,17 @@ import { conditionOf, isTerminating } from '../objects/pods.ts'
 
 type Rule = NonNullable<Job['spec']['podFailurePolicy']>['rules'][number]
 
-/** Annotations that hand the failures of an index on from pod to pod. */
+/** The annotations that carry an index's failure counts from each pod to its replacement. */
 const COUNTED = 'batch.kubernetes.io/job-index-failure-count'
 const IGNORED = 'batch.kubernetes.io/job-index-ignored-failure-count'
 const WAIT = { baseMs: 10_000, maxMs: 600_000 }
 
 export const hasSucceeded = ({ status }: Pod): boolean => status?.phase === 'Succeeded'
 
-/** With `podReplacementPolicy: Failed`, a deleted pod keeps its place until its containers have stopped. */
+/**
+ * Reports whether a terminating pod must not be replaced yet. With `podReplacementPolicy: Failed`, a deleted pod is
+ * replaced only once its containers have stopped.
+ */
 export const holdsItsPlace = ({ spec }: Job, pod: Pod): boolean =>
   spec.podReplacementPolicy === 'Failed' && isTerminating(pod) && pod.metadata.deletionGracePeriodSeconds !== 0
 
@@ -27,7 +30,7 @@ export const containerStatusesOf = ({ status }: Pod) => [
   ...(status?.initContainerStatuses ?? []),
 ]
 
-/** The first rule that a failed pod matches. */
+/** Returns the action of the first `podFailurePolicy` rule that a failed pod matches, with a message that describes the match. */
 export function ruleFor({ spec }: Job, pod: Pod): { action: string; message: string } | undefined {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
     const match = describeMatch(rule, pod)
@@ -58,10 +61,10 @@ export const isIgnored = (job: Job, pod: Pod): boolean => ruleFor(job, pod)?.act
 
 const countIn = ({ metadata }: Pod, annotation: string): number => Number(metadata.annotations?.[annotation]) || 0
 
-/** 1 for the first pod of an index. */
+/** Returns which attempt at its index the pod is, starting at 1. */
 export const attemptOf = (pod: Pod): number => countIn(pod, COUNTED) + countIn(pod, IGNORED) + 1
 
-/** Whether the index of a failed pod gets no other try. */
+/** Reports whether the pod's failure marks its index as failed, so that the index is not retried. */
 export const failsItsIndex = (job: Job, pod: Pod): boolean =>
   ruleFor(job, pod)?.action === 'FailIndex' ||
   (!isIgnored(job, pod) && countIn(pod, COUNTED) >= (job.spec.backoffLimitPerIndex ?? 0))
@@ -73,7 +76,10 @@ export function failureAnnotations(job: Job, replaced: Pod | undefined): Record<
   return { [COUNTED]: `${attemptOf(replaced) - ignored}`, ...(ignored > 0 && { [IGNORED]: `${ignored}` }) }
 }
 
-/** The wait doubles with each failure since the last success. Pods that were deleted cause none. */
+/**
+ * Returns the remaining backoff before the Job may create pods again. The backoff doubles with each failure since the
+ * last success, and deleted pods do not count.
+ */
 export function retryInMs(pods: readonly Pod[], now: number): number {
   const latest = (ends: readonly number[]): number => ends.reduce((a, b) => Math.max(a, b), 0)
   const success = latest(pods.filter(hasSucceeded).map(endOf))

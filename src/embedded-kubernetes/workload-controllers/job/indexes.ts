@@ -2,22 +2,28 @@
 import type { Job } from '../../../api/builtin/batch.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
 
-/** Both a label and an annotation of its pods. */
+/** The key that holds a pod's completion index, both as a label and as an annotation. */
 export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'
 
 type Range = [first: number, last: number]
-/** Ascending, with gaps between them. */
+/** A set of completion indexes, as ascending ranges that neither overlap nor touch. */
 export type Ranges = readonly Range[]
 
 export const isIndexed = ({ spec }: Job): boolean => spec.completionMode === 'Indexed'
 export const indexOf = ({ metadata }: Pod): number =>
   Number.parseInt(metadata.annotations?.[COMPLETION_INDEX] ?? '', 10)
 
-/** False for a pod without an index, or with one that the Job has lost by shrinking. */
+/**
+ * Reports whether the pod's index is valid for the Job. It is false if a pod of an Indexed Job has no index, or has one
+ * beyond `completions`, as happens after a scale-down.
+ */
 export const isInRange = (job: Job, pod: Pod): boolean =>
   !isIndexed(job) || (indexOf(pod) >= 0 && indexOf(pod) < (job.spec.completions ?? 0))
 
-/** The Job's indexes that a text such as `1,3-5` names, and those of the pods. */
+/**
+ * Returns the indexes that `text` lists, such as `1,3-5`, together with those of `pods`. Indexes beyond the Job's
+ * `completions` are dropped.
+ */
 export function rangesOf(job: Job, text: string | undefined, pods: readonly Pod[] = []): Ranges {
   const highest = (job.spec.completions ?? 0) - 1
   const named = [...(text ?? '').matchAll(/(\d+)(?:-(\d+))?/g)].map(
@@ -42,7 +48,7 @@ export const hasIndex = (ranges: Ranges, index: number): boolean =>
 export const formatRanges = (ranges: Ranges): string =>
   ranges.map(([first, last]) => (first === last ? first : `${first}${last === first + 1 ? ',' : '-'}${last}`)).join(',')
 
-/** The lowest indexes outside `taken`, at most `count`. */
+/** Returns up to `count` of the Job's lowest indexes that are not in `taken`. */
 export function openIndexes({ spec: { completions = 0 } }: Job, taken: Ranges, count: number): number[] {
   const ends = new Map(taken)
   const open: number[] = []

@@ -1,10 +1,11 @@
 /**
- * What a Job needs next [k8s job controller]. First hit wins:
+ * Plans the next step of a Job [k8s job controller]. The first case that matches applies:
  *
- *   Complete or Failed     -> nothing more, but the end of `ttlSecondsAfterFinished`
- *   managed by another     -> nothing
- *   its end is decided     -> a condition announces it, its pods go, and then it is Complete or Failed
- *   else                   -> as many pods as `suspend`, `parallelism` and the missing completions allow
+ * - The Job is Complete or Failed: it is deleted once `ttlSecondsAfterFinished` has passed.
+ * - Another controller manages it through `managedBy`: nothing happens.
+ * - Its outcome is decided: it gets the condition SuccessCriteriaMet or FailureTarget, its remaining pods are deleted,
+ *   and then it becomes Complete or Failed.
+ * - Otherwise: it runs as many pods as `suspend`, `parallelism` and the missing completions allow.
  */
 
 import { JOBS, type Job } from '../../../api/builtin/batch.ts'
@@ -24,7 +25,7 @@ import { tally, trueCondition, untrack, untrackListed } from './tracking.ts'
 
 export interface ObservedJob {
   readonly job: Job
-  /** The pods that it controls. */
+  /** The pods that the Job controls. */
   readonly pods: readonly Pod[]
 }
 
@@ -42,7 +43,7 @@ export function planJob({ job, pods }: ObservedJob, now: number): Plan<'Job' | '
   return pods.every(isFinished) ? endJob(progress, verdict) : windDown(progress, verdict)
 }
 
-/** Removes the finalizer from a pod that no Job is going to count. */
+/** Removes the tracking finalizer from a pod whose Job has finished or was deleted, and so will never count the pod. */
 export function planReleasedPod({ pod, job }: { readonly pod: Pod; readonly job: Job | undefined }): Plan {
   return job !== undefined && (isRunning(job) || !isOurs(job)) ? NOTHING : { actions: untrack(pod), notes: [] }
 }
@@ -84,7 +85,10 @@ function suspension({ job, now }: Progress): object {
   return trueCondition(job, 'Suspended') ? { conditions: withCondition(conditions, RESUMED, now) } : {}
 }
 
-/** The verdict is stored before a pod is deleted, because that pod may be the only evidence for it. */
+/**
+ * Stops the pods of a Job whose outcome is decided. The condition in `verdict` is stored before any pod is deleted,
+ * because a pod may be the only evidence for that outcome.
+ */
 function windDown(progress: Progress, verdict: CoreCondition): Plan<'Pod'> {
   const { job, pods, active, now } = progress
   const stop = (object: Pod): Action<'Pod'>[] =>
@@ -96,7 +100,10 @@ function windDown(progress: Progress, verdict: CoreCondition): Plan<'Pod'> {
   }
 }
 
-/** The last status counts every pod at once, and `planReleasedPod` then removes the finalizers. */
+/**
+ * Marks the Job as Complete or Failed. This final status counts all pods at once, and `planReleasedPod` removes their
+ * finalizers afterwards.
+ */
 function endJob(progress: Progress, verdict: CoreCondition): Plan {
   const { job, pods, succeeded, now } = progress
   const { type, reason = '', message = '' } = verdict

@@ -1,4 +1,4 @@
-/** Which pods a Job starts and stops while its end is not decided. */
+/** Decides which pods a Job creates and deletes while its outcome is still open. */
 import { JOBS, type Job } from '../../../api/builtin/batch.ts'
 import { type Container, PODS, type Pod } from '../../../api/builtin/pod.ts'
 import { earliest } from '../../../base/earliest.ts'
@@ -13,7 +13,10 @@ import { TRACKING_FINALIZER, untrack } from './tracking.ts'
 
 type Steps = Pick<Plan<'Pod'>, 'actions' | 'requeueAfterMs'>
 
-/** A pod that its own Job stops has not failed. */
+/**
+ * Returns the actions that delete a pod which its Job does not need. The tracking finalizer is removed first, so that
+ * the pod does not count as failed.
+ */
 export const stopPod = (object: Pod): Action<'Pod'>[] => [...untrack(object), { kind: 'Delete', type: PODS, object }]
 
 export function planPods(progress: Progress): Steps {
@@ -31,12 +34,15 @@ export function planPods(progress: Progress): Steps {
 function wantedActive({ job, active, succeeded }: Progress): number {
   const { parallelism = 1, completions, suspend } = job.spec
   if (suspend) return 0
-  // A queue of work: when one worker has found its end, no new ones are started.
+  // A Job without `completions` is a work queue, which starts no new pods once one has succeeded.
   if (completions === undefined) return succeeded > 0 ? active.length : parallelism
   return Math.min(parallelism, completions - succeeded)
 }
 
-/** The pods that have come furthest stay, and only one for each index. */
+/**
+ * Returns the active pods to delete. Up to `wanted` pods are kept, at most one for each index, and those that have
+ * progressed furthest are preferred.
+ */
 function surplusOf({ job, active }: Progress, wanted: number): Pod[] {
   const ranked = active
     .filter((pod) => isInRange(job, pod))
@@ -72,7 +78,7 @@ const INDEX_VARIABLE = {
   valueFrom: { fieldRef: { fieldPath: `metadata.labels['${COMPLETION_INDEX}']` } },
 }
 
-/** The fields from which a pod and its containers learn their index. */
+/** Returns the name, labels, annotations and spec fields that tell a pod of an Indexed Job its index. */
 function indexedParts(job: Job, index: number, replaced: Pod | undefined) {
   const { containers, initContainers } = job.spec.template.spec
   const told = ({ env = [], ...container }: Container): Container => ({

@@ -1,4 +1,4 @@
-/** How far a Job has come, and whether that decides its end. */
+/** Computes how far a Job has progressed, and whether it has succeeded or failed. */
 import type { Job } from '../../../api/builtin/batch.ts'
 import type { CoreCondition } from '../../../api/builtin/common.ts'
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -25,7 +25,10 @@ export interface Progress {
   readonly succeeded: number
   readonly completedIndexes: Ranges
   readonly failedIndexes: Ranges
-  /** By index, the failed pods that keep their finalizer until a successor has taken over their count of failures. */
+  /**
+   * The failed pods that are waiting for a replacement, by index. Each keeps its finalizer until the replacement has
+   * taken over its failure count.
+   */
   readonly toReplace: ReadonlyMap<number, Pod>
   readonly now: number
 }
@@ -34,7 +37,8 @@ export function progressOf(job: Job, pods: readonly Pod[], now: number): Progres
   const { spec, status } = job
   const active = pods.filter(isActive)
   const givenUp = rangesOf(job, status?.failedIndexes)
-  // A deleted pod may still succeed after it has failed its index, and no index may be in both lists.
+  // A success is ignored if its index has already failed. A deleted pod can still succeed after it was counted as a
+  // failure, and no index may be in both `completedIndexes` and `failedIndexes`.
   const done = pods.filter(
     (pod) => hasSucceeded(pod) && !hasIndex(givenUp, indexOf(pod)) && (isTracked(pod) || !isDeleting(pod)),
   )
@@ -71,7 +75,7 @@ const success = (reason: string, message: string): Verdict => ({
   message,
 })
 
-/** The condition that announces the end of the Job. */
+/** Returns the condition FailureTarget or SuccessCriteriaMet if the Job's outcome is decided, and undefined otherwise. */
 export const verdictOf = (progress: Progress): Verdict =>
   byFailurePolicy(progress) ??
   byLimits(progress) ??
@@ -87,7 +91,7 @@ function byFailurePolicy({ job, pods }: Progress): Verdict {
 
 function byLimits({ job, pods, now }: Progress): Verdict {
   const { backoffLimit = 6, template } = job.spec
-  // With OnFailure the pod never fails: its restarts count instead.
+  // With `restartPolicy: OnFailure` a pod restarts instead of failing, so its container restarts count against `backoffLimit`.
   const restarting = template.spec.restartPolicy === 'OnFailure' ? pods.filter((pod) => !isFinished(pod)) : []
   const restarts = restarting.flatMap(containerStatusesOf).reduce((sum, { restartCount }) => sum + restartCount, 0)
   if (tally(job, pods, 'failed').total > backoffLimit || restarts >= Math.max(1, backoffLimit)) {
@@ -124,7 +128,10 @@ function bySuccessPolicy({ job, completedIndexes, succeeded }: Progress): Verdic
   return index < 0 ? undefined : success('SuccessPolicy', `Matched rules at index ${index}`)
 }
 
-/** Without `completions`: one success, and then no pod is left at work. */
+/**
+ * Returns SuccessCriteriaMet if enough pods have succeeded. A Job without `completions` needs one success, and must
+ * have no active pods or be suspended.
+ */
 function byCompletions({ job: { spec }, active, succeeded }: Progress): Verdict {
   const isDone =
     spec.completions === undefined

@@ -1,6 +1,7 @@
 /**
- * Counts each pod of a Job once, also one that is deleted [k8s job tracking]. A finalizer keeps the pod until its UID is in
- * `status.uncountedTerminatedPods`. Once the finalizer is off, the UID turns into a count.
+ * Counts each finished pod of a Job exactly once, even if the pod is deleted [k8s job tracking]. A finalizer keeps the
+ * pod until its UID is in `status.uncountedTerminatedPods`. Once the finalizer is removed, the UID leaves that list and
+ * is added to `status.succeeded` or `status.failed`.
  */
 import type { Job } from '../../../api/builtin/batch.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -14,7 +15,7 @@ export const TRACKING_FINALIZER = 'batch.kubernetes.io/job-tracking'
 type Outcome = 'succeeded' | 'failed'
 
 interface Tally {
-  /** Includes the uncounted pods. */
+  /** The number of pods with this outcome, including those in `uncounted`. */
   readonly total: number
   readonly uncounted: readonly string[]
 }
@@ -26,7 +27,10 @@ export function untrack(pod: Pod): Action[] {
   return finalizers && isTracked(pod) ? [{ kind: 'Patch', type: PODS, object: pod, metadata: { finalizers } }] : []
 }
 
-/** Once the Job is bound to fail, so has each pod that it stops. */
+/**
+ * Returns how a pod counts for its Job, or undefined if it has not finished. Once the Job has the condition
+ * FailureTarget, each pod that is being deleted counts as failed.
+ */
 function outcomeOf(job: Job, pod: Pod): Outcome | 'ignored' | undefined {
   const isStopped = isDeleting(pod) && trueCondition(job, 'FailureTarget') !== undefined
   if (!hasSucceeded(pod) && !hasFailed(job, pod) && !isStopped) return undefined
@@ -46,7 +50,7 @@ export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
   const tracked = pods.filter(isTracked)
   const pending = tracked.filter(({ metadata }) => own.has(metadata.uid))
   const fresh = tracked.filter((pod) => !known.has(pod.metadata.uid) && outcomeOf(job, pod) === outcome)
-  // Pods of an earlier release have no finalizer, and count for as long as they exist.
+  // Pods that an earlier release created have no tracking finalizer, so they are counted for as long as they exist.
   const present = pods.filter((pod) => !isDeleting(pod) && outcomeOf(job, pod) === outcome).length
   return {
     total: Math.max((job.status?.[outcome] ?? 0) + own.size + fresh.length, present),
@@ -54,7 +58,10 @@ export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
   }
 }
 
-/** Lets go of the pods that the stored status already lists, and of those that it never will. */
+/**
+ * Removes the tracking finalizer from the pods that the stored `uncountedTerminatedPods` already lists, and from
+ * ignored pods, which it never will.
+ */
 export function untrackListed(job: Job, pods: readonly Pod[]): Action[] {
   const known = listed(job)
   return pods.filter((pod) => known.has(pod.metadata.uid) || outcomeOf(job, pod) === 'ignored').flatMap(untrack)

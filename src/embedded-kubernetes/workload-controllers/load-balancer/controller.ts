@@ -1,4 +1,4 @@
-/** Gives a LoadBalancer Service the address that installers wait for. */
+/** Gives each LoadBalancer Service an address in its status, because installers such as Helm wait for one. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { ManagerDeps } from '../engine/deps.ts'
@@ -17,7 +17,10 @@ export function createLoadBalancerController(deps: ManagerDeps, addressOf: Addre
   })
 }
 
-/** A Service that already has a class or an address belongs to another controller. */
+/**
+ * Assigns an address to a LoadBalancer Service. A Service with a `loadBalancerClass` or an existing address is left
+ * alone, because another controller may manage it.
+ */
 function planLoadBalancer(service: Service, addressOf: AddressOf): Plan {
   const { spec, status } = service
   if (spec?.type !== 'LoadBalancer' || spec.loadBalancerClass || status?.loadBalancer?.ingress?.length) return NOTHING

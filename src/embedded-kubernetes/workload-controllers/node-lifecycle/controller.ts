@@ -1,4 +1,4 @@
-/** Watches over nodes: those that fall silent, and pods whose node does not exist any more. */
+/** The controllers that handle nodes whose kubelet has stopped reporting, and pods whose Node has been deleted. */
 
 import { NODE_LEASE_NAMESPACE } from '../../../api/builtin/coordination.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'
@@ -9,10 +9,16 @@ import type { ManagerDeps } from '../engine/deps.ts'
 import { createPlannedController, type ManagedController, onChange } from '../engine/planned-controller.ts'
 import { planNodeLifecycle } from './plan-node-lifecycle.ts'
 
-/** The default grace periods in this file are those of Kubernetes. */
+/**
+ * Creates the node lifecycle controller. `graceMs` is how long a node may go without renewing its Lease, and its
+ * default is that of Kubernetes.
+ */
 export function createNodeLifecycleController(deps: ManagerDeps, graceMs = 50_000): ManagedController {
   const { nodes, nodeLeases, pods } = deps.caches
-  /** When a renewal was last seen, by this process's clock: a lease of before a restart says nothing about now. */
+  /**
+   * The time at which each node's Lease was last seen to change, by this process's clock. The Lease's own `renewTime`
+   * is not trusted, because after a restart of this process it would make healthy nodes look lost.
+   */
   const heard = new Map<string, { readonly renewTime: string; readonly at: number }>()
 
   function heardAt(name: string): number {
@@ -37,7 +43,7 @@ export function createNodeLifecycleController(deps: ManagerDeps, graceMs = 50_00
     createsOrDeletes: { Pod: pods },
     sources: [
       onChange(nodeLeases, ({ metadata }) => [metadata.name]),
-      // A new pod on a node in trouble: its tolerations decide how long it stays.
+      // A pod change requeues its node, because a new pod on a tainted node must be evicted when its tolerations run out.
       onChange(pods, ({ spec }) => (spec.nodeName === undefined ? [] : [spec.nodeName])),
     ],
     forget: (name) => heard.delete(name),
@@ -50,10 +56,10 @@ interface ObservedOrphan {
   readonly since: number
 }
 
-/** Removes pods whose Node has been deleted [k8s pod GC]. */
+/** Creates the controller that removes pods whose Node has been deleted [k8s pod GC]. The default of `graceMs` is that of Kubernetes. */
 export function createPodCollector(deps: ManagerDeps, graceMs = 40_000): ManagedController {
   const { nodes, pods } = deps.caches
-  /** First seen without a node, by key. */
+  /** The time at which each pod's Node was first found missing, by the pod's key. */
   const orphans = new Map<string, number>()
 
   function observe(pod: Pod): ObservedOrphan | undefined {

@@ -1,11 +1,12 @@
 /**
- * What a cluster does about a node that it hears nothing of [k8s node lifecycle controller, taint eviction]:
+ * Plans what happens to a node that is not Ready or has stopped reporting [k8s node lifecycle controller, taint
+ * eviction]:
  *
- *   1. no renewal of its Lease within the grace period -> all its conditions become Unknown
- *   2. taints follow: unschedulable, not-ready (Ready=False), unreachable (Ready=Unknown)
- *   3. pods on a node that is not Ready are not Ready either
- *   4. pods that do not tolerate a NoExecute taint go, at once or after their tolerationSeconds. On a dead node they stay
- *      Terminating until its kubelet is back or the Node is deleted
+ * 1. If its Lease is not renewed within the grace period, the conditions that the kubelet reports become Unknown.
+ * 2. It gets the taints that match its state: unschedulable, not-ready (Ready=False) or unreachable (Ready=Unknown).
+ * 3. If it is not Ready, its pods are marked not Ready too.
+ * 4. Pods are deleted at once if they do not tolerate a NoExecute taint, or else after their `tolerationSeconds`. On a
+ *    dead node they stay Terminating until the kubelet is back or the Node is deleted.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -29,9 +30,9 @@ import { conditionOf, isFinished, isReady } from '../objects/pods.ts'
 
 export interface ObservedNode {
   readonly node: Node
-  /** Pods bound to it. */
+  /** The pods that are bound to the node. */
   readonly pods: readonly Pod[]
-  /** When its Lease was last seen to change, epoch milliseconds. */
+  /** The time at which the node's Lease was last seen to change, in epoch milliseconds. */
   readonly heardAt: number
   readonly graceMs: number
 }
@@ -98,7 +99,10 @@ function markUnready(pod: Pod, now: number): Action {
   return { kind: 'PatchStatus', type: PODS, object: pod, status: { ...pod.status, conditions } }
 }
 
-/** A node without taints has no list of them, not an empty one. */
+/**
+ * Returns a patch that sets the node's taints, if they differ. If no taints remain, the field is removed instead of
+ * being set to an empty list.
+ */
 function retaint(node: Node, taints: readonly Taint[]): Action[] {
   if (isDeepStrictEqual(taints, node.spec?.taints ?? [])) return []
   const spec = { ...node.spec, taints: taints.length === 0 ? undefined : taints }
@@ -107,7 +111,10 @@ function retaint(node: Node, taints: readonly Taint[]): Action[] {
 
 const OURS: ReadonlySet<string> = new Set([NOT_READY_TAINT, UNREACHABLE_TAINT, UNSCHEDULABLE_TAINT])
 
-/** Keeps other controllers' taints, and the `timeAdded` of its own taints that still apply. */
+/**
+ * Returns the taints that the node should have. Taints that this controller does not manage are kept, and so is the
+ * `timeAdded` of its own taints that still apply.
+ */
 function taintsFor({ spec }: Node, ready: string | undefined, now: number): Taint[] {
   const wanted: Taint[] = [
     ...(spec?.unschedulable ? [{ key: UNSCHEDULABLE_TAINT, effect: NO_SCHEDULE }] : []),
@@ -121,7 +128,10 @@ function taintsFor({ spec }: Node, ready: string | undefined, now: number): Tain
   return [...kept, ...added.map((taint) => ({ ...taint, timeAdded: formatTimestamp(now) }))]
 }
 
-/** `kubectl taint` sets no time, and a toleration could then never run out. */
+/**
+ * Sets `timeAdded` on a NoExecute taint that lacks it, if a pod tolerates the taint for a limited time. `kubectl taint`
+ * sets no time, and without one `tolerationSeconds` would never run out.
+ */
 function withStart(taint: Taint, pods: readonly Pod[], now: number): Taint {
   const isTimed = taint.effect === NO_EXECUTE && !taint.timeAdded && pods.some((pod) => evictedInMs(pod, [taint], now))
   return isTimed ? { ...taint, timeAdded: formatTimestamp(now) } : taint
@@ -151,14 +161,15 @@ function planTaintEvictions(taints: readonly Taint[], pods: readonly Pod[], now:
   }
 }
 
-/** Returns undefined if the pod may stay. */
+/** Returns the time until the NoExecute taints evict the pod, or undefined if it may stay indefinitely. */
 function evictedInMs({ metadata, spec }: Pod, taints: readonly Taint[], now: number): number | undefined {
   const waits = taints.flatMap((taint) => {
     const matching = (spec.tolerations ?? []).filter((toleration) => tolerates(toleration, taint))
     if (matching.length === 0) return [0]
     const seconds = matching.flatMap(({ tolerationSeconds }) => tolerationSeconds ?? [])
     if (seconds.length === 0) return []
-    // A successor on the same node gets the whole time too. Otherwise its controller would recreate it without a pause.
+    // For a pod that is newer than the taint, the time counts from the pod's creation. Otherwise each replacement on
+    // the same node would be evicted at once, and its controller would recreate it in a tight loop.
     const since = Math.max(parseTimestamp(taint.timeAdded) ?? now, parseTimestamp(metadata.creationTimestamp) ?? 0)
     return [since + Math.min(...seconds) * 1000 - now]
   })

@@ -1,12 +1,12 @@
-/** Conditions of built-in kinds: a transition time that moves only when the status does. */
+/** Updates the conditions of built-in kinds. A condition's `lastTransitionTime` changes only when its status does. */
 
 import { type CoreCondition, findCondition } from '../../../api/builtin/common.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 
-/** Set on a workload while the API server refuses its pods. */
+/** The type of the condition that a workload has while the API server refuses its pods. */
 export const REPLICA_FAILURE = 'ReplicaFailure'
 
-/** The list with this condition in place of the one of its type; others keep their order. */
+/** Returns the conditions with `next` in place of the one of the same type, or appended if there is none. */
 export function withCondition(
   conditions: readonly CoreCondition[] | undefined,
   next: CoreCondition,

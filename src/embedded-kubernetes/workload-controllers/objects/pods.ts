@@ -18,21 +18,24 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 
 export { conditionOf, controllerRef, isFinished, isReady }
 
-/** Counts against what its controller wants. */
+/** Reports whether the pod counts towards its controller's replicas, which it does unless it is finished or being deleted. */
 export function isActive(pod: Pod): boolean {
   return !isDeleting(pod) && !isFinished(pod)
 }
 
 export const isTerminating = (pod: Pod): boolean => isDeleting(pod) && !isFinished(pod)
 
-/** Epoch milliseconds; undefined when the pod is not Ready. */
+/** Returns the time at which the pod became Ready, in epoch milliseconds, or undefined if it is not Ready. */
 export function readySince({ status }: Pod): number | undefined {
   const condition = conditionOf(status?.conditions, 'Ready')
   if (condition?.status !== 'True') return undefined
   return parseTimestamp(condition.lastTransitionTime) ?? 0
 }
 
-/** Milliseconds until a ready pod counts as available; 0 when it does, undefined when it is not ready. */
+/**
+ * Returns the milliseconds until a Ready pod counts as available. The result is 0 if it already does, and undefined if
+ * the pod is not Ready.
+ */
 export function availableInMs(pod: Pod, minReadySeconds: number, now: number): number | undefined {
   const since = readySince(pod)
   if (since === undefined) return undefined
@@ -42,7 +45,7 @@ export function availableInMs(pod: Pod, minReadySeconds: number, now: number): n
 export interface Readiness {
   readonly ready: number
   readonly available: number
-  /** When the next ready pod becomes available. */
+  /** The milliseconds until the next Ready pod becomes available, or undefined if none is waiting for `minReadySeconds`. */
   readonly nextInMs: number | undefined
 }
 
@@ -56,7 +59,7 @@ export function readinessOf(pods: readonly Pod[], minReadySeconds: number, now: 
   }
 }
 
-/** Owns what it creates, and is its controller. */
+/** Returns an owner reference that names the given object as the controller. */
 export function ownerReferenceTo(type: ResourceType, { metadata }: KubeObject): OwnerReference {
   const { name, uid } = metadata
   return { apiVersion: apiVersionOf(type), kind: type.kind, name, uid, controller: true, blockOwnerDeletion: true }
@@ -66,7 +69,7 @@ interface PodFromTemplate {
   readonly template: PodTemplate
   readonly owner: OwnerReference
   readonly namespace: string | undefined
-  /** Exactly one of the two. */
+  /** The pod's name. Set exactly one of `name` and `generateName`. */
   readonly name?: string
   readonly generateName?: string
   readonly labels?: Readonly<Record<string, string>>
@@ -74,7 +77,7 @@ interface PodFromTemplate {
   readonly spec?: Partial<Pod['spec']>
 }
 
-/** A pod as its controller makes it. */
+/** Builds a pod from a workload's pod template. */
 export function podFromTemplate(input: PodFromTemplate): Draft<Pod> {
   const { template, owner, namespace, name, generateName } = input
   return {

@@ -1,10 +1,10 @@
-/** Short, stable names for pod templates, and their comparison. */
+/** Hashes pod templates into short, stable names, and compares templates. */
 import { isDeepStrictEqual } from 'node:util'
 import type { PodTemplate } from '../../../api/builtin/pod.ts'
 
 export const TEMPLATE_HASH_LABEL = 'pod-template-hash'
 
-/** Letters and digits that form no words, as in names that the API server makes. */
+/** The characters of a hash. As in the names that the API server generates, there are no vowels, so that a hash cannot spell a word. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const LENGTH = 10
 

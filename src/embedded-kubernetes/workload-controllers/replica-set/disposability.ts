@@ -1,6 +1,7 @@
 /**
- * Orders pods for a scale-down, like ActivePodsWithRanks in Kubernetes. The first rule that separates two pods decides:
- * without a node, pending, not ready, lower deletion cost, more siblings on its node, shorter ready, younger.
+ * Orders pods for a scale-down, like ActivePodsWithRanks in Kubernetes. The first criterion in which two pods differ
+ * decides. The pod that is deleted first is the one that is unscheduled, is not Running, is not Ready, has the lower
+ * deletion cost, shares its node with more replicas, has been Ready for less time, or is newer.
  */
 import type { Pod } from '../../../api/builtin/pod.ts'
 import { isReady, readySince } from '../objects/pods.ts'

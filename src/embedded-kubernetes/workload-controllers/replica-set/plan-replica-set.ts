@@ -19,10 +19,10 @@ import {
 import { byDisposability } from './disposability.ts'
 
 export interface ObservedReplicaSet {
-  /** Default: ReplicaSet. */
+  /** The type of `replicaSet`, which may also be ReplicationController. The default is ReplicaSet. */
   readonly type?: ResourceType
   readonly replicaSet: ReplicaSet | ReplicationController
-  /** The pods that it controls. */
+  /** The pods that the ReplicaSet controls. */
   readonly pods: readonly Pod[]
 }
 
@@ -59,7 +59,10 @@ export function planReplicaSet(
   }
 }
 
-/** The first message is kept. Each names another pod, and each change of the status starts another attempt. */
+/**
+ * Adds the condition ReplicaFailure, unless it is already set. Its first message is kept, because each refusal names a
+ * different pod, and each status update would trigger another attempt at once.
+ */
 function withFailure(
   conditions: readonly CoreCondition[] | undefined,
   message: string,

@@ -1,6 +1,7 @@
 /**
- * The history of a StatefulSet's or DaemonSet's template as ControllerRevisions, from which `kubectl rollout history` and
- * `undo` read. The present template always has the highest number: a rollback moves the old revision up.
+ * Records the pod templates of a StatefulSet or DaemonSet as ControllerRevisions, which `kubectl rollout history` and
+ * `kubectl rollout undo` read. The current template always has the highest revision number, so a rollback renumbers the
+ * old revision.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { CONTROLLER_REVISIONS, type ControllerRevision } from '../../../api/builtin/apps.ts'
@@ -71,15 +72,16 @@ interface Rendered {
 function renderRevision({ type, object, name, hash, revision }: Rendered): Draft<ControllerRevision> {
   const { template } = object.spec
   const { namespace, annotations } = object.metadata
-  // The template is stored as a strategic merge patch, because `kubectl rollout undo` sends it as one. Go clients find the
-  // present revision by comparing its bytes with a patch of their own, whose keys are in order.
+  // The template is stored as a strategic merge patch, because `kubectl rollout undo` sends it as one. Its keys are
+  // sorted, because Go clients find the current revision by comparing its bytes with a patch of their own, which has
+  // sorted keys.
   const patch = sorted({ ...template, $patch: 'replace' }) as PodTemplate
   return {
     metadata: omitUndefined({
       name,
       namespace,
       labels: { ...template.metadata?.labels, [REVISION_HASH_LABEL]: hash },
-      // `kubectl rollout history` reads the cause of a change here.
+      // The workload's annotations are copied, because `kubectl rollout history` reads the change cause from the revision.
       annotations,
       ownerReferences: [ownerReferenceTo(type, object)],
     }),
@@ -88,7 +90,7 @@ function renderRevision({ type, object, name, hash, revision }: Rendered): Draft
   }
 }
 
-/** Revisions beyond the limit, oldest first; those in use stay. */
+/** Returns the deletions of the oldest revisions beyond `limit`. Revisions in `inUse` are kept, and do not count against the limit. */
 export function surplusRevisions(
   revisions: readonly ControllerRevision[],
   inUse: ReadonlySet<string>,

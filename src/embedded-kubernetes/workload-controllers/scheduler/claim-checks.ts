@@ -1,4 +1,4 @@
-/** What the scheduler requires of a pod's claims, and what it writes for those that wait for their first consumer. */
+/** Checks a pod's PersistentVolumeClaims for the scheduler, and plans the writes for claims that wait for their first consumer. */
 
 import type { Pod } from '../../../api/builtin/pod.ts'
 import {
@@ -23,7 +23,7 @@ import { reserve } from '../volumes/plan-volumes.ts'
 import { claimNamesOf } from '../volumes/pod-claims.ts'
 
 export interface Storage {
-  /** The pod's claims, as far as they exist. */
+  /** The pod's claims, without any that do not exist. */
   readonly claims: readonly PersistentVolumeClaim[]
   readonly classes: readonly StorageClass[]
   readonly volumes: readonly PersistentVolume[]
@@ -31,7 +31,7 @@ export interface Storage {
 
 export const NO_VOLUME = "node(s) didn't find available persistent volumes to bind"
 
-/** Returns why no node can take the pod, if its claims say so. */
+/** Returns the reason why the pod's claims keep it from being scheduled on any node, or undefined if they do not. */
 export function claimsProblem(pod: Pod, { claims, classes }: Storage): string | undefined {
   const isNamed = (name: string) => pod.spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === name)
   const problems = claimNamesOf(pod).flatMap((name) => {
@@ -66,7 +66,7 @@ export function exclusiveClaimConflict(pod: Pod, claims: Storage['claims'], pods
     : undefined
 }
 
-/** Returns the writes that get each waiting claim a volume on the node, or undefined if one of them can have none there. */
+/** Returns the writes that get each unbound claim a volume on the node, or undefined if some claim cannot get one there. */
 export function volumeWrites(node: PlacementNode, { claims, classes, volumes }: Storage): Action[] | undefined {
   const waiting = claims.filter((claim) => claim.status?.phase !== 'Bound')
   const writes: Action[] = []

@@ -1,6 +1,7 @@
 /**
- * The scheduler: one pod at a time, so that each decision sees the one before. A pod that found no node is looked at
- * again when a node changes in a way that matters, or when a pod leaves room.
+ * The scheduler. It places one pod at a time, so that each decision takes the previous one into account. A pod that
+ * fits no node is retried when a node changes in a way that affects scheduling, or when another pod finishes or is
+ * deleted.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Node } from '../../../api/builtin/node.ts'
@@ -17,11 +18,14 @@ import { claimNamesOf } from '../volumes/pod-claims.ts'
 import { deviceProblem } from './device-checks.ts'
 import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 
-/** With `checks`, the scheduler reads the labels of namespaces. If they are strict, pods also wait for their volumes and devices. */
+/**
+ * Creates the scheduler. With `checks`, it reads the labels of namespaces, for pod affinity. With `checks.strict`, pods
+ * also wait for their volumes and devices.
+ */
 export function createScheduler(deps: ManagerDeps, checks?: { readonly strict: boolean }): ManagedController {
   const { pods, nodes, volumes, claims, storageClasses, namespaces } = deps.caches
   const storageCaches: Informer<KubeObject>[] = checks?.strict ? [claims, storageClasses, volumes] : []
-  /** Pods that were bound here and that the cache does not show as bound yet, by key. */
+  /** The pods that this scheduler has bound but that the cache does not show as bound yet, by key. */
   const assumed = new Map<string, { readonly pod: Pod; readonly node: string }>()
 
   function observe(pod: Pod): ObservedPending | undefined {
@@ -41,7 +45,7 @@ export function createScheduler(deps: ManagerDeps, checks?: { readonly strict: b
     return observed && { ...observed, devices }
   }
 
-  /** The cache shows the binding, or the pod has gone. */
+  /** Removes a pod from `assumed` once the cache shows its binding or the pod has been deleted. */
   function dropSeen(): void {
     for (const [key, { pod }] of assumed) {
       const cached = pods.get(pod.metadata.namespace, pod.metadata.name)
@@ -98,7 +102,7 @@ function whatCounts({ metadata, spec, status }: Readonly<Node>): object {
   }
 }
 
-/** May fit once another pod is placed. */
+/** Reports whether an unschedulable pod may fit once another pod has been placed. */
 function dependsOnOthers({ spec }: Pod): boolean {
   return spec.affinity?.podAffinity !== undefined || spec.topologySpreadConstraints !== undefined
 }

@@ -1,4 +1,7 @@
-/** What a pod's resource claims need before devices are allocated. Drivers do not run here, so every class is taken to have devices. */
+/**
+ * Checks that a pod's ResourceClaims, their templates and their DeviceClasses exist. No device drivers run here, so
+ * every class is assumed to have devices.
+ */
 import type { Pod } from '../../../api/builtin/pod.ts'
 import { isDeleting, type KubeObject, kindsOf } from '../../../api/resource.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -25,7 +28,10 @@ export type DeviceProblem = Pick<Note, 'reason' | 'message'>
 
 const unschedulable = (message: string): DeviceProblem => ({ reason: 'FailedScheduling', message })
 
-/** Returns the first problem. Few pods have such claims, so the objects are read and not cached. */
+/**
+ * Returns the first problem with the pod's ResourceClaims, if any. Few pods have such claims, so the objects are read
+ * from the API server instead of being cached.
+ */
 export async function deviceProblem(client: KubeClient, { metadata, spec }: Pod): Promise<DeviceProblem | undefined> {
   for (const claim of spec.resourceClaims ?? []) {
     const ref = {
@@ -56,7 +62,10 @@ async function templateProblem(client: KubeClient, ref: Ref, entry: string): Pro
   return { reason: 'FailedResourceClaimCreation', message }
 }
 
-/** Every alternative of a request needs its class. */
+/**
+ * Returns a problem if a request names a DeviceClass that does not exist. The class of every alternative in
+ * `firstAvailable` must exist.
+ */
 async function classProblem(client: KubeClient, { devices }: ClaimSpec): Promise<DeviceProblem | undefined> {
   const requests = (devices?.requests ?? []).flatMap(({ name, exactly, firstAvailable = [] }) =>
     exactly ? { ...exactly, name } : firstAvailable.map((one) => ({ ...one, name: `${name}/${one.name}` })),

@@ -21,12 +21,18 @@ export interface ObservedPending extends SnapshotFacts {
   readonly pod: Pod
   readonly nodes: readonly Node[]
   readonly pods: readonly Pod[]
-  /** Set if the pod has to wait for its claims. */
+  /**
+   * The pod's claims, with the cluster's StorageClasses and volumes. This is set only in a strict cluster, where pods
+   * wait for their claims.
+   */
   readonly storage?: Storage | undefined
   readonly devices?: DeviceProblem | undefined
 }
 
-/** Nothing watches the objects that resource claims need. */
+/**
+ * The interval at which a pod with a ResourceClaim problem is retried. It is polled because nothing watches
+ * ResourceClaims, their templates or DeviceClasses.
+ */
 const RECHECK_DEVICES_MS = 1_000
 
 /** Whether the pod is waiting for this scheduler. */
@@ -78,7 +84,7 @@ function unschedulable(pod: Pod, message: string, now: number, reason = 'FailedS
   return { actions: [action], notes: [note] }
 }
 
-/** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...` */
+/** Returns a message such as `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...`. */
 function unschedulableMessage({ spec }: Pod, reasons: ReadonlyArray<readonly string[]>): string {
   const preemption =
     (spec.priority ?? 0) > 0
@@ -110,7 +116,10 @@ function byPreference(pod: Pod): (a: Host, b: Host) => number {
   }
 }
 
-/** The larger of the used shares of CPU and memory, in tenths: smaller differences do not matter. */
+/**
+ * Returns the used share of the node's CPU or memory, whichever is larger. It is rounded to tenths, so that small
+ * differences do not decide the placement.
+ */
 function usedShare(host: Host): number {
   const allocatable = addQuantities(new Map(), host.node.status?.allocatable)
   const shares = ['cpu', 'memory'].map((resource) => {

@@ -32,7 +32,7 @@ export function createStatefulSetController(deps: ManagerDeps): ManagedControlle
       caches: [pods, revisions],
       claim: ({ metadata, spec }) => ({
         selector: spec.selector,
-        // Both a pod and a revision are named after their set, with one more part.
+        // A StatefulSet adopts only pods and revisions whose name is its own name plus one suffix, such as `web-0`.
         fits: (object) => object.metadata.name.replace(/-[^-]+$/, '') === metadata.name,
       }),
     },

@@ -1,4 +1,4 @@
-/** The claims of a StatefulSet's pods: which are missing, and what they are deleted with. */
+/** Plans the PersistentVolumeClaims of a StatefulSet's pods: it creates missing claims, and sets the owners with which they are deleted. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
@@ -23,14 +23,20 @@ export function createMissingClaims(
     .map((object) => ({ kind: 'Create', type: VOLUME_CLAIMS, object }))
 }
 
-/** Whether a claim is about to go with an earlier pod of this ordinal. A new pod would lose its data. */
+/**
+ * Reports whether a claim of this ordinal is still owned by an earlier pod, and so is about to be garbage-collected. A
+ * new pod that used the claim would lose its data.
+ */
 export function hasDoomedClaim({ statefulSet, claims }: ObservedClaims, ordinal: number): boolean {
   if (statefulSet.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false
   const names = renderClaims(statefulSet, ordinal).map(({ metadata }) => metadata.name)
   return claims.some((claim) => names.includes(claim.metadata.name) && controllerRef(claim)?.kind === PODS.kind)
 }
 
-/** A pod that waits gets a deleted claim again. The retention policy works through owner references. */
+/**
+ * Recreates the missing claims of a Pending pod, and updates the owner references through which
+ * `persistentVolumeClaimRetentionPolicy` takes effect.
+ */
 export function planClaimsOf(observed: ObservedClaims, pod: Pod): Action<'PersistentVolumeClaim'>[] {
   const { statefulSet, claims } = observed
   const names = renderClaims(statefulSet, ordinalOf(pod)).map(({ metadata }) => metadata.name)

@@ -1,10 +1,12 @@
 /**
- * What a StatefulSet needs next [k8s stateful set controller]. In order, and with OrderedReady only one step a pass:
+ * Plans the next steps of a StatefulSet [k8s stateful set controller]. With OrderedReady, one reconcile takes only the
+ * first step that applies.
  *
- *   1. finished pods go, to be made again under their names
- *   2. missing pods are made from the lowest ordinal up, each when the ones before are available
- *   3. pods beyond the wanted number go, highest first
- *   4. pods of another template go from the highest ordinal down to the partition, one at a time, while all others are available
+ * 1. Delete finished pods, so that they are recreated under the same names.
+ * 2. Create missing pods from the lowest ordinal up. With OrderedReady, each waits until the lower ones are available.
+ * 3. Delete the pods beyond `replicas`, highest ordinal first.
+ * 4. Replace pods of an older template one at a time, from the highest ordinal down to the partition. Each waits until
+ *    the higher ones are available, and with OrderedReady until all pods are.
  */
 
 import { type ControllerRevision, STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
@@ -20,7 +22,7 @@ import { ordinalOf, renderPod } from './render-pod.ts'
 
 export interface ObservedStatefulSet {
   readonly statefulSet: StatefulSet
-  /** The pods that it controls. */
+  /** The pods that the StatefulSet controls. */
   readonly pods: readonly Pod[]
   readonly revisions: readonly ControllerRevision[]
   readonly claims: readonly PersistentVolumeClaim[]
@@ -52,7 +54,7 @@ export function planStatefulSet(
     currentRevision: knownRevision(observed) ?? revision.name,
     isHealthy: (pod) => pod !== undefined && !isDeleting(pod) && availableInMs(pod, minReadySeconds, now) === 0,
   }
-  // A claim learns that it goes with its pod before that pod is deleted.
+  // The claims are patched first, so that with `whenScaled: Delete` a claim is owned by its pod before that pod is deleted.
   const steps = [...pods.flatMap((pod) => planClaimsOf(observed, pod)), ...podSteps(situation)]
   const inUse = new Set([situation.updateRevision, situation.currentRevision, ...pods.map(revisionOf)])
   const history = surplusRevisions(revisions, inUse, statefulSet.spec.revisionHistoryLimit ?? 10)
@@ -67,7 +69,7 @@ export function planStatefulSet(
   }
 }
 
-/** The revision that the status names, as long as it exists. */
+/** Returns `status.currentRevision`, or undefined if no ControllerRevision of that name exists. */
 function knownRevision({ statefulSet, revisions }: ObservedStatefulSet): string | undefined {
   const name = statefulSet.status?.currentRevision
   return revisions.some(({ metadata }) => metadata.name === name) ? name : undefined
@@ -79,7 +81,10 @@ function revisionOf({ metadata }: Pod): string {
 
 const liveOf = (pods: readonly Pod[]): Pod[] => pods.filter((pod) => !isDeleting(pod))
 
-/** OrderedReady: the first step only. Parallel: all of them, updates still one by one. */
+/**
+ * Returns the actions that create and delete pods. With OrderedReady, it stops at the first step that is unfinished.
+ * With Parallel, all steps run at once, but pods are still updated one at a time.
+ */
 function podSteps(situation: Situation): Action<'PersistentVolumeClaim' | 'Pod'>[] {
   const parallel = situation.statefulSet.spec.podManagementPolicy === 'Parallel'
   const wanted = wantedSteps(situation, parallel)
@@ -91,7 +96,7 @@ function podSteps(situation: Situation): Action<'PersistentVolumeClaim' | 'Pod'>
 
 interface Steps {
   readonly actions: Action<'PersistentVolumeClaim' | 'Pod'>[]
-  /** Something has to be done, or waited for, before the next kind of step. */
+  /** True if this step is unfinished, so that with OrderedReady the later steps must wait. */
   readonly blocked: boolean
 }
 
@@ -125,7 +130,10 @@ function createSteps(situation: Situation, ordinal: number): Action<'PersistentV
   return [...createMissingClaims(situation, ordinal), { kind: 'Create', type: PODS, object }]
 }
 
-/** Below the partition, a pod that is made again keeps the former template. Without one, so do those that the update has not reached. */
+/**
+ * Reports whether a recreated pod gets the old template during a rolling update. That applies below the partition, or,
+ * if no partition is set, to the ordinals that the update has not reached yet.
+ */
 function isKeptBack({ statefulSet, first, pods, currentRevision }: Situation, ordinal: number): boolean {
   const { type = 'RollingUpdate', rollingUpdate } = statefulSet.spec.updateStrategy ?? {}
   if (type !== 'RollingUpdate') return false
@@ -139,7 +147,7 @@ function condemnedSteps({ byOrdinal, first, replicas, isHealthy }: Situation, pa
   const beyond = [...byOrdinal].filter(([ordinal]) => ordinal < first || ordinal >= first + replicas)
   const [highest, ...others] = beyond.toSorted(([a], [b]) => b - a).map(([, pod]) => pod)
   if (highest === undefined) return { actions: [], blocked: false }
-  // In order, a pod that is down goes only if it is the only one that is down.
+  // With OrderedReady, an unavailable surplus pod is deleted only if all other surplus pods are available.
   if (!parallel && !isHealthy(highest) && !others.every(isHealthy)) return { actions: [], blocked: true }
   const going = liveOf(parallel ? [highest, ...others] : [highest])
   return { actions: going.map((object) => ({ kind: 'Delete', type: PODS, object })), blocked: true }

@@ -1,4 +1,4 @@
-/** Pods of a StatefulSet: stable names, host names and volume claims by ordinal. */
+/** Builds the pods and claims of a StatefulSet, with the stable names and host names that follow from each ordinal. */
 
 import { STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
 import type { Pod, PodTemplate } from '../../../api/builtin/pod.ts'
@@ -11,7 +11,7 @@ import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
 const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name'
 const INDEX_LABEL = 'apps.kubernetes.io/pod-index'
 
-/** -1 for a name that is not of this shape. */
+/** Returns the ordinal at the end of the pod's name, or -1 if the name does not end in a dash and a number. */
 export function ordinalOf({ metadata }: Pod): number {
   const digits = /-(\d+)$/.exec(metadata.name)?.[1]
   return digits === undefined ? -1 : Number(digits)
@@ -49,7 +49,7 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
   })
 }
 
-/** The claims of one pod, in the order of the templates. They outlive the pod. */
+/** Builds the claims for the pod with this ordinal, in the order of `volumeClaimTemplates`. They have no owner, so they outlive the pod. */
 export function renderClaims(statefulSet: StatefulSet, ordinal: number): Draft<PersistentVolumeClaim>[] {
   const { name, namespace } = statefulSet.metadata
   return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec = {} }) => ({

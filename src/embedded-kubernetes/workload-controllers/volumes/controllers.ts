@@ -23,7 +23,11 @@ export function createEphemeralVolumeController(deps: ManagerDeps): ManagedContr
   })
 }
 
-/** For claims that somebody else binds. A pod without a node holds none: it cannot start with a deleted claim, and would wait for ever. */
+/**
+ * Creates the controller that removes the protection finalizer from deleted claims, for clusters in which another
+ * controller binds claims. An unscheduled pod does not keep a claim, because it cannot start with a deleted claim and
+ * both would wait forever.
+ */
 export function createClaimProtection(deps: ManagerDeps): ManagedController {
   const { claims, pods } = deps.caches
   const scheduledIn = (namespace = ''): Pod[] =>
@@ -39,7 +43,10 @@ export function createClaimProtection(deps: ManagerDeps): ManagedController {
   })
 }
 
-/** For volumes whose phase somebody else sets. */
+/**
+ * Creates the controller that removes the protection finalizer from deleted volumes that are not Bound, for clusters in
+ * which another controller sets their phase.
+ */
 export function createVolumeProtection(deps: ManagerDeps): ManagedController {
   return createPlannedController(deps, {
     name: 'volumeprotection',

@@ -1,4 +1,7 @@
-/** Which volume a claim gets on Kubernetes, and whether its class can make one. Every provisioner is taken to be installed. */
+/**
+ * Matches claims with volumes as Kubernetes does, and checks whether a claim's StorageClass can provision one. Every
+ * provisioner is assumed to be installed.
+ */
 
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../../api/builtin/storage.ts'
 import { quantityOf } from '../../../api/quantity.ts'
@@ -7,7 +10,7 @@ import { isMet, selectorMatches } from '../../../base/label-selector.ts'
 import type { PlacementNode } from '../../../core/placement/model.ts'
 import { termMatches } from '../../../core/placement/node-affinity.ts'
 
-/** The scheduler sets it on a claim that waits for its first consumer. */
+/** The annotation in which the scheduler records the chosen node on a claim that waits for its first consumer. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner'
 
@@ -42,7 +45,7 @@ export const isPromisedTo = ({ spec: { claimRef } }: PersistentVolume, { metadat
   claimRef.namespace === metadata.namespace &&
   (claimRef.uid || metadata.uid) === metadata.uid
 
-/** Returns the volume that is promised to the claim, or else the smallest free one that satisfies it. */
+/** Returns the volume whose `claimRef` names the claim, or else the smallest unbound volume that satisfies the claim. */
 export function bestVolume(
   claim: PersistentVolumeClaim,
   volumes: readonly PersistentVolume[],
@@ -71,7 +74,7 @@ export function canProvisionOn(
   return provisioner !== NO_PROVISIONER && (allowedTopologies.length === 0 || allowedTopologies.some(allows))
 }
 
-/** Returns why no volume is made for a claim that names a class, if none is. */
+/** Returns the reason why the claim's StorageClass cannot provision a volume for it, or undefined if it can. */
 export function provisioningProblem(
   claim: PersistentVolumeClaim,
   classes: readonly StorageClass[],

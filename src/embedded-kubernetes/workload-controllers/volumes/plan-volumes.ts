@@ -1,6 +1,7 @@
 /**
- * A claim gets the volume that it names, or a free one that satisfies it, or a new one. Otherwise it stays Pending, and a note says why.
- * The volume is reserved first, so a pass that is cut short is continued by the next.
+ * Binds claims to volumes. A claim gets the volume that it names, a free volume that satisfies it, or a new one.
+ * Otherwise it stays Pending, and an Event says why. The volume's `claimRef` is written first, so the next reconcile
+ * can complete a binding that was interrupted.
  */
 
 import type { Pod } from '../../../api/builtin/pod.ts'
@@ -30,9 +31,9 @@ export interface ObservedClaim {
   readonly claim: PersistentVolumeClaim
   readonly volumes: readonly PersistentVolume[]
   readonly classes: readonly StorageClass[]
-  /** Whether the scheduler chooses volumes. Only then can a claim wait for its first consumer. */
+  /** If true, a claim whose class has `WaitForFirstConsumer` waits until the scheduler has chosen a node. Otherwise it is bound at once. */
   readonly strict?: boolean | undefined
-  /** The CSI driver of new volumes. Without it, the caller adds their source. */
+  /** The CSI driver of new volumes. Without it, new volumes have no volume source, and the caller must add one. */
   readonly driver?: string
   /** The pods of the claim's namespace. */
   readonly pods: readonly Pod[]
@@ -40,7 +41,7 @@ export interface ObservedClaim {
 
 export interface ObservedVolume {
   readonly volume: PersistentVolume
-  /** The claim under the name that the volume refers to. */
+  /** The claim with the name in the volume's `claimRef`, if there is one. Its UID may differ from that in `claimRef`. */
   readonly claim: PersistentVolumeClaim | undefined
 }
 
@@ -99,7 +100,7 @@ export const provision = (claim: PersistentVolumeClaim, driver?: string): Plan<'
 export const isExpanding = ({ spec, status }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && sizeOf(spec.resources?.requests) > sizeOf(status.capacity)
 
-/** Binds the claim to its volume. In an expansion, the volume grows first. */
+/** Binds the claim to the volume that is reserved for it. If the claim is being expanded, the volume's capacity is raised first. */
 function follow(claim: PersistentVolumeClaim, volume: PersistentVolume, classes: readonly KubeObject[]): Plan {
   const { capacity, accessModes, volumeAttributesClassName, storageClassName } = volume.spec
   const requests = claim.spec.resources?.requests
@@ -122,7 +123,10 @@ function follow(claim: PersistentVolumeClaim, volume: PersistentVolume, classes:
   }
 }
 
-/** A claim without a class first gets the default one. Of several defaults, the newest counts. */
+/**
+ * Returns a plan that gives the default StorageClass to a claim without `storageClassName`, or undefined if that does
+ * not apply. If several classes are marked as the default, the newest is used.
+ */
 function withDefaultClass(claim: PersistentVolumeClaim, classes: readonly KubeObject[]): Plan | undefined {
   const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? ''
   const [newest] = classes

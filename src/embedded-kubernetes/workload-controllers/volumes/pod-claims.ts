@@ -1,4 +1,4 @@
-/** The claims that a pod uses, and those that are created for its generic ephemeral volumes. */
+/** Finds the claims that a pod uses, and creates those for its generic ephemeral volumes. */
 
 import { PODS, type Pod, type Volume } from '../../../api/builtin/pod.ts'
 import { type PersistentVolumeClaim, VOLUME_CLAIMS } from '../../../api/builtin/storage.ts'
@@ -18,7 +18,7 @@ export function claimNamesOf(pod: Pod): string[] {
   )
 }
 
-/** The pod owns these claims, so they are deleted with it. */
+/** Creates the missing claims for the pod's generic ephemeral volumes. The pod owns them, so they are deleted with it. */
 export function planEphemeralClaims({ pod, claimNamed }: ObservedPodClaims): Plan<'PersistentVolumeClaim'> {
   const volumes = isActive(pod) ? (pod.spec.volumes ?? []) : []
   const actions = volumes.flatMap((volume): Action<'PersistentVolumeClaim'>[] => {

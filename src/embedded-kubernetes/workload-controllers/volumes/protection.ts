@@ -16,7 +16,7 @@ export interface ClaimWithPods {
   readonly pods: readonly Pod[]
 }
 
-/** Lets the claim go once none of these pods uses it. */
+/** Removes the protection finalizer from a deleted claim once no unfinished pod in `pods` uses it. */
 export function planDeletedClaim({ claim, pods }: ClaimWithPods): Plan {
   const isUsed = pods.some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(claim.metadata.name))
   return isUsed ? NOTHING : unprotect(VOLUME_CLAIMS, claim, 'kubernetes.io/pvc-protection')
@@ -25,7 +25,10 @@ export function planDeletedClaim({ claim, pods }: ClaimWithPods): Plan {
 export const unprotectVolume = (volume: PersistentVolume): Plan =>
   unprotect(PERSISTENT_VOLUMES, volume, 'kubernetes.io/pv-protection')
 
-/** The server adds these finalizers only where pods really run, but manifests that were exported from a cluster contain them. */
+/**
+ * Removes a protection finalizer from the object. The embedded API server adds these finalizers only in clusters with
+ * real pods, but manifests that were exported from a cluster contain them too.
+ */
 function unprotect(type: ResourceType, object: KubeObject, finalizer: string): Plan {
   const { finalizers = [] } = object.metadata
   if (!finalizers.includes(finalizer)) return NOTHING
