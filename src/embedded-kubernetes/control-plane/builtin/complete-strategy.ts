@@ -1,6 +1,6 @@
 /**
- * Wraps each built-in strategy with shared behaviour: typed field formats, canonical quantities and zero values for a
- * new status.
+ * Adds to each built-in kind's strategy (its defaults and validation) the behaviour that all kinds share: field values
+ * in the form that Go serializes, canonical quantities, and zero values in the status.
  */
 
 import { QUANTITY_RULE } from '../../../base/quantity.ts'
@@ -14,7 +14,7 @@ import { normaliseQuantities } from './normalise-quantities.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
 import { toTypedForm } from './typed-form.ts'
 
-/** `name` is the schema definition of the kind, and `own` is its kind-specific strategy. */
+/** Returns the kind-specific strategy `own` with the shared behaviour added. `name` is the name of the kind's OpenAPI definition. */
 export function completeStrategy(name: string, own: Strategy = {}): Strategy {
   return {
     ...own,
@@ -37,7 +37,7 @@ function fillStatus(name: string, object: StoredObject): void {
   fillConditionTimes(schema, status)
 }
 
-/** The lists of each kind that are serialized as null when empty. */
+/** The list fields that kube-apiserver serializes as null when they are empty, keyed by the kind's OpenAPI definition. */
 const NULL_WHEN_EMPTY: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.autoscaling.v2.HorizontalPodAutoscaler': ['status.currentMetrics'],
   'io.k8s.api.discovery.v1.EndpointSlice': ['endpoints', 'ports'],
@@ -67,8 +67,9 @@ function fillConditionTimes(schema: Schema, status: Fields): void {
 }
 
 /**
- * An invalid quantity is a decoding error, not a validation error.
- * @throws ApiError 400
+ * Rejects an object that has an invalid quantity. kube-apiserver fails while decoding such an object, so the error is a
+ * 400 and not a validation error (422).
+ * @throws ApiError 400 if `findings` is not empty.
  */
 function refuseQuantities({ apiVersion, kind }: StoredObject, findings: readonly FieldError[]): void {
   const [first] = findings

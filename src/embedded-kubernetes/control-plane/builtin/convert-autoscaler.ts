@@ -1,6 +1,7 @@
 /**
- * HorizontalPodAutoscalers are stored as v2. v1 supports only CPU utilisation, so the other fields are kept as JSON in annotations and a
- * write through v1 loses nothing [k8s autoscaling/v1 conversion].
+ * Converts HorizontalPodAutoscalers between autoscaling/v1 and v2, in which they are stored. v1 supports only CPU
+ * utilisation, so the other fields are kept as JSON in annotations and a write through v1 loses nothing [k8s
+ * autoscaling/v1 conversion].
  */
 
 import { parseJson } from '../../../base/parse-json.ts'
@@ -87,7 +88,7 @@ function withAnnotations({ metadata }: StoredObject, values: Fields): StoredObje
   return entries.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(entries) }
 }
 
-/** Returns undefined if the annotation is missing, or is not JSON and so was not written by this conversion. */
+/** Returns the parsed JSON of an annotation, or undefined if the annotation is missing or is not valid JSON. */
 function readAnnotation({ metadata }: StoredObject, name: string): unknown {
   const text = metadata.annotations?.[name]
   return text === undefined ? undefined : parseJson(text)

@@ -21,7 +21,7 @@ const FIELDS: readonly CronField[] = [
 const WORDS = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly']
 const EVERY = '@every '
 
-/** Returns the first fault, in the words of kube-apiserver. */
+/** Returns the first error in a cron schedule, worded as kube-apiserver words it, or undefined if the schedule is valid. */
 export function scheduleFault(schedule: string): string | undefined {
   if (schedule.startsWith(EVERY) && isGoDuration(schedule.slice(EVERY.length))) return undefined
   if (schedule.startsWith('@')) return WORDS.includes(schedule) ? undefined : `unrecognized descriptor: ${schedule}`
@@ -32,7 +32,7 @@ export function scheduleFault(schedule: string): string | undefined {
   )[0]
 }
 
-/** A range is `*`, `?`, `5` or `1-5`, each with an optional `/step`. */
+/** Returns the error in one range of a cron field, if any. A range is `*`, `?`, `5` or `1-5`, each with an optional `/step`. */
 function rangeFault(text: string, field: CronField): string | undefined {
   const [range = '', step = '1', ...more] = text.split('/')
   const bounds = /^[*?]$/.test(range) ? [] : range.split('-')
@@ -56,7 +56,7 @@ function boundsFault(bounds: readonly string[], { min, max, names = [] }: CronFi
   return low > high ? `beginning of range (${low}) beyond end of range (${high})` : undefined
 }
 
-/** Returns undefined for a time zone that Intl does not know. */
+/** Returns the canonical name of a time zone, or undefined if Intl does not know the zone. */
 export function canonicalZone(timeZone: string): string | undefined {
   try {
     return Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone

@@ -1,4 +1,7 @@
-/** Reads own properties of untyped objects. A field that is missing or has another type yields the fallback. */
+/**
+ * Reads and sets fields of untyped JSON objects. The readers see only own properties, and return a fallback value if a
+ * field is missing or has another type.
+ */
 
 import { rounded } from '../schema/exact-integer.ts'
 import { isObject } from '../schema/json.ts'
@@ -7,7 +10,7 @@ export type Fields = Record<string, unknown>
 
 export const isFields: (value: unknown) => value is Fields = isObject
 
-/** Caches split paths. They are constants in the code, so there are few, and every write reads them. */
+/** The cache of dotted paths split into field names. It needs no size limit, because the paths are constants in the code. */
 const splitPaths = new Map<string, readonly string[]>()
 
 function namesOf(path: string): readonly string[] {
@@ -18,9 +21,12 @@ function namesOf(path: string): readonly string[] {
   return names
 }
 
-/** Returns the value at a dotted path such as `spec.template.spec`, or undefined. `path` must not come from a client. */
+/**
+ * Returns the value at a dotted path such as `spec.template.spec`, or undefined. `path` must not come from a client,
+ * because every path is cached forever.
+ */
 export function at(value: unknown, path: string): unknown {
-  // Most optional parents are absent, which spares the lookup of the path.
+  // Return early to skip the lookup of the path. This case is common, because most optional parent fields are absent.
   if (!isFields(value)) return undefined
   let current: unknown = value
   for (const name of namesOf(path)) {
@@ -50,13 +56,14 @@ export function fieldsAt(value: unknown, path: string): Fields {
   return isFields(found) ? found : {}
 }
 
-/** Sets a field that is absent or null. */
+/** Sets a field to `value` if the field is absent or null. */
 export function setDefault(fields: Fields, name: string, value: unknown): void {
   if (fields[name] === undefined || fields[name] === null) fields[name] = value
 }
 
 /**
- * Returns the object at `name`, creating it if missing. A value of another type is left for validation, and a detached object is returned.
+ * Returns the object at `name`, creating it if it is missing. If the field has another type, it is left for validation
+ * to report, and the result is an empty object that is not part of `fields`.
  */
 export function ensureFields(fields: Fields, name: string): Fields {
   setDefault(fields, name, {})

@@ -1,4 +1,4 @@
-/** All resources that a Kubernetes API server of the pinned release serves by default, in discovery order. */
+/** Defines all resources that a Kubernetes API server of the pinned release serves by default, in discovery order. */
 import type { ResourceDefinition, StorageConversion, Subresources } from '../registry/resource-definition.ts'
 import { builtinColumns } from '../table/columns/index.ts'
 import { completeStrategy } from './complete-strategy.ts'
@@ -14,7 +14,10 @@ import { type ResourceRow, resourceTable } from './tables.ts'
 
 let definitions: readonly ResourceDefinition[] | undefined
 
-/** Always the same array. Schemas are read from disk when `schema()` is first called for a group version. */
+/**
+ * Returns the definitions of the built-in resources, as the same array on every call. The schemas of a group version
+ * are read from disk when `schema()` is first called for it.
+ */
 export function builtinResources(): readonly ResourceDefinition[] {
   definitions ??= resourceTable().groupVersions.flatMap(({ group, version, resources }) =>
     resources.map((row) => toDefinition(group, version, row)),
@@ -66,7 +69,7 @@ function deprecationOf(group: string, version: string, kind: string): { deprecat
   return deprecationWarning === undefined ? {} : { deprecationWarning }
 }
 
-/** The storage version is the one that discovery lists first. */
+/** Returns the version in which a group's objects are stored, which is the version that discovery lists first. */
 function storageVersion(group: string): string {
   const preferred = resourceTable().groupVersions.find((candidate) => candidate.group === group)
   if (preferred === undefined) throw new Error(`the built-in group ${group} has no version`)
@@ -93,7 +96,10 @@ function toSubresources({ subresources = [] }: ResourceRow): Subresources {
   }
 }
 
-/** The definition of pods, with priorities from the classes that exist. */
+/**
+ * Returns the Pod definition with a strategy that takes each pod's priority from the PriorityClasses in `classes`. If
+ * `namesAccount` is true, the strategy also defaults `serviceAccountName`.
+ */
 export function withPriorityClasses(
   definition: ResourceDefinition,
   classes: PriorityClasses,

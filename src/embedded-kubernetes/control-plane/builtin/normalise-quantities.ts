@@ -6,7 +6,7 @@ import type { FieldError, Schema } from '../schema/schema.ts'
 import { isFields } from './fields.ts'
 import { publishedSchema, REF_PREFIX } from './schemas.ts'
 
-/** Where a value contains quantities: the value itself, some of its fields, or all of its items or map entries. */
+/** Describes where a value contains quantities: in the value itself, in some of its fields, or in all of its items or map entries. */
 interface Plan {
   isQuantity?: boolean
   readonly fields: Map<string, Plan>
@@ -16,7 +16,10 @@ interface Plan {
 const QUANTITY_REF = `${REF_PREFIX}io.k8s.apimachinery.pkg.api.resource.Quantity`
 const plans = new Map<string, Plan | undefined>()
 
-/** `name` is the object's schema definition. Returns an error for each invalid quantity, and leaves those unchanged. */
+/**
+ * Rewrites the quantities in `object` to canonical form. Returns an error for each invalid quantity, and leaves those
+ * unchanged. `name` is the name of the object's OpenAPI definition.
+ */
 export function normaliseQuantities(name: string, object: Record<string, unknown>): FieldError[] {
   const plan = planOf(`${REF_PREFIX}${name}`)
   const findings: FieldError[] = []
@@ -24,7 +27,10 @@ export function normaliseQuantities(name: string, object: Record<string, unknown
   return findings
 }
 
-/** Returns undefined if the definition contains no quantities. A recursive definition is planned once and reused. */
+/**
+ * Returns where the definition `ref` contains quantities, or undefined if it has none. The plan is cached before it is
+ * filled, so that a recursive definition does not loop forever.
+ */
 function planOf(ref: string): Plan | undefined {
   if (plans.has(ref)) return plans.get(ref)
   if (!reachesQuantity({ $ref: ref }, new Set())) {

@@ -1,4 +1,4 @@
-/** The priority that a pod gets from its class, as the admission plugin Priority gives it `[k8s]`. */
+/** Sets a pod's priority from its PriorityClass, as the Priority admission plugin does `[k8s]`. */
 import { forbidden } from '../errors.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { ensureFields, type Fields, setDefault, textAt } from './fields.ts'
@@ -24,7 +24,10 @@ export const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
 
 const PLAIN: PriorityOfClass = { name: '', value: 0, preemptionPolicy: 'PreemptLowerPriority' }
 
-/** @throws ApiError 403 for a class that does not exist, or that the pod contradicts */
+/**
+ * Sets a pod's `priority` and `preemptionPolicy` from its PriorityClass, or from the default class if it names none.
+ * @throws ApiError 403 if the class does not exist, or if the pod sets other values than the class.
+ */
 export function admitPriority(pod: StoredObject, classes: PriorityClasses): void {
   const spec = ensureFields(pod, 'spec')
   const name = textAt(spec, 'priorityClassName')

@@ -1,10 +1,13 @@
 /**
- * The validation schemas of the built-in kinds. The generated tables hold the published OpenAPI schemas, in which `required`
- * and zero defaults describe what Go serializes, not what a client must send. They are adapted as follows:
+ * Provides the validation schemas of the built-in kinds. The generated tables hold the published OpenAPI schemas, in
+ * which `required` and zero defaults describe what Go serializes, not what a client must send. They are adapted as
+ * follows:
  * - a required string loses its default `""`, so omitting it is an error;
- * - a required number or boolean with a default becomes optional: a missing one is zero, which the kind's strategy validates;
+ * - a required number or boolean with a default becomes optional: a missing one is zero, which the kind's strategy
+ *   validates;
  * - an optional field loses its zero default if Go omits it;
- * - in a definition that occurs only in statuses, nothing is required, and the fields that Go always serializes are defaulted;
+ * - in a definition that occurs only in statuses, nothing is required, and the fields that Go always serializes are
+ *   defaulted;
  * - bytes are validated as Go decodes them, not by the `byte` format of custom resources.
  */
 import { GO_BYTES } from '../schema/formats.ts'
@@ -31,7 +34,7 @@ const NOT_REALLY_REQUIRED: Readonly<Record<string, readonly string[]>> = {
 }
 
 const INT_OR_STRING: Schema = { 'x-kubernetes-int-or-string': true }
-/** A quantity may also be a JSON number, including a fraction. */
+/** The schema of a quantity. Clients may send a JSON number, including a fraction, in place of a string. */
 const QUANTITY: Schema = { anyOf: [{ type: 'string' }, { type: 'number' }] }
 
 const REPLACED: Readonly<Record<string, Schema>> = {
@@ -39,7 +42,7 @@ const REPLACED: Readonly<Record<string, Schema>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': QUANTITY,
 }
 
-/** The published definition, or undefined when there is none of that name. */
+/** Returns a definition as Kubernetes publishes it in OpenAPI, or undefined if no definition has that name. */
 export function publishedSchema(name: string): Schema | undefined {
   const { file, member } = splitName(name)
   if (!knownFiles().has(file)) return undefined
@@ -48,7 +51,7 @@ export function publishedSchema(name: string): Schema | undefined {
 
 let files: ReadonlySet<string> | undefined
 
-/** Returns the generated schema files: the packages of all kinds and of their shared types. */
+/** Returns the names of the generated schema files. There is one for each Go package that defines a kind or a shared type. */
 function knownFiles(): ReadonlySet<string> {
   files ??= new Set([...Object.values(resourceTable().kinds), ...SHARED].map((name) => splitName(name).file))
   return files
@@ -63,7 +66,7 @@ const SHARED = [
 
 const adapted = new Map<string, Schema>()
 
-/** Follows a reference of a built-in schema. */
+/** Returns the validation schema that a `$ref` of a built-in kind points to. Throws if there is no such definition. */
 export const resolveBuiltin: ResolveRef = (ref) => {
   const known = adapted.get(ref)
   if (known !== undefined) return known

@@ -1,4 +1,4 @@
-/** Fields that built-in kinds may be selected on, besides name and namespace [k8s registry strategies]. */
+/** Lists the fields of built-in kinds that field selectors support, besides name and namespace [k8s registry strategies]. */
 
 import { at, fieldsAt, listAt, numberAt, textAt } from './fields.ts'
 
@@ -16,7 +16,7 @@ const EVENT_FIELDS = [
   'type',
 ]
 
-/** events.k8s.io renames `involvedObject` to `regarding`. */
+/** The `involvedObject` fields as `events.k8s.io` names them, under `regarding`. */
 const REGARDING_FIELDS = EVENT_FIELDS.filter((path) => path.startsWith('involvedObject.')).map((path) =>
   path.replace('involvedObject.', 'regarding.'),
 )

@@ -3,9 +3,9 @@
 import { hash } from 'node:crypto'
 import { isIPv4 } from 'node:net'
 
-/** The addresses in use. Without a lookup of other Services all count as free, so two Services may occasionally collide. */
+/** The cluster IPs and node ports that Services use. With `NOTHING_TAKEN`, all count as free, so two Services may get the same one. */
 export interface ServiceAddresses {
-  /** If unset, addresses come from the default range, and any other may be asked for. */
+  /** The range of cluster IPs. If unset, IPs are allocated from `DEFAULT_RANGE`, and a Service may also request an IP outside it. */
   readonly range?: ServiceRange | undefined
   readonly isClusterIpTaken: (address: string) => boolean
   readonly isNodePortTaken: (port: number) => boolean
@@ -22,7 +22,10 @@ export interface ServiceRange {
 
 export const DEFAULT_RANGE: ServiceRange = { cidr: '10.96.0.0/12', first: numberOf('10.96.0.0'), size: 2 ** 20 }
 
-/** @throws RangeError */
+/**
+ * Parses the CIDR from which cluster IPs are allocated.
+ * @throws RangeError if it is not an IPv4 range with a prefix from /12 to /29.
+ */
 export function parseServiceRange(cidr: string): ServiceRange {
   const [, address = '', prefix] = /^(.*)\/(1[2-9]|2\d)$/.exec(cidr) ?? []
   if (!isIPv4(address))
@@ -41,7 +44,7 @@ export const NOTHING_TAKEN: ServiceAddresses = { isClusterIpTaken: () => false, 
 export const FIRST_NODE_PORT = 30_000
 export const LAST_NODE_PORT = 32_767
 
-/** Throws when all addresses are taken. */
+/** Returns a free cluster IP, searching from an offset derived from `seed`. Throws if all addresses are taken. */
 export function pickClusterIp(seed: string, { isClusterIpTaken, range = DEFAULT_RANGE }: ServiceAddresses): string {
   const reserved = Math.min(256, Math.floor(range.size / 16))
   return firstFree(
@@ -52,7 +55,7 @@ export function pickClusterIp(seed: string, { isClusterIpTaken, range = DEFAULT_
   )
 }
 
-/** Throws when all ports are taken. */
+/** Returns a free node port, searching from an offset derived from `seed`. Throws if all ports are taken. */
 export function pickNodePort(seed: string, isTaken: (port: number) => boolean): number {
   return firstFree(
     seed,
@@ -62,7 +65,10 @@ export function pickNodePort(seed: string, isTaken: (port: number) => boolean): 
   )
 }
 
-/** The lowest `reserved` offsets are taken last, so that they stay free for Services that ask for a specific one. */
+/**
+ * Returns the first free address or port, starting at an offset derived from `seed`. The lowest `reserved` offsets are
+ * tried last, so that they stay free for Services that request a specific value.
+ */
 function firstFree<T>(
   seed: string,
   { size, reserved }: { size: number; reserved: number },

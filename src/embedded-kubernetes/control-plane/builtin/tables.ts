@@ -1,4 +1,7 @@
-/** Reads the generated tables, each file on first use: most processes serve only a few kinds. */
+/**
+ * Reads the JSON files in `generated/` that describe the built-in kinds. Each file is read on first use, because most
+ * processes serve only a few kinds.
+ */
 import { readFileSync } from 'node:fs'
 
 export interface ResourceRow {
@@ -27,9 +30,9 @@ interface ResourceTable {
     readonly version: string
     readonly resources: readonly ResourceRow[]
   }>
-  /** `group/version/Kind` -> name of its definition and of its protobuf message. */
+  /** The name of each kind's OpenAPI definition, which is also the name of its protobuf message, keyed by `group/version/Kind`. */
   readonly kinds: Readonly<Record<string, string>>
-  /** Definitions that occur in statuses only. */
+  /** The names of the OpenAPI definitions that occur only inside a `status`. */
   readonly statusOnly: readonly string[]
   /** For each definition, the optional fields that are serialized even when zero. */
   readonly alwaysWritten: Readonly<Record<string, readonly string[]>>
@@ -37,7 +40,7 @@ interface ResourceTable {
 
 const files = new Map<string, unknown>()
 
-/** The content of a generated file; parsed once. */
+/** Returns the parsed content of a JSON file in `generated/`. Each file is read only once. */
 export function generated<T>(name: string): T {
   const known = files.get(name)
   if (known !== undefined) return known as T
@@ -49,15 +52,15 @@ export function generated<T>(name: string): T {
 export const resourceTable = (): ResourceTable => generated<ResourceTable>('resources.json')
 
 interface ServedRelease {
-  /** Such as `v1.36.3`. */
+  /** The Kubernetes version, such as `v1.36.3`. */
   readonly version: string
-  /** Such as `apps/v1` and `apps/v1/deployments`. */
+  /** The served group versions and resources, such as `apps/v1` and `apps/v1/deployments`. */
   readonly apis: readonly string[]
-  /** The default of each gate in that release. */
+  /** The default value of each feature gate in this Kubernetes release. */
   readonly featureGates: Readonly<Record<string, boolean>>
 }
 
-/** The release of Kubernetes whose API the server implements. */
+/** Returns the release of Kubernetes whose API the server implements. */
 export function servedRelease(): ServedRelease {
   const { kubernetes, groupVersions } = resourceTable()
   const apis = groupVersions.flatMap(({ group, version, resources }) => {
@@ -67,7 +70,7 @@ export function servedRelease(): ServedRelease {
   return { version: kubernetes, apis, featureGates: generated('feature-gates.json') }
 }
 
-/** `apiVersion` and `kind` as an object states them. */
+/** Reports whether an object's `apiVersion` and `kind` name a built-in kind. */
 export function isBuiltinKind(apiVersion: string, kind: string): boolean {
   const groupVersion = apiVersion.includes('/') ? apiVersion : `/${apiVersion}`
   return Object.hasOwn(resourceTable().kinds, `${groupVersion}/${kind}`)

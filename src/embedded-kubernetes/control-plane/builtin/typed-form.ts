@@ -12,7 +12,10 @@ import { ExactInteger } from '../schema/exact-integer.ts'
 import { canonicalBase64 } from '../schema/go-base64.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 
-/** Modifies `fields` in place. `type` is a definition such as `io.k8s.api.core.v1.Pod`. Mismatches are left for validation. */
+/**
+ * Normalizes `fields` in place as a round trip through the Go type would. `type` is an OpenAPI definition such as
+ * `io.k8s.api.core.v1.Pod`. Values of the wrong type are left for validation to report.
+ */
 export function toTypedForm(type: string, fields: JsonObject): void {
   const known = jsonFields(type)
   for (const name of Object.keys(fields)) {
@@ -25,7 +28,7 @@ export function toTypedForm(type: string, fields: JsonObject): void {
   }
 }
 
-/** Returns undefined if the field is to be omitted. */
+/** Returns the normalized value of a field, or undefined if Go would omit the field. */
 function typedField(field: Field, value: unknown): unknown {
   if (value === null) return undefined
   if (field.repeated || field.map) return typedContainer(field, value)
@@ -45,7 +48,7 @@ function typedContainer({ type, repeated, alwaysWritten }: Field, value: unknown
 }
 
 const QUANTITY = 'io.k8s.apimachinery.pkg.api.resource.Quantity'
-/** Also the prefix of the union types that end in `OrArray`, `OrBool` and `OrStringArray`. */
+/** The type of a CRD's schema. It is also the prefix of the union types that end in `OrArray`, `OrBool` and `OrStringArray`. */
 const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps'
 
 const ZEROS: Readonly<Record<string, unknown>> = { string: '', bytes: '', bool: false, int32: 0, int64: 0, double: 0 }

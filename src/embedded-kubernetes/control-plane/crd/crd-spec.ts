@@ -1,4 +1,4 @@
-/** Reads a CustomResourceDefinition without trusting its form. */
+/** Reads the fields of a CustomResourceDefinition that may not be valid. A missing or mistyped field yields an empty value. */
 import { equalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 
 export function objectAt(object: JsonObject | undefined, field: string): JsonObject | undefined {
@@ -34,8 +34,8 @@ export function schemaOf(version: JsonObject): JsonObject | undefined {
 }
 
 /**
- * If all versions share a field, kube-apiserver reports its errors once, under a legacy name directly below `spec`. With a single version,
- * every field is shared.
+ * Reports whether all versions of a CRD have the same value for `field`, which is always so for a single version.
+ * kube-apiserver reports errors in such a field once, under a legacy name directly below `spec`.
  */
 export function isShared(versions: readonly JsonObject[], field: string): boolean {
   const first = versions[0]

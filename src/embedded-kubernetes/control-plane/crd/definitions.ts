@@ -1,4 +1,4 @@
-/** The resources served for a CustomResourceDefinition. */
+/** Builds the definitions of the resources that the server serves for a CustomResourceDefinition. */
 import type { ConversionWebhook } from '../admission/webhook/access.ts'
 import { compareVersions } from '../discovery/version-order.ts'
 import type { PrinterColumn, ResourceDefinition, Subresources } from '../registry/resource-definition.ts'
@@ -10,7 +10,7 @@ import { haveSameFields } from './same-fields.ts'
 
 const VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch']
 
-/** One definition per served version, in the order of the CRD. The CRD must be valid and have its defaults. */
+/** Returns one definition for each served version, in the CRD's order. The CRD must be valid and have its defaults. */
 export function definitionsOfCrd(crd: unknown): ResourceDefinition[] {
   const spec = specOf(crd)
   const versions = versionsOf(crd)
@@ -73,7 +73,10 @@ function webhookVersionsOf(
   return { conversionWebhook, webhookVersions: new Set(others.map((other) => textAt(other, 'name'))) }
 }
 
-/** The default warning for a deprecated version recommends the newest stable version that ranks above it. */
+/**
+ * Returns the warning for a deprecated version. Unless the CRD gives its own text, the warning recommends the newest
+ * stable version that is served, is not deprecated, and ranks above this one.
+ */
 function deprecationOf(
   spec: JsonObject,
   version: JsonObject,
@@ -97,7 +100,7 @@ const STABLE = /^v\d+$/
 const API_VERSION = 'Version of the schema that this object follows, as group/version.'
 const KIND = 'Kind of the resource that this object is, in CamelCase. Cannot change.'
 
-/** The version's schema, completed with the fields that every object has. */
+/** Returns the version's schema with `apiVersion`, `kind` and `metadata` added. */
 function resourceSchema(version: JsonObject): Schema {
   const schema = (schemaOf(version) ?? {}) as Schema
   return {

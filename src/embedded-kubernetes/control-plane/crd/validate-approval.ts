@@ -1,4 +1,4 @@
-/** Groups of the Kubernetes project need an annotation that says who approved the API. */
+/** Checks that a CRD in a `k8s.io` or `kubernetes.io` group has the annotation that says who approved the API. */
 import { invalidError, requiredError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
@@ -10,7 +10,10 @@ const SEE = 'see https://github.com/kubernetes/enhancements/pull/1111'
 
 type Approval = 'missing' | 'approved' | 'bypassed' | 'invalid'
 
-/** An approval that has not changed is never refused. */
+/**
+ * Validates the approval annotation of a CRD in a protected group. An update is accepted if the annotation's state
+ * (missing, approved, bypassed or invalid) is the same as in `old`.
+ */
 export function checkApproval(crd: unknown, old: unknown): FieldError[] {
   const group = textAt(specOf(crd), 'group')
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(group)) return []

@@ -1,4 +1,4 @@
-/** Additional printer columns of a CRD. */
+/** Validates the additional printer columns of a CRD. */
 import { childPath, invalidError, requiredError } from '../schema/field-error.ts'
 import type { JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
@@ -31,7 +31,7 @@ function checkJsonPath(path: string, field: string): FieldError[] {
   return path === '' ? [requiredError(field)] : checkSimplePath(path, field)
 }
 
-/** A path that begins with a dot. */
+/** Checks that a JSONPath begins with a dot. */
 export function checkSimplePath(path: string, field: string): FieldError[] {
   return path.startsWith('.') ? [] : [invalidError(field, path, 'must be a simple json path starting with .')]
 }

@@ -1,4 +1,4 @@
-/** How a CRD converts between its versions. */
+/** Validates `spec.conversion` of a CRD. Admission webhooks share the checks of the client config and review versions. */
 import {
   childPath,
   forbiddenError,

@@ -1,6 +1,6 @@
 /**
- * Validation of a CustomResourceDefinition, with the causes of the real API server. Defaults (singular, listKind,
- * conversion) must have been filled in; metadata in general is checked elsewhere.
+ * Validates a CustomResourceDefinition, and reports the same errors as kube-apiserver. The defaults (singular,
+ * listKind, conversion) must already be filled in. The metadata rules that all kinds share are checked elsewhere.
  */
 
 import { hasCondition } from '../builtin/fields.ts'
@@ -63,7 +63,7 @@ function checkScope(scope: string): FieldError[] {
   return SCOPES.includes(scope) ? [] : [notSupportedError('spec.scope', scope, SCOPES)]
 }
 
-/** Defaults are allowed only when unknown fields are pruned. */
+/** Rejects schema defaults in a CRD that sets `spec.preserveUnknownFields`. */
 function checkDefaultsAllowed(spec: JsonObject, versions: readonly JsonObject[]): FieldError[] {
   if (own(spec, 'preserveUnknownFields') !== true || !versions.some(hasDefaults)) return []
   return [invalidError('spec.preserveUnknownFields', true, 'must be false in order to use defaults in the schema')]
@@ -80,7 +80,10 @@ function nodeHasDefaults(node: JsonObject): boolean {
 
 const IMMUTABLE = 'field is immutable'
 
-/** Group and plural are immutable because storage keys contain them. Scope and kind become immutable once objects can exist. */
+/**
+ * Rejects changes to a CRD's immutable fields. Group and plural are immutable because storage keys contain them. Scope
+ * and kind become immutable once the CRD is Established, because objects may then exist.
+ */
 function checkUnchanged(spec: JsonObject, old: JsonObject, established: boolean): FieldError[] {
   const fields = [...(established ? ['scope', 'names.kind'] : []), 'group', 'names.plural']
   return fields.flatMap((field) => {

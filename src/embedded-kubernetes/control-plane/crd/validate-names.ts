@@ -1,4 +1,4 @@
-/** Group and names of a CRD. */
+/** Validates the group and the names of a CRD. */
 import { childPath, indexPath, invalidError, requiredError } from '../schema/field-error.ts'
 import type { JsonObject } from '../schema/json.ts'
 import { DNS_1035_LABEL, formatProblems, SUBDOMAIN } from '../schema/name-formats.ts'

@@ -6,7 +6,10 @@ import type { FieldError } from '../schema/schema.ts'
 import { isSet, textOf } from '../schema/schema-node.ts'
 import { checkStructural } from '../schema/structural.ts'
 
-/** With a status subresource, `properties.status` must validate alone, so the root may not tie it to other fields. */
+/**
+ * The keywords allowed at the root of a schema that has a status subresource. The status must be valid on its own, so
+ * keywords such as `oneOf`, which could tie it to other fields, are excluded.
+ */
 const ROOT_KEYWORDS = [
   'description',
   'type',
@@ -34,13 +37,13 @@ const ROOT_KEYWORDS = [
 
 interface SchemaUse {
   readonly hasStatus: boolean
-  /** True if an update leaves the schema unchanged, so its rules may keep their current cost. */
+  /** True if an update leaves the schema unchanged. Only the total cost of its CEL rules is then limited, not the cost of each rule. */
   readonly isKept: boolean
 }
 
 export function checkSchema(schema: JsonObject, path: string, { hasStatus, isKept }: SchemaUse): FieldError[] {
   const errors = checkForm(schema, path, hasStatus)
-  // Compiling rules needs types, which only a valid schema provides.
+  // CEL rules are compiled only if the schema is valid, because compiling needs the types that the schema declares.
   return errors.length > 0 ? errors : [...validateRuleTexts(schema, path, isKept)]
 }
 

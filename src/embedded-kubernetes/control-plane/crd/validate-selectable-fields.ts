@@ -1,4 +1,4 @@
-/** Fields of a custom kind that field selectors may name: scalar, outside of metadata, eight at most. */
+/** Validates the `selectableFields` of a CRD: at most eight fields, each a string, boolean or integer outside `metadata`. */
 import {
   childPath,
   duplicateError,
@@ -15,7 +15,11 @@ import { findFieldPath } from '../schema/schema-path.ts'
 const MAX_FIELDS = 8
 const SCALARS = ['string', 'boolean', 'integer']
 
-/** `schema` is undefined if there is none or, as in kube-apiserver, if it is not at the level of these fields. See `isShared`. */
+/**
+ * Validates the JSONPaths in `fields` against `schema`. The caller passes no schema if there is none or, as
+ * kube-apiserver does, if only one of the schema and the fields is the same in all versions. A non-empty `fields` is
+ * then an error.
+ */
 export function checkSelectableFields(
   fields: readonly string[],
   schema: JsonObject | undefined,

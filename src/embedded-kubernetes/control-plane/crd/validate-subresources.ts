@@ -1,4 +1,4 @@
-/** Subresources of a CRD: where `/scale` finds the replicas and the selector. */
+/** Validates the paths at which a CRD's `/scale` subresource finds the replica counts and the selector. */
 import { childPath, invalidError, requiredError } from '../schema/field-error.ts'
 import type { JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'

@@ -29,7 +29,7 @@ export function checkVersions(context: Versions): FieldError[] {
   return [...checkSchemaPresence(versions), ...perVersion, ...checkStorage(versions)]
 }
 
-/** Errors in settings that all versions share are reported once. */
+/** Validates the settings that are identical in all versions, such as the schema, and reports each error once, directly below `spec`. */
 export function checkSharedParts(context: Versions): FieldError[] {
   const { all: versions } = context
   const shared = PARTS.filter(({ field }) => isShared(versions, field))
@@ -38,9 +38,9 @@ export function checkSharedParts(context: Versions): FieldError[] {
 
 interface Part {
   readonly field: string
-  /** The field's name directly below `spec`. */
+  /** The name below `spec` under which errors are reported if the field is identical in all versions. */
   readonly sharedAs: string
-  /** Checks only the first of the given versions, because they are identical in this part. */
+  /** Validates this field. It needs to check only the first of `versions`, because the field is identical in all of them. */
   readonly check: (versions: readonly JsonObject[], path: string, context: Versions) => FieldError[]
 }
 
@@ -80,7 +80,7 @@ function checkVersionSelectableFields([version]: readonly JsonObject[], path: st
   return checkSelectableFields(fields, areAlike ? schemaOf(version ?? {}) : undefined, path)
 }
 
-/** Without a schema nothing could be pruned or validated. */
+/** Checks that every version has a schema, without which its objects could be neither pruned nor validated. */
 function checkSchemaPresence(versions: readonly JsonObject[]): FieldError[] {
   return versions.flatMap((version, index) =>
     schemaOf(version) === undefined
@@ -115,7 +115,10 @@ function deprecationProblems(version: JsonObject, warning: string): string[] {
   return problems
 }
 
-/** kube-apiserver prints its internal form of the versions, which omits the settings that they all share. */
+/**
+ * Returns an error for `spec.versions` that prints the versions as kube-apiserver does, in its internal Go form. That
+ * form has null for the settings that all versions share; here those four settings are always null.
+ */
 function versionsError(versions: readonly JsonObject[], detail: string): FieldError {
   const shown = versions.map((version) => ({
     Name: textAt(version, 'name'),
@@ -145,7 +148,7 @@ function checkStorage(versions: readonly JsonObject[]): FieldError[] {
   return [...errors, ...checkFirstName(names[0])]
 }
 
-/** The first version's name is also kept, for old clients, as `spec.version`. */
+/** Validates the first version's name again under `spec.version`, the legacy field in which kube-apiserver also keeps it. */
 function checkFirstName(name: string | undefined): FieldError[] {
   const problems = name === undefined || name === '' ? [] : labelProblems(name)
   return problems.length === 0 ? [] : [invalidError('spec.version', name, problems.join(','))]

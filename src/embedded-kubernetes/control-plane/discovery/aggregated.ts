@@ -1,4 +1,4 @@
-/** The aggregated form of discovery: one APIGroupDiscoveryList with every group, version, resource and subresource. */
+/** Builds the aggregated discovery document: one APIGroupDiscoveryList with every group, version, resource and subresource. */
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { type Group, resourcesOf, type Subresource } from './groups.ts'
 
@@ -42,7 +42,10 @@ interface Kind {
   readonly kind: string
 }
 
-/** Built-in kinds leave out their own group version, as the real server does; clients fill it in. */
+/**
+ * Returns the `responseKind` of a resource or subresource. As in kube-apiserver, a built-in kind leaves the group and
+ * version empty if they are the resource's own, and clients fill them in.
+ */
 function responseKind(definition: ResourceDefinition, { group, version, kind }: Kind): Kind {
   const isOwn = group === definition.group && version === definition.version
   return isOwn && definition.origin === 'builtin' ? { group: '', version: '', kind } : { group, version, kind }

@@ -1,6 +1,7 @@
 /**
- * The discovery endpoints: `/api`, `/apis`, `/api/v1`, `/apis/G` and `/apis/G/V`. The first two also have an aggregated form that lists
- * everything in one response. Its content type must include all parameters, or clients parse it as the legacy form.
+ * Serves the discovery endpoints `/api`, `/apis`, `/api/v1`, `/apis/GROUP` and `/apis/GROUP/VERSION`. The first two
+ * also have an aggregated form that lists everything in one response. Its content type must include all parameters, or
+ * clients parse it as the legacy form.
  */
 import { createHash } from 'node:crypto'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -17,7 +18,10 @@ const JSON_TYPE = 'application/json'
 const AGGREGATED_VERSIONS = ['v2', 'v2beta1'] as const
 type AggregatedVersion = (typeof AGGREGATED_VERSIONS)[number]
 
-/** Returns undefined if the path is not a discovery path, or its group or version is not served. `path` excludes the query. */
+/**
+ * Returns the response for a discovery path, given without its query. Returns undefined for any other path, and for a
+ * group or version that is not served.
+ */
 export function discoveryResponse(
   path: string,
   accept: string,
@@ -104,7 +108,7 @@ function versionResponse(groups: readonly Group[], name: string, version: string
 function apiResourceList(group: string, { version, definitions }: GroupVersion): object {
   return {
     kind: 'APIResourceList',
-    // The core group's list has no `apiVersion`, because it predates the field.
+    // kube-apiserver omits `apiVersion` from the core group's resource list.
     ...(group !== '' && { apiVersion: 'v1' }),
     groupVersion: group === '' ? version : `${group}/${version}`,
     resources: definitions.flatMap((definition) => [mainResource(definition), ...subresources(definition)]),
@@ -124,11 +128,11 @@ function mainResource(definition: ResourceDefinition): object {
   }
 }
 
-/** Tells clients when the version that objects are stored in changes. */
+/** Returns the `storageVersionHash` of a resource, from which clients can tell that its storage version has changed. */
 function storageVersionHash({ group, storageVersion, kind }: ResourceDefinition): string {
   // Events of both groups are stored in the core group.
   const storageGroup = group === 'events.k8s.io' ? '' : group
-  // The real server still names the version that CRDs were first stored in.
+  // kube-apiserver computes the hash of CustomResourceDefinitions from `v1beta1`, their original storage version.
   const version = group === 'apiextensions.k8s.io' ? 'v1beta1' : storageVersion
   const hash = createHash('sha256').update(`${storageGroup}/${version}/${kind}`)
   return hash.digest().subarray(0, 8).toString('base64')

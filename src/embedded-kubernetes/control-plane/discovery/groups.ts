@@ -1,18 +1,18 @@
-/** Definitions arranged by group and version, in the order of discovery. */
+/** Arranges resource definitions by group and version, in the order in which discovery lists them. */
 import { memoize } from '../../../base/memoize.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { compareVersions } from './version-order.ts'
 
 export interface Group {
-  /** Empty for the core group. */
+  /** The name of the API group, which is empty for the core group. */
   readonly name: string
-  /** The preferred version first. */
+  /** The served versions, with the preferred version first. */
   readonly versions: readonly GroupVersion[]
 }
 
 export interface GroupVersion {
   readonly version: string
-  /** Sorted by plural name. */
+  /** The resources of this version, sorted by plural name. */
   readonly definitions: readonly ResourceDefinition[]
 }
 
@@ -25,8 +25,8 @@ export interface Subresource {
 }
 
 /**
- * Built-in groups come in the order in which their definitions are given (that of the real server's priorities), then the
- * groups that custom kinds add, by name, each with its most stable and newest version first.
+ * Returns the API groups in discovery order. Built-in groups keep the order of `definitions`, which is kube-apiserver's
+ * priority order. Custom groups follow, sorted by name, each with its most stable and newest version first.
  */
 export const groupsOf: (definitions: readonly ResourceDefinition[]) => readonly Group[] = memoize(arrange)
 
@@ -52,7 +52,7 @@ function toGroup(name: string, definitions: readonly ResourceDefinition[]): Grou
 
 const STATUS_VERBS = ['get', 'patch', 'update']
 
-/** A definition's subresources: those of built-in kinds sorted by name, those of custom kinds status first. */
+/** Returns the subresources of a resource. They are sorted by name for a built-in kind, and `status` comes first for a custom kind. */
 export function resourcesOf({ subresources, group, version, kind, origin }: ResourceDefinition): Subresource[] {
   const found: Subresource[] = Object.entries(subresources.other ?? {}).map(([name, other]) => ({ name, ...other }))
   if (subresources.status) found.push({ name: 'status', group, version, kind, verbs: STATUS_VERBS })

@@ -1,9 +1,12 @@
-/** The order of API versions: `v10`, `v2`, `v1`, then `v3beta1`, `v1beta2`, then alphas, then all other texts by name. [doc: CRD version priority] */
+/**
+ * Orders API versions by Kubernetes' version priority: `v10`, `v2`, `v1`, then `v3beta1`, `v1beta2`, then alpha
+ * versions, then all other names alphabetically.
+ */
 
 const VERSION = /^v([1-9]\d*)(?:(alpha|beta)([1-9]\d*))?$/
 const STABILITY = { '': 3, beta: 2, alpha: 1 }
 
-/** Negative when `left` is preferred to `right`. */
+/** Compares two API versions for sorting. The result is negative if `left` has the higher priority. */
 export function compareVersions(left: string, right: string): number {
   const first = rank(left)
   const second = rank(right)

@@ -1,4 +1,4 @@
-/** The schemas of one group version: of its kinds, their lists, and everything those refer to. */
+/** Builds the OpenAPI schemas of one group version: those of its kinds, of their lists, and of every type that they refer to. */
 import { publishedSchema, REF_PREFIX } from '../builtin/schemas.ts'
 import { resourceTable } from '../builtin/tables.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -15,7 +15,10 @@ const ALWAYS = [STATUS, PATCH, DELETE_OPTIONS, `${META}.ObjectMeta`, `${META}.Li
 
 export const refTo = (name: string): Schema => ({ $ref: `${REF_PREFIX}${name}` })
 
-/** The name of a kind's definition: `io.k8s.api.apps.v1.Deployment`, of a custom kind `com.example.v1.Widget`; undefined if it has none. */
+/**
+ * Returns the name of a kind's OpenAPI definition, such as `io.k8s.api.apps.v1.Deployment`, or `com.example.v1.Widget`
+ * for a custom kind. Returns undefined if a built-in kind has no definition.
+ */
 export function definitionName(
   kind: { group: string; version: string; kind: string },
   custom: boolean,
@@ -29,7 +32,7 @@ export function componentsOf(definitions: readonly ResourceDefinition[]): Record
   for (const definition of definitions) {
     if (definition.origin === 'custom') addCustom(schemas, definition)
   }
-  // For a custom resource, only the subresources have built-in kinds.
+  // The built-in definitions that are still to be added. A custom resource contributes only those of its subresources, such as Scale.
   const pending = [...ALWAYS, ...definitions.flatMap(kindNames)]
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
     if (schemas[name] !== undefined) continue
@@ -51,7 +54,7 @@ function describedMetadata(schema: Schema): Schema {
   return { ...schema, properties }
 }
 
-/** The kind, its list, and the kinds of its subresources. */
+/** Returns the names of the built-in definitions of a resource's kind, its list kind, and the kinds of its subresources. */
 function kindNames({ group, version, kind, listKind, subresources }: ResourceDefinition): string[] {
   const others = Object.values(subresources.other ?? {})
   const scale = subresources.scale ? [{ group: 'autoscaling', version: 'v1', kind: 'Scale' }] : []
@@ -60,7 +63,10 @@ function kindNames({ group, version, kind, listKind, subresources }: ResourceDef
     .filter((name) => name !== undefined)
 }
 
-/** A reference beside other keys becomes `allOf`, as OpenAPI 3.0 wants it. Collects the names that are referred to. */
+/**
+ * Returns a schema in OpenAPI 3.0 form, in which a `$ref` that has sibling keys must be wrapped in `allOf`. Appends the
+ * name of every referenced definition to `pending`.
+ */
 function published(schema: Schema, pending: string[]): Schema {
   const { $ref, properties, items, additionalProperties, ...rest } = schema
   if ($ref !== undefined) pending.push($ref.slice(REF_PREFIX.length))
@@ -89,7 +95,10 @@ const OBJECT_FIELDS = {
   metadata: { allOf: [refTo(`${META}.ObjectMeta`)], description: OBJECT_TEXTS.metadata },
 }
 
-/** An embedded resource has the fields of every object without declaring them. */
+/**
+ * Returns the schema with `apiVersion`, `kind` and `metadata` added to each `x-kubernetes-embedded-resource`, which has
+ * these fields without declaring them.
+ */
 function withEmbeddedFields(schema: Schema): Schema {
   const { properties, items, additionalProperties: values, required = [] } = schema
   const fields = properties && mapValues(properties, withEmbeddedFields)

@@ -1,6 +1,7 @@
 /**
- * What `kubectl explain` says about the fields that every object has. The generated schemas hold no prose. The conformance suite
- * looks for the first words of the texts for `apiVersion`, `metadata` and `creationTimestamp`.
+ * The descriptions that `kubectl explain` shows for the fields that every object has. The generated schemas contain
+ * none. The Kubernetes conformance suite matches the first words of the texts for `apiVersion`, `metadata` and
+ * `creationTimestamp`, so keep those words.
  */
 
 export const OBJECT_TEXTS = {

@@ -10,7 +10,7 @@ import { pathsOf } from './paths.ts'
 import type { PathItem, Swagger } from './swagger.ts'
 import { encodeSwagger } from './swagger-protobuf.ts'
 
-/** The media type of the response. Clients still request it with `@` before the version, which is not a valid media type. */
+/** The media type of the protobuf response. Clients also request it as `...spec.v2@v1.0+protobuf`, but `@` is not valid in a media type. */
 export const OPENAPI_V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 const ACCEPTED_PROTOBUF = /application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf/
 
@@ -27,7 +27,10 @@ interface Rendered {
 
 const renderedFor = memoize((_definitions: readonly ResourceDefinition[]): Rendered => ({}))
 
-/** Undefined when `accept` takes neither form. The caller passes the same array until what is served changes. */
+/**
+ * Returns the `/openapi/v2` document as protobuf or JSON, or undefined if `accept` allows neither. The result is cached
+ * by the identity of `definitions`, so pass the same array until the served resources change.
+ */
 export function openapiV2(accept: string, definitions: readonly ResourceDefinition[]): OpenapiV2Response | undefined {
   const rendered = renderedFor(definitions)
   if (ACCEPTED_PROTOBUF.test(accept)) {
@@ -55,7 +58,7 @@ function swaggerOf(definitions: readonly ResourceDefinition[]): Swagger {
   }
 }
 
-/** Version 2 has no `oneOf`. */
+/** The definitions that are published as plain strings, because OpenAPI v2 has no `oneOf` to allow a string or a number. */
 const REPLACED: Readonly<Record<string, Schema>> = {
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': { type: 'string', format: 'int-or-string' },
   'io.k8s.apimachinery.pkg.api.resource.Quantity': { type: 'string' },
@@ -65,8 +68,9 @@ const REPLACED: Readonly<Record<string, Schema>> = {
 const NEWER = ['oneOf', 'anyOf', 'not', 'nullable'] as const
 
 /**
- * Clients that validate with version 2 refuse null and undeclared fields wherever a schema describes the content. So a schema that allows
- * them is published without its content `[k8s apiextensions openapi v2]`.
+ * Returns a schema without its `type`, `properties` and `items` if it allows null or unknown fields, because clients
+ * that validate with OpenAPI v2 would reject both. Nullable fields are also removed from `required` `[k8s apiextensions
+ * openapi v2]`.
  */
 function loosened(schema: Schema): Schema {
   const { type: _type, properties, items: _items, ...untyped } = schema

@@ -1,6 +1,7 @@
 /**
- * OpenAPI v3 in one document per group version, as kubectl reads it for `explain`, `create`, `apply` and `diff`. Documents
- * are built on first request. The index names each with a hash; clients keep a document for as long as its hash stays.
+ * Serves OpenAPI v3 as one document per group version, which kubectl reads for `explain`, `create`, `apply` and `diff`.
+ * Each document is built on its first request. The index lists a hash for each, and clients cache a document until its
+ * hash changes.
  */
 
 import { createHash } from 'node:crypto'
@@ -10,18 +11,20 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { componentsOf } from './components.ts'
 import { pathsOf } from './paths.ts'
 
-/** `apis/apps/v1` -> its definitions, with what was already built from them. */
+/** The resource definitions of each document, keyed by a path such as `apis/apps/v1`, and the documents and index built so far. */
 interface Documents {
   readonly members: ReadonlyMap<string, readonly ResourceDefinition[]>
   readonly built: Map<string, string>
   index?: string
 }
 
-/** The caller passes the same array until what is served changes. */
-/** Documents without custom kinds never change, so they stay cached when CRDs change. */
+/** The cache of documents that have only built-in kinds. These never change, so they stay cached when CRDs change. */
 const builtinDocuments = new Map<string, string>()
 
-/** Returns the `/openapi/v3` index, which lists the URL of every document. */
+/**
+ * Returns the `/openapi/v3` index, which lists the URL of every document. The index and the documents are cached by the
+ * identity of `definitions`, so pass the same array until the served resources change.
+ */
 export function openapiIndex(definitions: readonly ResourceDefinition[]): string {
   const documents = documentsOf(definitions)
   documents.index ??= JSON.stringify({
@@ -35,7 +38,7 @@ export function openapiIndex(definitions: readonly ResourceDefinition[]): string
   return documents.index
 }
 
-/** One document; `path` is `api/v1` or `apis/GROUP/VERSION`. Undefined when that group version is not served. */
+/** Returns the OpenAPI v3 document for `path`, which is `api/v1` or `apis/GROUP/VERSION`, or undefined if that is not served. */
 export function openapiDocument(path: string, definitions: readonly ResourceDefinition[]): string | undefined {
   const { members, built } = documentsOf(definitions)
   const own = members.get(path)
@@ -48,7 +51,7 @@ export function openapiDocument(path: string, definitions: readonly ResourceDefi
   return document
 }
 
-/** The hash that the index names for a document. */
+/** Returns the hash that the `/openapi/v3` index lists for the document at `path`. */
 export function openapiHash(path: string, definitions: readonly ResourceDefinition[]): string {
   return hashOf(path, documentsOf(definitions).members.get(path) ?? [])
 }

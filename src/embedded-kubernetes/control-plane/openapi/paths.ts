@@ -1,4 +1,4 @@
-/** The operations of one group version. kubectl reads from them which patch types and query parameters a kind takes. */
+/** Builds the OpenAPI `paths` of one group version. kubectl reads them to learn which patch types and query parameters a kind accepts. */
 import { resourcesOf, type Subresource } from '../discovery/groups.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -6,11 +6,11 @@ import { DELETE_OPTIONS, definitionName, PATCH, refTo, STATUS } from './componen
 
 type Json = Readonly<Record<string, unknown>>
 
-/** One resource or subresource at one path. */
+/** A URL path at which a resource or subresource is served. */
 interface Endpoint {
   readonly path: string
   readonly definition: ResourceDefinition
-  /** The kind of its bodies. */
+  /** The kind of the request and response bodies. */
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string }
   readonly verbs: readonly string[]
   readonly scope: 'collection' | 'all-namespaces' | 'item'
@@ -50,7 +50,10 @@ function subresourceEndpoint(definition: ResourceDefinition, item: string, subre
   }
 }
 
-/** Verb -> HTTP method and action, by scope. A subresource is created by POST to its item. */
+/**
+ * The HTTP method and `x-kubernetes-action` of each verb, by the scope of the path. `item` includes `create` for
+ * subresources, which are created by a POST to their own path.
+ */
 const OPERATIONS: Readonly<
   Record<Endpoint['scope'], ReadonlyArray<readonly [verb: string, method: string, action: string]>>
 > = {
@@ -148,7 +151,10 @@ function requestBody({ definition, kind }: Endpoint, action: string): Json | und
 
 const PATCH_TYPES = ['application/apply-patch+yaml', 'application/json-patch+json', 'application/merge-patch+json']
 
-/** If the strategic type is missing, kubectl logs that it is unsupported and falls back to the v2 document. */
+/**
+ * Returns the patch media types of a resource. A built-in kind must list the strategic merge patch, or kubectl logs
+ * that it is unsupported and falls back to the OpenAPI v2 document.
+ */
 function patchContent({ origin }: ResourceDefinition): Json {
   const types = origin === 'builtin' ? [...PATCH_TYPES, 'application/strategic-merge-patch+json'] : PATCH_TYPES
   return Object.fromEntries(types.map((type) => [type, { schema: refTo(PATCH) }]))
@@ -160,7 +166,10 @@ function responseContent({ definition, kind }: Endpoint, action: string): Json {
   return { 'application/json': { schema: schemaOf(definition, shown) } }
 }
 
-/** Subresources such as `scale` use built-in kinds, even on a custom resource. Streaming subresources have no schema. */
+/**
+ * Returns a reference to the schema of a request or response body. Subresources such as `scale` use built-in kinds,
+ * even on a custom resource. A kind without a definition, as streaming subresources have, is described as a string.
+ */
 function schemaOf(definition: ResourceDefinition, kind: Endpoint['kind']): Schema {
   const isCustom = definition.origin === 'custom' && kind.group === definition.group
   const name = definitionName(kind, isCustom)

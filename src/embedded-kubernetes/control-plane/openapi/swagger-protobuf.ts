@@ -1,4 +1,4 @@
-/** Writes a version 2 document in the protobuf form that clients read (messages of gnostic's OpenAPIv2.proto). */
+/** Encodes an OpenAPI v2 document in the protobuf form that clients read. The field numbers are those of gnostic's OpenAPIv2.proto. */
 import type { Schema } from '../schema/schema.ts'
 import type { PathItem, Swagger } from './swagger.ts'
 
@@ -26,7 +26,7 @@ function message(field: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([varint(field * 8 + 2), varint(length), ...parts])
 }
 
-/** A missing or empty string is the protobuf default, so it is not encoded. */
+/** Encodes a string field. A missing or empty string is the protobuf default, so it is omitted. */
 function text(field: number, value: unknown): Buffer {
   return typeof value === 'string' && value !== '' ? message(field, Buffer.from(value)) : NOTHING
 }
@@ -36,7 +36,10 @@ const NOTHING = Buffer.alloc(0)
 const flag = (field: number, value: unknown): Buffer =>
   value === true ? Buffer.concat([varint(field * 8), varint(1)]) : NOTHING
 
-/** Encodes a count. Negative values, which JSON Schema does not allow, are omitted. */
+/**
+ * Encodes an integer field such as `maxLength`. Zero is omitted as the protobuf default, and so is a negative value,
+ * which JSON Schema does not allow.
+ */
 function count(field: number, value: unknown): Buffer {
   return typeof value === 'number' && value > 0 ? Buffer.concat([varint(field * 8), varint(value)]) : NOTHING
 }
@@ -48,16 +51,16 @@ function double(field: number, value: unknown): Buffer {
   return Buffer.concat([varint(field * 8 + 1), bytes])
 }
 
-/** Any value, as YAML; JSON is YAML. */
+/** Encodes any value as gnostic's `Any` message, which contains YAML text. JSON is written, because it is valid YAML. */
 const any = (field: number, value: unknown): Buffer =>
   value === undefined ? NOTHING : message(field, text(2, JSON.stringify(value)))
 
-/** The entries of a map: messages with the name as field 1 and the value as field 2. */
+/** Encodes each entry of a map as a message with the name in field 1 and the value in field 2. */
 function named<T>(field: number, map: Readonly<Record<string, T>>, encode: (value: T) => readonly Buffer[]): Buffer[] {
   return Object.entries(map).map(([name, value]) => message(field, text(1, name), message(2, ...encode(value))))
 }
 
-/** Keys that begin with `x-`. */
+/** Encodes the vendor extensions of an object, which are its keys that begin with `x-`. */
 function extensions(field: number, object: Readonly<Record<string, unknown>>): Buffer[] {
   const own = Object.entries(object).filter(([name, value]) => name.startsWith('x-') && value !== undefined)
   return own.map(([name, value]) => message(field, text(1, name), any(2, value)))
@@ -145,7 +148,7 @@ function encodeResponse({ description, schema }: Json): Buffer[] {
   ]
 }
 
-/** A ParametersItem: a body, or a query or path parameter of a simple type. */
+/** Encodes a body, query or path parameter as gnostic's `ParametersItem` message. */
 function encodeParameter(parameter: Json): Buffer {
   const { name, required, schema, type, uniqueItems } = parameter
   if (parameter['in'] === 'body') {

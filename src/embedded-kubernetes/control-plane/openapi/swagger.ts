@@ -8,5 +8,5 @@ export interface Swagger {
   readonly definitions: Readonly<Record<string, Schema>>
 }
 
-/** Operations by HTTP method, and the parameters that they share. */
+/** The operations at one path, keyed by HTTP method, and the `parameters` that they share. */
 export type PathItem = Readonly<Record<string, unknown>>

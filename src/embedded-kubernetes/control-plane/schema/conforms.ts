@@ -1,6 +1,7 @@
 /**
- * A quick test for the usual case, a valid value. It makes one pass and builds no paths or results, where the full validation makes
- * four. It never decides that a value is invalid: whatever it does not accept goes through the full validation.
+ * Tests quickly whether a custom resource is valid, which is the usual case. The test makes one pass over the value and
+ * builds no paths or errors, whereas full validation makes four passes. A value that fails the test is not rejected: it
+ * goes through full validation.
  */
 import { memoize } from '../../../base/memoize.ts'
 import { asObject, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
@@ -9,10 +10,16 @@ import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'
 import { validateNode } from './validate.ts'
 
-/** `old` is the same place in the stored object. A scalar that equals it is not tested, because its errors would be tolerated. */
+/**
+ * Returns true if `value` is certainly acceptable. `old` is the same field of the stored object. A scalar that equals
+ * `old` need not be tested, because an update tolerates errors in unchanged values.
+ */
 type Test = (value: unknown, old: unknown, depth: number) => boolean
 
-/** The keywords that constrain nothing, or that the tests below or other steps of a write take care of. */
+/**
+ * The schema keywords that need no full validation, because they constrain nothing, or because the tests in this file
+ * or other steps of a write handle them.
+ */
 const HANDLED: ReadonlySet<string> = new Set<keyof Schema>([
   'type',
   'title',
@@ -30,9 +37,12 @@ const HANDLED: ReadonlySet<string> = new Set<keyof Schema>([
   'x-kubernetes-validations',
 ])
 
-/** For the schema of a custom resource, which has no references. */
+/**
+ * Returns true if `value` is certainly acceptable, and false if it needs full validation. `schema` must contain no
+ * `$ref`, which is true of custom resources.
+ */
 export function conforms(schema: Schema, value: unknown, old?: JsonObject): boolean {
-  // Errors in these two fields are never tolerated.
+  // The old `apiVersion` and `kind` are hidden, because an error in these fields is reported even if they are unchanged.
   return testOf(schema)(value, old && { ...old, apiVersion: undefined, kind: undefined }, 0)
 }
 
@@ -48,7 +58,10 @@ const testOf = memoize((schema: Schema): Test => {
   return scalarTest(schema)
 })
 
-/** Values such as the type, reason and time of a condition recur in most writes. */
+/**
+ * The limits of each scalar schema's cache of valid values: how many it keeps, and how long each may be. The cache
+ * helps because values such as the type, reason and time of a condition recur in most writes.
+ */
 const RECENT = { values: 16, length: 64 }
 
 function scalarTest(schema: Schema): Test {
@@ -64,7 +77,7 @@ function scalarTest(schema: Schema): Test {
 
 function objectTest({ properties = {}, additionalProperties: rest, required = [] }: Schema): Test {
   const tests = new Map<string, Test>()
-  // The tests of fields are made on first use, because most objects have few of the fields of their schema.
+  // The test of each field is built on first use, because most objects set few of the fields in their schema.
   const testFor = (name: string): Test => {
     const field = own(properties, name)
     if (field === undefined) return typeof rest === 'object' ? testOf(rest) : rest === false ? () => false : ANYTHING

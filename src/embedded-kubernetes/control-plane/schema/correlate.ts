@@ -5,7 +5,10 @@
 import { canonicalJson, equalJson, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import type { Schema } from './schema.ts'
 
-/** An old value, and the schema outside of junctors that applies to both it and the new value. */
+/**
+ * A value in the old object, and the schema that applies to both it and the new value. The schema is never one from
+ * inside `allOf`, `anyOf`, `oneOf` or `not`.
+ */
 export interface Correlated {
   readonly value: unknown
   readonly schema: Schema
@@ -20,7 +23,10 @@ export function correlateField(old: Correlated | undefined, key: string): Correl
 
 type CorrelateItem = (item: unknown) => Correlated | undefined
 
-/** For the items of the list that `old` corresponds to. */
+/**
+ * Returns a function that finds the item of the old list that has the same keys as a new item. It finds nothing unless
+ * the list has `x-kubernetes-list-type: map`.
+ */
 export function itemCorrelator(old: Correlated | undefined): CorrelateItem {
   const items = old?.schema.items
   if (old === undefined || items === undefined || !isListMap(old.schema) || !Array.isArray(old.value)) {
@@ -39,13 +45,16 @@ function isListMap(schema: Schema): boolean {
   return schema['x-kubernetes-list-type'] === 'map' && (schema['x-kubernetes-list-map-keys'] ?? []).length > 0
 }
 
-/** An item that lacks one of its keys does not correlate. */
+/** Returns the values of a list item's key fields as one string, or undefined if the item lacks one of them. */
 function keyText(item: unknown, keys: readonly string[]): string | undefined {
   if (!isObject(item) || !keys.every((key) => Object.hasOwn(item, key))) return undefined
   return keys.map((key) => canonicalJson(item[key])).join()
 }
 
-/** An object with a field that is not in its schema never counts as unchanged, because the field's meaning is unknown. */
+/**
+ * Reports whether `value` equals the old value, ignoring the order of items in map-type lists. An object with a field
+ * that is not in its schema never counts as unchanged, because the field's meaning is unknown.
+ */
 export function isUnchanged(value: unknown, old: Correlated, depth = 0): boolean {
   if (depth > MAX_DEPTH) return false
   if (typeof value !== 'object') return equalJson(value, old.value)

@@ -1,7 +1,7 @@
 /**
- * Structural defaulting. First nulls of fields that are neither nullable nor defaulted are dropped, then absent fields
- * (and remaining nulls of fields that are not nullable) get a copy of their default, from the outside in, so that a
- * default may itself be completed by the defaults of its fields.
+ * Applies the defaults of a structural schema in two passes. The first drops null fields that are not nullable and have
+ * no default. The second copies the default into each absent field, and into each remaining null that is not nullable.
+ * It works from the outside in, so that a default object also gets the defaults of its own fields.
  */
 import { memoize } from '../../../base/memoize.ts'
 import { ExactInteger } from './exact-integer.ts'
@@ -9,7 +9,10 @@ import { cloneJson, fieldIn, isObject, type JsonObject, MAX_DEPTH, own, setOwn }
 import { resolveSchema } from './resolve-schema.ts'
 import type { ResolveRef, Schema } from './schema.ts'
 
-/** Fills `value` in place. Skips the parts that it shares with `defaulted`. */
+/**
+ * Applies the schema's defaults to `value` in place. `defaulted` is an object that already has its defaults, and the
+ * nested objects that `value` shares with it are skipped.
+ */
 export function applyDefaults(schema: Schema, value: unknown, resolve: ResolveRef, defaulted?: unknown): void {
   dropNulls(schema, value, { resolve, depth: 0, defaulted })
   fillDefaults(schema, value, { resolve, depth: 0, defaulted })
@@ -18,7 +21,7 @@ export function applyDefaults(schema: Schema, value: unknown, resolve: ResolveRe
 interface Walk {
   readonly resolve: ResolveRef
   readonly depth: number
-  /** The same place in an object that already has its defaults. */
+  /** The corresponding part of an object that already has its defaults. */
   readonly defaulted?: unknown
 }
 

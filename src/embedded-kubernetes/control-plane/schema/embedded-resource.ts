@@ -1,4 +1,7 @@
-/** `x-kubernetes-embedded-resource`: the value must say its apiVersion and kind; metadata must be an object. */
+/**
+ * Validates values marked `x-kubernetes-embedded-resource`. Each needs an `apiVersion` and a `kind`, and its `metadata`
+ * must be an object.
+ */
 import { childPath, invalidError, requiredError } from './field-error.ts'
 import { isObject, type JsonObject, own } from './json.ts'
 import { DNS_1035_LABEL, hasFormat } from './name-formats.ts'

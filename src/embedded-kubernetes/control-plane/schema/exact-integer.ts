@@ -1,11 +1,17 @@
-/** Kubernetes keeps 64-bit integers, and a JavaScript number holds 53 bits. The few that do not fit are kept as their digits. */
+/**
+ * Preserves 64-bit integers in JSON. Kubernetes keeps all 64 bits, but a JavaScript number is exact only to 53, so the
+ * few integers that do not fit are kept as their digits.
+ */
 import { randomUUID } from 'node:crypto'
 
 export const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
-/** The largest number that is still an int64. */
+/** The largest JavaScript number that fits in an int64. */
 const MAX_INT64_NUMBER = 2 ** 63 - 1024
 
-/** A scalar: immutable and without enumerable fields. `JSON.stringify` writes it as a number. */
+/**
+ * An int64 that a JavaScript number would round. It behaves like a scalar: it is immutable, has no enumerable fields,
+ * and `JSON.stringify` writes it as a number.
+ */
 export class ExactInteger {
   readonly #digits: string
 
@@ -30,32 +36,41 @@ export class ExactInteger {
   }
 }
 
-/** For code that is loaded with `require`: under a test runner it has a copy of the class, and `instanceof` fails. */
+/**
+ * Reports whether a value is an `ExactInteger`. Code that is loaded with `require` must use this instead of
+ * `instanceof`, because under a test runner that code has its own copy of the class.
+ */
 export function isExactInteger(value: unknown): value is ExactInteger {
   return Object.prototype.toString.call(value) === '[object ExactInteger]'
 }
 
-/** A plain number if that prints the same, so that each value has one form. Beyond int64 the real server rounds too. */
+/**
+ * Returns a plain number if it prints the same digits, so that each integer has only one representation, and an
+ * `ExactInteger` otherwise. A value beyond int64 is rounded to a number, as in kube-apiserver.
+ */
 export function exactInteger(value: bigint): number | ExactInteger {
   const number = Number(value)
   return String(number) === String(value) || BigInt.asIntN(64, value) !== value ? number : new ExactInteger(value)
 }
 
-/** For checks of types and bounds. Any other value is returned as it is. */
+/** Converts an `ExactInteger` to the nearest number, for checks of types and bounds. Any other value is returned unchanged. */
 export function rounded(value: unknown): unknown {
   return value instanceof ExactInteger ? value.valueOf() : value
 }
 
-/** Rules out most texts ten times faster than `LONG_INTEGER`. V8 skips ahead only if the first digits are spelt out. */
+/**
+ * Matches 16 digits in a row, which rules out most texts ten times faster than `LONG_INTEGER`. The first digits are
+ * spelt out because V8 skips ahead quickly only then, and not for `\d{16}`.
+ */
 const MANY_DIGITS = /\d\d\d\d\d\d\d\d\d{8}/
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16}/
 
-/** Random, so that no client can send it. */
+/** The prefix that marks a long integer while it is parsed as a string. It is random, so that no client's string can begin with it. */
 const MARK = randomUUID()
 
 /**
- * `JSON.parse` without rounding. Long integers are parsed as marked strings and replaced afterwards, because a reviver is called
- * for every value and makes parsing up to fifty times slower.
+ * Parses JSON like `JSON.parse`, but without rounding 64-bit integers. Long integers are parsed as marked strings and
+ * replaced afterwards, because a reviver is called for every value and makes parsing up to fifty times slower.
  */
 export function parseExactJson(text: string): unknown {
   // The text is parsed as it is first, so that a syntax error quotes what the client sent.

@@ -44,7 +44,7 @@ export function tooManyError(field: string, actual: number, max: number): FieldE
   return { reason: 'FieldValueTooMany', field, message: `Too many: ${actual}: must have at most ${max} ${unit}` }
 }
 
-/** `parent.name`, or `name` at the root. */
+/** Returns the path `parent.name`, or `name` if `parent` is the root. */
 export function childPath(parent: string, name: string): string {
   return parent === '' ? name : `${parent}.${name}`
 }
@@ -53,19 +53,19 @@ export function indexPath(parent: string, index: number): string {
   return `${parent}[${index}]`
 }
 
-/** Path of a map's entry: `parent[key]`. */
+/** Returns the path of a map entry, `parent[key]`. */
 export function keyPath(parent: string, key: string): string {
   return `${parent}[${key}]`
 }
 
-/** A number as Go's `%v` prints it: `1e-05`, `1e+21`, otherwise as JavaScript does. */
+/** Formats a number for an error message. Very small and very large numbers get Go's exponent form, such as `1e-05` and `1e+21`. */
 export function printNumber(value: number): string {
   const magnitude = Math.abs(value)
   const text = magnitude !== 0 && magnitude < 1e-4 ? value.toExponential() : String(value)
   return text.replace(/e([+-])(\d)$/, 'e$10$2')
 }
 
-/** A value whose text is ready. */
+/** A value that is already formatted, and that error messages show verbatim. */
 class Printed {
   readonly text: string
 
@@ -74,7 +74,7 @@ class Printed {
   }
 }
 
-/** Stands for a Go struct, which is printed with all its fields, in their order. */
+/** Wraps a value so that error messages print it like a Go struct: with its fields in their given order, and null for those unset. */
 export const goStruct = (value: object): object => new Printed(JSON.stringify(value, (_key, part) => part ?? null))
 
 function printValue(value: unknown): string {
@@ -84,7 +84,7 @@ function printValue(value: unknown): string {
   return printJson(value)
 }
 
-/** JSON as Go writes it: sorted keys, and `<`, `>`, `&` escaped. */
+/** Formats a value as Go's JSON encoder does, with sorted keys and with `<`, `>` and `&` escaped. */
 function printJson(value: unknown): string {
   return canonicalJson(value).replace(
     /[<>&\u2028\u2029]/g,

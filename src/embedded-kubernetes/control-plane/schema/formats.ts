@@ -1,6 +1,6 @@
 /**
- * String formats that the API server checks in custom resources `[k8s apiextensions formats]`. Any other format is
- * documentation only. Every check is linear in the text's length.
+ * Checks the string formats that kube-apiserver validates in custom resources `[k8s apiextensions formats]`. Any other
+ * format is documentation only. Every check takes time linear in the length of the string.
  */
 
 import { isIPv4, isIPv6 } from 'node:net'
@@ -17,10 +17,13 @@ const uuid = (third: string, fourth: string): RegExp =>
 const HEX4 = `${HEX}{4}`
 const VARIANT4 = `[89abAB]${HEX}{3}`
 
-/** The `byte` format of built-in kinds. kube-apiserver decodes these fields, and checks formats only for custom resources. */
+/**
+ * The format that replaces `byte` in the schemas of built-in kinds. kube-apiserver accepts whatever Go's base64 decoder
+ * does in these fields, and applies the stricter `byte` format only to custom resources.
+ */
 export const GO_BYTES = 'gobytes'
 
-/** By name without dashes: `date-time` and `datetime` are one format. */
+/** The check of each format, keyed by its name without dashes, so that `date-time` and `datetime` are the same format. */
 const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ['bsonobjectid', (text) => /^[0-9a-fA-F]{24}$/.test(text)],
   ['byte', isBase64],
@@ -54,7 +57,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
 const INTEGER_FORMATS: ReadonlySet<string> = new Set(['int32', 'int64'])
 const NUMBER_FORMATS: ReadonlySet<string> = new Set(['float', 'double'])
 
-/** The schema's format if it is one that is checked for the schema's type, else undefined. */
+/** Returns the schema's `format` if that format is validated for the schema's type, and undefined otherwise. */
 export function checkedFormat(schema: Schema): string | undefined {
   const { format, type } = schema
   return format !== undefined && isChecked(format, type) ? format : undefined
@@ -66,7 +69,7 @@ function isChecked(format: string, type: Schema['type']): boolean {
   return (type === undefined || type === 'string') && checkOf(format) !== undefined
 }
 
-/** Whether the text has that format; true for formats that are not checked on strings. */
+/** Reports whether a string has the given format. Returns true if the format has no check for strings. */
 export function matchesFormat(format: string, text: string): boolean {
   return checkOf(format)?.(text) ?? true
 }
@@ -90,7 +93,7 @@ function daysInMonth(year: number, month: number): number {
   return [4, 6, 9, 11].includes(month) ? 30 : 31
 }
 
-/** The form that API servers and their clients write, on a day that every month has. */
+/** A fast path for timestamps in the form that API servers and clients write. It matches only days 1 to 28, which every month has. */
 const USUAL_TIME = /^\d{4}-(?:0[1-9]|1[0-2])-(?:0[1-9]|1\d|2[0-8])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/
 
 function isDateTime(text: string): boolean {
@@ -124,12 +127,12 @@ export function looseDuration(text: string): bigint | undefined {
   return total
 }
 
-/** Go's syntax (`1h30m`), or the looser one. */
+/** Reports whether a string is a duration in Go's syntax, such as `1h30m`, or in a looser one, such as `3d` or `5 minutes`. */
 function isDuration(text: string): boolean {
   return isGoDuration(text) || looseDuration(text) !== undefined
 }
 
-/** One address as in a mail header: `a@b` or `Name <a@b>`. */
+/** Reports whether a string is a single email address, written as `a@b` or `Name <a@b>`. */
 function isEmail(text: string): boolean {
   const address = /^[^<>]*<([^<>]*)>\s*$/.exec(text)?.[1] ?? text.trim()
   return (
@@ -153,14 +156,14 @@ function hasEmptyAtom(address: string): boolean {
 function isHostname(text: string): boolean {
   const labels = text.split('.')
   if (text.length > 255 || labels.some((label) => label.length > 63)) return false
-  // A lone label may hold one dash only, right after its first character: the real server's rule.
+  // As in kube-apiserver, a host name without dots may contain only one dash, directly after its first character.
   if (labels.length === 1) return /^[a-zA-Z0-9\p{S}\p{L}](?:-?[a-zA-Z0-9\p{S}\p{L}]*)$/u.test(text)
   const isLabel = (label: string): boolean =>
     /^[a-zA-Z0-9\p{S}\p{L}](?:[a-zA-Z0-9\p{S}\p{L}-]*[a-zA-Z0-9\p{S}\p{L}])?$/u.test(label)
   return labels.slice(0, -1).every(isLabel) && /^[a-zA-Z\p{L}]{2,63}$/u.test(labels.at(-1) ?? '')
 }
 
-/** Leading zeros in a part are tolerated, and so is an IPv4 address written inside an IPv6 one. */
+/** Reports whether a string is an IPv4 address. Leading zeros are allowed, and so is an IPv6 address that ends in a dotted IPv4 one. */
 function isSloppyIPv4(text: string): boolean {
   const plain = text.replace(/(^|[.:])0+(?=\d)/g, '$1')
   return text.length <= 100 && text.includes('.') && (isIPv4(plain) || isIPv6(plain))
@@ -188,7 +191,7 @@ function isRgbColor(text: string): boolean {
   return match?.slice(1).every((part) => Number(part) <= 255 && !/^0\d/.test(part)) ?? false
 }
 
-/** An absolute URI or an absolute path. */
+/** Reports whether a string is an absolute URI, an absolute path, or `*`. */
 function isRequestUri(text: string): boolean {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters make a URI invalid.
   if (text === '' || /[\u0000-\u001f\u007f]/.test(text) || /%(?![0-9a-fA-F]{2})/.test(text)) return false

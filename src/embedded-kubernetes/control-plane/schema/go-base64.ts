@@ -1,4 +1,4 @@
-/** Base64 as Go decodes it: line breaks are skipped, an empty string is valid, and padding is required. */
+/** Validates base64 as Go decodes it: line breaks are skipped, an empty string is valid, and padding is required. */
 
 const VALID = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const LINE_ENDS = /[\r\n]+/g

@@ -1,11 +1,11 @@
-/** Plain JSON values: own-property access, copying, comparing. Safe for keys such as `__proto__` and for deep nesting. */
+/** Reads, copies and compares plain JSON values. The functions are safe for keys such as `__proto__` and for deep nesting. */
 import { ExactInteger } from './exact-integer.ts'
 
 export type JsonObject = Record<string, unknown>
 
 /**
- * How deep a value may nest before these functions stop descending. Real objects stay under 50 levels; the limit keeps
- * a hostile body from overflowing the stack.
+ * The nesting depth at which recursive functions over JSON values stop descending. Real objects stay under 50 levels;
+ * the limit keeps a hostile request body from overflowing the stack.
  */
 export const MAX_DEPTH = 400
 
@@ -13,12 +13,12 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof ExactInteger)
 }
 
-/** Returns an empty object in place of any other value. */
+/** Returns `value` if it is an object, and an empty object otherwise. */
 export function asObject(value: unknown): JsonObject {
   return isObject(value) ? value : {}
 }
 
-/** The field of that name, never one inherited from `Object.prototype`. */
+/** Returns an object's own field, never one inherited from `Object.prototype`. */
 export function own<T>(object: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
   return object !== undefined && Object.hasOwn(object, key) ? object[key] : undefined
 }
@@ -28,7 +28,7 @@ export function fieldIn(value: unknown, key: string): unknown {
   return isObject(value) ? own(value, key) : undefined
 }
 
-/** Sets a field as data. Plain assignment to `__proto__` would change the prototype instead. */
+/** Sets an own field, even one named `__proto__`, for which plain assignment would change the prototype. */
 export function setOwn(object: JsonObject, key: string, value: unknown): void {
   if (key === '__proto__') {
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true })
@@ -37,7 +37,7 @@ export function setOwn(object: JsonObject, key: string, value: unknown): void {
   }
 }
 
-/** A deep copy. Values nested deeper than `MAX_DEPTH` are shared, not copied: callers refuse such bodies first. */
+/** Returns a deep copy. Values nested deeper than `MAX_DEPTH` are shared, not copied, so callers reject such request bodies first. */
 export function cloneJson<T>(value: T): T {
   return cloneAt(value, 0) as T
 }
@@ -50,7 +50,10 @@ function cloneAt(value: unknown, depth: number): unknown {
   return copy
 }
 
-/** Returns `value` with the keys of its objects sorted. What is in order already is shared, as is `known`, which must be in order. */
+/**
+ * Returns `value` with the keys of all its objects sorted. Parts that are already sorted are reused, not copied.
+ * `known` is a value whose keys are sorted, and the parts that `value` shares with it are skipped.
+ */
 export function sortedKeys(value: unknown, known?: unknown, depth = 0): unknown {
   if (value === known || typeof value !== 'object' || depth > MAX_DEPTH) return value
   if (Array.isArray(value)) {
@@ -70,7 +73,7 @@ function sortedFields(value: JsonObject, known: unknown, depth: number): JsonObj
   return sorted
 }
 
-/** Deep equality of JSON values; the order of an object's keys does not matter. */
+/** Reports whether two JSON values are deeply equal, ignoring the order of object keys. */
 export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
   if (left === right) return true
   if (typeof left !== 'object') return Object.is(left, right)
@@ -91,12 +94,15 @@ function equalFields(left: JsonObject, right: JsonObject, depth: number): boolea
   return true
 }
 
-/** Whether the value nests deeper than `limit` containers. Never recurses deeper than that, so it is safe on any input. */
+/**
+ * Reports whether a value nests more than `limit` objects or arrays deep. It recurses no deeper than `limit`, so it is
+ * safe on any input.
+ */
 export function isDeeperThan(value: unknown, limit: number): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (limit <= 0) return true
   if (Array.isArray(value)) return hasDeeperItem(value, limit - 1)
-  // `Object.values` and `for...in` take longer for an object with very many fields.
+  // This uses `Object.keys`, because `Object.values` and `for...in` are slower for an object with very many fields.
   for (const key of Object.keys(value)) if (isDeeperThan((value as JsonObject)[key], limit - 1)) return true
   return false
 }
@@ -106,7 +112,7 @@ function hasDeeperItem(items: readonly unknown[], limit: number): boolean {
   return false
 }
 
-/** Returns a string that is equal exactly for equal JSON values, for use as a map key. */
+/** Returns JSON text with sorted keys, so that two values have the same text exactly if they are equal. Use it as a map key. */
 export function canonicalJson(value: unknown, depth = 0): string {
   if (Array.isArray(value) && depth <= MAX_DEPTH) {
     return `[${value.map((item) => canonicalJson(item, depth + 1)).join(',')}]`

@@ -1,10 +1,13 @@
-/** Uniqueness of `x-kubernetes-list-type: set` items and `map` keys. Linear: values are compared by a canonical text. */
+/**
+ * Checks that the items of an `x-kubernetes-list-type: set` list, and the keys of a `map` list, are unique. This takes
+ * linear time, because values are looked up by their canonical JSON.
+ */
 import { duplicateError, indexPath, invalidError } from './field-error.ts'
 import { canonicalJson, isObject, type JsonObject } from './json.ts'
 import type { FieldError, Schema } from './schema.ts'
 import { checkWhere } from './schema-search.ts'
 
-/** Returns the errors of the lists anywhere in a value. */
+/** Returns the errors of all `set` and `map` lists anywhere in a value. */
 export const checkListTypes = checkWhere(
   (schema) => (schema['x-kubernetes-list-type'] ?? 'atomic') !== 'atomic',
   (schema, value, path) => (Array.isArray(value) ? checkUnique(schema, value, path) : []),
@@ -29,7 +32,7 @@ function pick(item: unknown, keys: readonly string[]): JsonObject {
   return Object.fromEntries(keys.filter((key) => Object.hasOwn(item, key)).map((key) => [key, item[key]]))
 }
 
-/** One finding per value that occurs again, at its second occurrence. */
+/** Returns one error for each repeated value, at the index of its second occurrence. */
 function duplicates(values: readonly unknown[], path: string): FieldError[] {
   const counts = new Map<string, number>()
   const errors: FieldError[] = []

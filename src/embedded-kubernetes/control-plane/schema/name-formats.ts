@@ -1,9 +1,9 @@
-/** The formats of names, each with what kube-apiserver says about a text that does not have it `[k8s apimachinery validation]`. */
+/** Defines the formats of Kubernetes names, each with kube-apiserver's error message for a mismatch `[k8s apimachinery validation]`. */
 
 export interface NameFormat {
   readonly maxLength: number
   readonly rule: string
-  /** Does not look at the length. */
+  /** Reports whether a string matches the format's pattern, without checking `maxLength`. */
   matches(text: string): boolean
 }
 
@@ -33,7 +33,7 @@ export const SUBDOMAIN: NameFormat = {
     'example.com',
   ]),
   maxLength: 253,
-  // The whole pattern would need a deep stack for a huge text.
+  // Each label is matched separately, because the full pattern could overflow the regular expression stack on a huge string.
   matches: (text) => text.split('.').every(DNS_LABEL.matches),
 }
 export const NAME_PART = format(NAME, `name part must ${NAME_WORDS}`, ['MyName', 'my.name', '123-abc'])

@@ -1,13 +1,16 @@
-/** Patterns are RE2 (as in Go): linear time, no backreferences or look-around. The engine is loaded on first use. */
+/**
+ * Compiles the `pattern` of a schema with RE2, as Go does: matching takes linear time, and backreferences and
+ * look-around are not supported. The engine is loaded on first use.
+ */
 import { errorMessage } from '../../../base/error-message.ts'
 import { compileRe2, remembering } from '../re2.ts'
 
 const MAX_COMPILED = 2000
 
 interface CompiledPattern {
-  /** Whether the pattern occurs anywhere in the text. */
+  /** Reports whether the pattern matches anywhere in the text. */
   matches(text: string): boolean
-  /** Why the pattern cannot be compiled, if so; then nothing matches. */
+  /** The compile error, if the pattern is invalid. An invalid pattern matches nothing. */
   readonly problem?: string
 }
 

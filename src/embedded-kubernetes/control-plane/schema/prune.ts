@@ -1,6 +1,7 @@
 /**
- * Drops fields that the schema does not specify. The root, and every embedded resource, keeps apiVersion, kind and
- * metadata; an embedded one only the fields that metadata has. Below `x-kubernetes-preserve-unknown-fields` unknown fields stay, but specified ones are pruned.
+ * Drops the fields that a schema does not specify. The root and every embedded resource keep `apiVersion`, `kind` and
+ * `metadata`, but an embedded resource's `metadata` keeps only the fields of ObjectMeta. An object with
+ * `x-kubernetes-preserve-unknown-fields` keeps its unknown fields, while its specified fields are still pruned.
  */
 import { atOnce, type Steps } from '../../../base/steps.ts'
 import { childPath, indexPath } from './field-error.ts'
@@ -13,9 +14,9 @@ export const RESOURCE_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind
 interface Walk {
   readonly resolve: ResolveRef
   readonly removed: string[]
-  /** Fields and items that may still be visited in this step. */
+  /** The number of fields and items that may still be visited before the walk yields. */
   budget: number
-  /** Work deferred to later steps. The order does not matter, because each field is pruned independently. */
+  /** The work that is deferred until after the next yield. Its order does not matter, because each field is pruned independently. */
   readonly later: (() => void)[]
 }
 
@@ -24,22 +25,25 @@ const VISITS_PER_STEP = 2000
 interface Here {
   readonly path: string
   readonly depth: number
-  /** The same place in an object that is already pruned. */
+  /** The corresponding part of an object that is already pruned. */
   readonly pruned?: unknown
 }
 
-/** Prunes `value`, a whole resource, in place; returns the removed paths, sorted: `spec.foo`, `spec.items[0].bar`. */
+/** Prunes a whole resource in place. Returns the sorted paths of the removed fields, such as `spec.foo` and `spec.items[0].bar`. */
 export function pruneUnknown(schema: Schema, value: unknown, resolve: ResolveRef): string[] {
   return atOnce(pruneInSteps(schema, value, resolve))
 }
 
-/** Skips the parts that `value` shares with `pruned`. */
+/**
+ * Prunes a whole resource like `pruneUnknown`, but yields regularly. `pruned` is an object that is already pruned, and
+ * the parts that `value` shares with it are skipped.
+ */
 export function pruneInSteps(schema: Schema, value: unknown, resolve: ResolveRef, pruned?: unknown): Steps<string[]> {
   const root = resolveSchema(schema, resolve)
   return walkAll({ ...root, 'x-kubernetes-embedded-resource': true }, value, resolve, pruned)
 }
 
-/** The same for a part of a resource, such as the default of a field. */
+/** Prunes a part of a resource in place, such as the default of a field, and returns the sorted paths of the removed fields. */
 export function prunePart(schema: Schema, value: unknown, resolve: ResolveRef): string[] {
   return atOnce(walkAll(schema, value, resolve))
 }
@@ -55,7 +59,10 @@ function* walkAll(schema: Schema, value: unknown, resolve: ResolveRef, pruned?: 
   return walk.removed.sort()
 }
 
-/** A plain loop that can be resumed: a generator for each object would slow down every ordinary request. */
+/**
+ * Visits items until the walk's budget runs out, and defers the rest. This is a plain loop, because a generator for
+ * each object would slow down every ordinary request.
+ */
 function visitEach<T>(items: readonly T[], walk: Walk, visit: (item: T, index: number) => void, from = 0): void {
   for (let index = from; index < items.length; index += 1) {
     if (walk.budget <= 0) {
@@ -75,7 +82,7 @@ function prune(schema: Schema | undefined, value: unknown, walk: Walk, here: Her
   else if (isObject(value)) pruneFields(resolved ?? {}, value, walk, here)
 }
 
-/** A named built-in type without any structure takes anything (RawExtension, FieldsV1, JSON). */
+/** Reports whether a referenced built-in type declares no structure, as RawExtension, FieldsV1 and JSON do. Its values are not pruned. */
 function isOpaque(schema: Schema): boolean {
   return schema.properties === undefined && schema.additionalProperties === undefined && schema.items === undefined
 }

@@ -1,10 +1,10 @@
-/** Looks through `$ref`, which generated built-in schemas hold (alone, or as `allOf: [{$ref}]`). */
+/** Follows the `$ref`s in the generated built-in schemas, which occur alone or as `allOf: [{$ref}]`. */
 import type { ResolveRef, Schema } from './schema.ts'
 
-/** Longest chain of references followed; a longer one is a cycle. */
+/** The longest chain of references that is followed. A longer chain is treated as a cycle. */
 const MAX_REFS = 32
 
-/** The schema that holds `properties`, `items` and so on. Throws for an unknown or cyclic reference. */
+/** Follows references until it reaches a schema that is not one, and returns that schema. Throws for an unknown or cyclic reference. */
 export function resolveSchema(schema: Schema, resolve: ResolveRef): Schema {
   let current = schema
   for (let count = 0; count <= MAX_REFS; count++) {
@@ -21,7 +21,7 @@ export function referenceOf(schema: Schema): string | undefined {
   return all?.length === 1 && schema.properties === undefined ? all[0]?.$ref : undefined
 }
 
-/** For CRD schemas: they hold no references. */
+/** The resolver for CRD schemas. It always throws, because those schemas contain no references. */
 export const noReferences: ResolveRef = (ref) => {
   throw new Error(`unexpected schema reference ${ref}: custom resource schemas hold none`)
 }

@@ -13,24 +13,24 @@ export function isSet(value: unknown): boolean {
   return typeof value !== 'object' || Object.keys(value).length > 0
 }
 
-/** The schema in that field; an absent or ill-typed one is undefined. */
+/** Returns the subschema under a keyword such as `items`, or undefined if it is absent or not an object. */
 export function childNode(node: SchemaNode, field: string): SchemaNode | undefined {
   const child = own(node, field)
   return isObject(child) ? child : undefined
 }
 
-/** The schemas of a list such as `anyOf`. */
+/** Returns the subschemas in a list such as `anyOf`. */
 export function childNodes(node: SchemaNode, field: string): SchemaNode[] {
   const children = own(node, field)
   return Array.isArray(children) ? children.map((child) => (isObject(child) ? child : {})) : []
 }
 
-/** The schemas of a map such as `properties`, by name. */
+/** Returns the names and subschemas in a map such as `properties`. */
 export function namedNodes(node: SchemaNode, field = 'properties'): Array<[string, SchemaNode]> {
   return Object.entries(childNode(node, field) ?? {}).map(([name, child]) => [name, isObject(child) ? child : {}])
 }
 
-/** Every schema directly inside of this one. */
+/** Returns every schema that is nested directly in `node`. */
 export function subschemas(node: SchemaNode): SchemaNode[] {
   const single = ['items', 'not', 'additionalProperties'].map((field) => childNode(node, field))
   return [
@@ -49,7 +49,7 @@ export function isTrue(node: SchemaNode, field: string): boolean {
   return own(node, field) === true
 }
 
-/** The names in a list such as `required`. */
+/** Returns the strings in a list such as `required`. */
 export function namesOf(node: SchemaNode, field: string): string[] {
   const value = own(node, field)
   return Array.isArray(value) ? value.filter((name) => typeof name === 'string') : []

@@ -1,19 +1,22 @@
-/** Finds the schema at a path such as `.spec.replicas` or `.metadata['x.y']`, as CEL field paths and selectable fields use. */
+/**
+ * Finds the schema at a path such as `.spec.replicas` or `.metadata['x.y']`. A CEL rule's `fieldPath` and a CRD's
+ * selectable fields use such paths.
+ */
 import { own } from './json.ts'
 import { childNode, namedNodes, type SchemaNode } from './schema-node.ts'
 
 interface FoundPath {
-  /** The field names on the way. */
+  /** The field names in the path, up to the first invalid step. */
   readonly segments: readonly string[]
-  /** Undefined if any value is allowed (`additionalProperties: true`), or if `problem` is set. */
+  /** The schema at the path. It is undefined if any value is allowed there (`additionalProperties: true`), or if `problem` is set. */
   readonly schema: SchemaNode | undefined
-  /** Why the path is not valid, if so. */
+  /** The error message, if the path is invalid. */
   readonly problem?: string
 }
 
 const TOKEN = /'(?:\\.|[^'\\])*'|[.[\]]|[^.[\]]+/gs
 
-/** `arrayNotation` false: `['x']` is refused. */
+/** Looks up `path` in a schema. If `arrayNotation` is false, a step written as `['x']` is an error. */
 export function findFieldPath(root: SchemaNode, path: string, arrayNotation = true): FoundPath {
   const tokens = path.match(TOKEN) ?? []
   const segments: string[] = []

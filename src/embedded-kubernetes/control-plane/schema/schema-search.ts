@@ -5,7 +5,7 @@ import { type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { referenceOf, resolveSchema } from './resolve-schema.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
 
-/** Returns a cached test of whether a schema, or that of a field or item at any depth, matches. */
+/** Returns a cached predicate that is true if `matches` accepts a schema, or the schema of any field or item nested in it. */
 function anywhereIn(matches: (schema: Schema) => boolean): (schema: Schema) => boolean {
   const search = memoize((schema: Schema): boolean => {
     const { items, additionalProperties: rest, properties = {} } = schema
@@ -19,7 +19,7 @@ export const hasRulesBelow = anywhereIn((schema) => (schema['x-kubernetes-valida
 
 type Check = (schema: Schema, value: object, path: string) => FieldError[]
 
-/** Returns a function that runs `check` on each list and object in a value whose schema `applies`, outermost first. */
+/** Returns a function that walks a value from the outside in, and runs `check` on each list or object whose schema satisfies `applies`. */
 export function checkWhere(applies: (schema: Schema) => boolean, check: Check) {
   const mayApply = anywhereIn((schema) => applies(schema) || referenceOf(schema) !== undefined)
   return (root: Schema, whole: unknown, resolve: ResolveRef, rootPath = ''): FieldError[] => {

@@ -1,4 +1,7 @@
-/** The schema of a kind: OpenAPI v3 as Kubernetes writes it. CRD schemas never hold `$ref`; generated built-in ones do. */
+/**
+ * The schema of a kind, in OpenAPI v3 as Kubernetes writes it. Only the generated built-in schemas contain `$ref`; CRD
+ * schemas never do.
+ */
 
 export interface Schema {
   $ref?: string
@@ -53,10 +56,10 @@ export interface ValidationRule {
   optionalOldSelf?: boolean
 }
 
-/** Follows a `$ref`; throws for an unknown one. */
+/** Returns the schema that a `$ref` points to. Throws if the reference is unknown. */
 export type ResolveRef = (ref: string) => Schema
 
-/** One finding about one field, as a cause of an `Invalid` Status. */
+/** A validation error in one field. It becomes a cause in an `Invalid` Status. */
 export interface FieldError {
   /** The cause's `reason`, such as `FieldValueRequired`. */
   readonly reason:
@@ -70,8 +73,8 @@ export interface FieldError {
     | 'FieldValueTooMany'
     | 'FieldValueTypeInvalid'
     | 'InternalError'
-  /** Path as the real server writes it: `spec.containers[0].name`. */
+  /** The path of the field as kube-apiserver writes it, such as `spec.containers[0].name`. */
   readonly field: string
-  /** The whole sentence of the cause, such as `Invalid value: "x": must be ...`. */
+  /** The full message of the cause, such as `Invalid value: "x": must be ...`. */
   readonly message: string
 }

@@ -1,4 +1,4 @@
-/** Defaults of a structural schema must be valid and hold nothing that pruning would drop. */
+/** Checks that each default in a structural schema is valid and contains no field that pruning would drop. */
 
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { childPath, invalidError, keyPath } from './field-error.ts'
@@ -10,7 +10,10 @@ import { childNode, isTrue, namedNodes, type SchemaNode } from './schema-node.ts
 import { validateNode } from './validate.ts'
 import { NO_FIELD } from './validate-scalar.ts'
 
-/** Only called with a structural schema, so `additionalProperties` hold no defaults and need no visit. */
+/**
+ * Checks the defaults of `node` and of its nested `properties` and `items`. Defaults under `additionalProperties` are
+ * not checked. The schema must already be known to be structural.
+ */
 export function checkDefaults(node: SchemaNode, path: string): FieldError[] {
   const items = childNode(node, 'items')
   return [

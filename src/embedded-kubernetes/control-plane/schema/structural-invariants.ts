@@ -1,6 +1,7 @@
 /**
- * What makes a schema structural: a type at every level outside of junctors, none of the structure-giving keywords
- * inside them, and no reasoning about metadata beyond name and generateName. [doc: Specifying a structural schema]
+ * Checks the rules that make a CRD schema structural. Every level outside `allOf`, `anyOf`, `oneOf` and `not` has a
+ * type, no keyword inside those four defines structure, and the root's `metadata` restricts only `name` and
+ * `generateName`.
  */
 import { childPath, forbiddenError, indexPath, invalidError, keyPath, requiredError } from './field-error.ts'
 import { equalJson, own } from './json.ts'
@@ -66,7 +67,10 @@ function checkExtensions(node: SchemaNode, { path }: At): FieldError[] {
 
 const INTEGER_OR_STRING = [{ type: 'integer' }, { type: 'string' }]
 
-/** `anyOf: [{type: integer}, {type: string}]` is allowed although it has types: older generators write it. */
+/**
+ * Reports whether a schema has `anyOf: [{type: integer}, {type: string}]`. This is the one `anyOf` whose branches may
+ * have types, because older CRD generators write it.
+ */
 function isIntegerOrString(node: SchemaNode | undefined): boolean {
   return node !== undefined && equalJson(own(node, 'anyOf'), INTEGER_OR_STRING)
 }
@@ -109,7 +113,10 @@ function checkNodeType(node: SchemaNode, at: At): FieldError[] {
   return errors
 }
 
-/** The root and embedded resources: their kind, apiVersion and metadata. */
+/**
+ * Checks how the root or an embedded resource declares `kind`, `apiVersion` and `metadata`, and that an embedded
+ * resource declares properties or preserves unknown fields.
+ */
 function checkResource(node: SchemaNode, at: At): FieldError[] {
   const isEmbedded = isTrue(node, EMBEDDED)
   const properties = namedNodes(node)
@@ -136,7 +143,7 @@ function checkResourceField(name: string, node: SchemaNode, path: string): Field
 }
 
 function checkRootMetadata(node: SchemaNode, path: string): FieldError[] {
-  // A default there is reported with the other misplaced defaults.
+  // `default` is ignored here, because `checkKeywords` reports a default in the root's metadata.
   const others = Object.keys(node).filter((key) => isSet(node[key]) && key !== 'type' && key !== 'default')
   const isRestriction = namedNodes(node).every(([name]) => name === 'name' || name === 'generateName')
   if (others.every((key) => key === 'properties' && isRestriction)) return []

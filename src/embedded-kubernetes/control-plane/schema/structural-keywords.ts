@@ -1,4 +1,4 @@
-/** Keywords of a CRD schema that are unsupported, misplaced, or wrong together with others. */
+/** Reports the keywords of a CRD schema that are unsupported, misplaced, or in conflict with other keywords. */
 import {
   childPath,
   forbiddenError,
@@ -14,7 +14,10 @@ import { childNode, childNodes, isSet, isTrue, namedNodes, type SchemaNode, subs
 import { checkListKeywords } from './structural-lists.ts'
 import { checkRules } from './structural-rules.ts'
 
-/** Detects keywords that no structural schema supports. They are reported instead of checking the structure. */
+/**
+ * Reports whether a schema uses, at any depth, something that no structural schema supports, such as `$ref` or a list
+ * as `items`. The caller then reports these keywords and skips the structural checks.
+ */
 export function hasForeignKeywords(node: SchemaNode): boolean {
   const isForeign =
     [...UNSUPPORTED, '$schema'].some((keyword) => isSet(own(node, keyword))) ||
@@ -28,9 +31,9 @@ const PRESERVE = 'x-kubernetes-preserve-unknown-fields'
 interface At {
   readonly path: string
   readonly isRoot: boolean
-  /** If set, the reason why defaults are not allowed here. */
+  /** If defaults are forbidden at this point of the schema, the end of the error message, such as "in top-level metadata". */
   readonly noDefaults?: string
-  /** Below apiVersion, kind or metadata of a resource. */
+  /** True inside the `apiVersion`, `kind` or `metadata` of the root or of an embedded resource. */
   readonly inResourceMeta: boolean
 }
 

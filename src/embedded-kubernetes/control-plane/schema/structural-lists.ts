@@ -1,4 +1,4 @@
-/** `x-kubernetes-list-type` and `x-kubernetes-list-map-keys`: where they may be, and what map keys must look like. */
+/** Validates the use of `x-kubernetes-list-type` and `x-kubernetes-list-map-keys` in a CRD schema. */
 import { childPath, forbiddenError, invalidError, keyPath, notSupportedError, requiredError } from './field-error.ts'
 import { own } from './json.ts'
 import type { FieldError } from './schema.ts'
@@ -34,7 +34,7 @@ function checkListType(node: SchemaNode, listType: unknown, path: string): Field
   return errors
 }
 
-/** Items of a set are compared as a whole, so they must be atomic. */
+/** Checks that the items of a `set` list are atomic, because they are compared as whole values. */
 function checkSetItems(node: SchemaNode, path: string): FieldError[] {
   const items = childNode(node, 'items') ?? {}
   const detail = `must be atomic as item of a list with ${LIST_TYPE}=set`
@@ -99,7 +99,10 @@ function checkNotNullable(node: SchemaNode, listType: string, path: string): Fie
   return [forbiddenError(childPath(path, 'items.nullable'), `cannot be nullable when ${LIST_TYPE} is ${listType}`)]
 }
 
-/** Every item must have its key, or items could not be distinguished. */
+/**
+ * Checks that a key field of a `map` list is required or has a default, and is not nullable. Items without their key
+ * could not be told apart.
+ */
 function checkKeyPresence(node: SchemaNode, key: string, path: string): FieldError[] {
   const items = childNode(node, 'items') ?? {}
   const property = childNode(childNode(items, 'properties') ?? {}, key)

@@ -1,4 +1,7 @@
-/** Rules inside junctors: they may restrict values, never give structure; and what they restrict must exist outside. */
+/**
+ * Validates the schemas inside junctors (`allOf`, `anyOf`, `oneOf` and `not`). They may restrict values but not define
+ * structure, and the fields that they restrict must be declared outside the junctor.
+ */
 import { childPath, forbiddenError, indexPath, invalidError, keyPath, requiredError } from './field-error.ts'
 import { own } from './json.ts'
 import { compilePattern } from './pattern.ts'
@@ -21,7 +24,10 @@ const FORBIDDEN: ReadonlyArray<readonly [keyword: string, wanted: string]> = [
   ['x-kubernetes-validations', 'empty'],
 ]
 
-/** `skipAnyOf`: the branch's anyOf is the allowed integer-or-string pattern. */
+/**
+ * Validates a schema inside `allOf`, `anyOf`, `oneOf` or `not`. `skipAnyOf` is true if the schema's own `anyOf` is the
+ * allowed integer-or-string pattern.
+ */
 export function checkNested(node: SchemaNode, path: string, skipAnyOf = false): FieldError[] {
   const items = childNode(node, 'items')
   return [
@@ -38,14 +44,14 @@ export function checkNested(node: SchemaNode, path: string, skipAnyOf = false): 
   ]
 }
 
-/** For these two keywords, a Go zero value may still count as set. */
+/** Reports whether a schema sets a keyword. For `default` and `additionalProperties`, an empty or false value counts as set too. */
 function isGiven(node: SchemaNode, keyword: string): boolean {
   const value = own(node, keyword)
   if (keyword === 'default') return value !== undefined && value !== null
   return keyword === 'additionalProperties' ? value !== undefined && value !== null : isSet(value)
 }
 
-/** Patterns must be RE2, inside junctors and outside. */
+/** Checks that a schema's `pattern` is a valid RE2 expression. */
 export function checkPattern(node: SchemaNode, path: string): FieldError[] {
   const pattern = textOf(node, 'pattern')
   const problem = pattern === '' ? undefined : compilePattern(pattern).problem
@@ -82,8 +88,8 @@ function nestedBranches(node: SchemaNode, path: string): Branch[] {
 }
 
 /**
- * Every field and item that a junctor at the root refers to must also be specified outside it. Nested junctors are exempt, because
- * kube-apiserver has always accepted them.
+ * Checks that every field and item named in the root's `allOf`, `anyOf`, `oneOf` or `not` is also declared outside
+ * them. The same keywords on nested fields are not checked, because kube-apiserver does not check them.
  */
 export function checkCompleteness(node: SchemaNode, path: string): FieldError[] {
   return nestedBranches(node, path).flatMap((branch) => checkBranch(branch.branch, node, path, branch.path))

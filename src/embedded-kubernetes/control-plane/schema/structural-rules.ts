@@ -1,4 +1,4 @@
-/** The form of `x-kubernetes-validations` entries. Whether a rule compiles, and what it costs, is checked with CEL. */
+/** Validates the fields of `x-kubernetes-validations` entries. The `cel/` folder checks that each rule compiles and what it costs. */
 import { childPath, indexPath, invalidError, notSupportedError, requiredError } from './field-error.ts'
 import { own } from './json.ts'
 import type { FieldError } from './schema.ts'
@@ -14,7 +14,7 @@ export function checkRules(node: SchemaNode, path: string): FieldError[] {
   })
 }
 
-/** The first finding about the rule and its message, then any about the message's expression. */
+/** Returns the first error in a CEL rule's `rule` and `message` fields, and an error if its `messageExpression` is blank. */
 function checkText(rule: SchemaNode, field: string): FieldError[] {
   const text = textOf(rule, 'rule').trim()
   const message = textOf(rule, 'message')

@@ -1,8 +1,8 @@
 /**
- * Is this the schema of a custom resource that the API server accepts? [doc: Specifying a structural schema]
+ * Checks that the schema of a CRD is structural and uses only supported keywords.
  *
- * Order of the findings, for a schema without unsupported keywords: what breaks structure (sorted); where there is none, what is wrong with defaults; then
- * unsupported and misplaced keywords.
+ * Errors come in this order: violations of the structural rules, sorted; invalid defaults, if there are no such
+ * violations; then misplaced keywords. If the schema has unsupported keywords, only keyword errors are reported.
  */
 import { forbiddenError, invalidError } from './field-error.ts'
 import { isDeeperThan, isObject } from './json.ts'
@@ -12,10 +12,13 @@ import { checkInvariants } from './structural-invariants.ts'
 import { checkKeywords, hasForeignKeywords } from './structural-keywords.ts'
 import { checkCompleteness } from './structural-nested.ts'
 
-/** Nesting of a whole schema, junctors included. */
+/** The maximum depth of a CRD schema's JSON, including `allOf`, `anyOf`, `oneOf` and `not`. */
 const MAX_SCHEMA_DEPTH = 200
 
-/** `path` is where the schema is, such as `spec.versions[0].schema.openAPIV3Schema`. Empty: structural and valid. */
+/**
+ * Returns the errors in a CRD schema, or an empty list if it is structural and valid. `path` is the schema's location,
+ * such as `spec.versions[0].schema.openAPIV3Schema`.
+ */
 export function checkStructural(schema: unknown, path: string): FieldError[] {
   if (!isObject(schema)) return [forbiddenError(path, 'must be a schema object')]
   if (isDeeperThan(schema, MAX_SCHEMA_DEPTH)) {

@@ -1,4 +1,7 @@
-/** `anyOf`, `oneOf`, `allOf`, `not`. A failed junctor reports itself and the findings of its best branch. */
+/**
+ * Validates a value against the junctors `anyOf`, `oneOf`, `allOf` and `not`. If no branch of an `anyOf` or `oneOf`
+ * matches, the errors of the closest branch are reported too.
+ */
 
 import { quoteGo } from '../../../base/quote-go.ts'
 import { invalidError } from './field-error.ts'
@@ -14,7 +17,10 @@ export function hasJunctors(schema: Schema): boolean {
 
 type ValidateBranch = (branch: Schema) => ValidationResult
 
-/** `validate` checks the value, whose name in messages is `name`, against one branch. */
+/**
+ * Checks a value against the schema's `anyOf`, `oneOf`, `allOf` and `not`. `validate` checks the value against one
+ * branch, and `name` is the value's path in error messages.
+ */
 export function checkJunctors(schema: Schema, validate: ValidateBranch, name: string): ValidationResult {
   const result = new ValidationResult()
   const fail = (text: string): void => result.add(invalidError(NO_FIELD, '', `${quoteGo(name)} ${text}`))

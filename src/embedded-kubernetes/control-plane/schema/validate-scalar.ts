@@ -6,7 +6,7 @@ import { checkedFormat, matchesFormat } from './formats.ts'
 import { compilePattern } from './pattern.ts'
 import type { FieldError, Schema } from './schema.ts'
 
-/** Where the real server puts findings that it cannot tie to a field. */
+/** The field path that kube-apiserver gives to errors that it cannot attribute to a field. */
 export const NO_FIELD = '<nil>'
 
 export function checkString(schema: Schema, value: string, name: string, field: string): FieldError[] {
@@ -90,7 +90,10 @@ function checkMultiple(schema: Schema, value: number, name: string, field: strin
   return invalidError(field, value, `${name} in body should be a multiple of ${printNumber(factor)}`)
 }
 
-/** Floating-point quotients of exact multiples may miss the integer by a rounding error. */
+/**
+ * Reports whether `value` is a multiple of `factor`. Fractions get a small tolerance, because the floating-point
+ * quotient of an exact multiple may miss the integer.
+ */
 function isMultiple(value: number, factor: number): boolean {
   if (Number.isInteger(value) && Number.isInteger(factor)) return value % factor === 0
   const quotient = factor < 1 ? (1 / factor) * value : value / factor

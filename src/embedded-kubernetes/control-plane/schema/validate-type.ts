@@ -1,4 +1,7 @@
-/** The type check. Its oddities (a checked format switches off the check of strings) are the real server's. */
+/**
+ * Checks a value against the `type` of its schema. It copies kube-apiserver's quirks: for example, a schema with a
+ * validated string `format` also accepts an array.
+ */
 
 import { quoteGo } from '../../../base/quote-go.ts'
 import { typeInvalidError } from './field-error.ts'

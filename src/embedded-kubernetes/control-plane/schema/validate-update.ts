@@ -1,6 +1,6 @@
 /**
- * Validates an update with ratcheting: invalid values that are unchanged are tolerated. A schema can thus become stricter while other
- * fields of older objects stay writable. [doc: CRD validation ratcheting]
+ * Validates an update with ratcheting, which means that invalid values are tolerated if they are unchanged. A schema
+ * can thus become stricter while the other fields of older objects stay writable.
  */
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { forbiddenError } from './field-error.ts'
@@ -18,7 +18,10 @@ export function validateUpdate(schema: Schema, value: unknown, old: unknown, res
   return [...errors, ...checkEmbeddedResources(schema, value, resolve), ...newInLists(schema, changed, old, resolve)]
 }
 
-/** A write of the status is checked against the status's schema alone, so its messages name fields from there. */
+/**
+ * Validates a write of the status against the schema of `status` alone. The error messages therefore name fields
+ * relative to `status`, while each error's `field` is the full path.
+ */
 export function validateStatusUpdate(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
   const own = schema.properties?.['status']
   const status = fieldIn(value, 'status')
@@ -34,13 +37,13 @@ export function validateStatusUpdate(schema: Schema, value: unknown, old: unknow
   ]
 }
 
-/** Leaves out the top-level fields that the update shares with the old object, such as the spec in a status write. */
+/** Returns `value` without the top-level fields that it shares with the old object, such as the spec in a status write. */
 function changedFields(value: unknown, old: unknown): unknown {
   if (!isObject(value)) return value
   return Object.fromEntries(Object.entries(value).filter(([name, field]) => field !== fieldIn(old, name)))
 }
 
-/** List uniqueness is enforced only if all lists in the old object were unique. */
+/** Returns the errors for duplicates in `set` and `map` lists, or none if the old object already had such an error in any list. */
 function newInLists(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
   const found = checkListTypes(schema, value, resolve)
   return found.length > 0 && checkListTypes(schema, old, resolve).length === 0 ? found : []

@@ -1,7 +1,7 @@
 /**
- * Validation of a value against a schema, with the causes, texts and order of the real API server `[k8s kube-openapi]`:
+ * Validates a value against a schema, with the same errors in the same order as kube-apiserver `[k8s kube-openapi]`:
  * type, junctors (anyOf, oneOf, allOf, not), string, number, list, enum, object; then embedded resources, then the
- * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
+ * uniqueness of sets and maps. CEL rules are evaluated in `cel/`.
  */
 
 import { memoize } from '../../../base/memoize.ts'
@@ -36,7 +36,11 @@ export function* validateInSteps(schema: Schema, value: unknown, resolve: Resolv
   ]
 }
 
-/** A built-in kind has no embedded resources. Its list types are only for merging patches, and its strategy checks for duplicates. */
+/**
+ * Validates a built-in object against its schema, without the checks of embedded resources and list uniqueness.
+ * Built-in kinds embed no resources, their list types serve only to merge patches, and each kind's strategy checks for
+ * duplicates.
+ */
 export function* validateBuiltinInSteps(
   schema: Schema,
   value: unknown,
@@ -55,7 +59,10 @@ interface ValidationContext {
   readonly old?: Correlated | undefined
 }
 
-/** `name` is the path as messages show it: a map entry directly below the root starts with a dot. */
+/**
+ * Validates a value and its nested values against a schema. `name` is the value's path as error messages show it, in
+ * which a map entry directly below the root starts with a dot.
+ */
 export function validateNode(
   schema: Schema,
   value: unknown,
@@ -79,7 +86,10 @@ export function validateNode(
   return result
 }
 
-/** Junctors are validated without ratcheting, which could invert the result of `not` and `oneOf`. */
+/**
+ * Validates a value against `anyOf`, `oneOf`, `allOf` and `not`. The old value is not passed on, because tolerating
+ * errors in unchanged values could invert the result of `not` and `oneOf`.
+ */
 function validateBranches(
   schema: Schema,
   value: unknown,
@@ -90,8 +100,9 @@ function validateBranches(
 }
 
 /**
- * Reports whether a large part is unchanged, so that validating it can be skipped. For example, a status write keeps the spec and most of
- * the status. At deeper levels, the comparison costs as much as it saves.
+ * Reports whether a value near the root is unchanged by an update, so that validating it can be skipped. For example, a
+ * status write keeps the spec and most of the status. Below `KEPT_DEPTH`, the comparison would cost as much as it
+ * saves.
  */
 function isKept(value: unknown, { old, depth }: ValidationContext): boolean {
   return depth <= KEPT_DEPTH && old !== undefined && isUnchanged(value, old)
@@ -99,7 +110,10 @@ function isKept(value: unknown, { old, depth }: ValidationContext): boolean {
 
 const KEPT_DEPTH = 3
 
-/** For a field of an object. The root's apiVersion and kind are the same in every version of an object. */
+/**
+ * Returns the context for validating the field `key`, with that field's old value. The root's `apiVersion` and `kind`
+ * get no old value, so their errors are reported even if they are unchanged.
+ */
 function fieldContext(context: ValidationContext, key: string, name: string): ValidationContext {
   if (context.old === undefined) return context
   const isTypeMeta = name === '' && (key === 'apiVersion' || key === 'kind')
@@ -110,7 +124,7 @@ function fieldContext(context: ValidationContext, key: string, name: string): Va
   }
 }
 
-/** A nullable property next to its reference stays nullable. */
+/** Resolves a schema's `$ref`, keeping a `nullable: true` that is written beside the reference. */
 function schemaHere(schema: Schema, resolve: ResolveRef): Schema {
   const resolved = resolveSchema(schema, resolve)
   return schema.nullable === true && resolved.nullable !== true ? { ...resolved, nullable: true } : resolved
@@ -151,7 +165,7 @@ function checkEnum(allowed: readonly unknown[], value: unknown, field: string): 
   return notSupportedError(field, value, allowed)
 }
 
-/** As in the real server, a number is first cut to an integer when the enum's value is one. */
+/** Reports whether a value equals one entry of an `enum`. As in kube-apiserver, a number is truncated first if the entry is an integer. */
 function equalsEnum(allowed: unknown, value: unknown): boolean {
   if (typeof allowed !== 'number' || typeof value !== 'number') return equalJson(allowed, value)
   return (Number.isInteger(allowed) ? Math.trunc(value) : value) === allowed
@@ -180,7 +194,7 @@ function checkObject(result: ValidationResult, node: ObjectNode): void {
   const { schema, value, context, name } = node
   result.add(...checkSize(schema, value, name))
   checkAdditional(result, node)
-  // In the order of the schema, whatever the order of the value's fields.
+  // Fields are validated in the schema's order, so that the order of errors does not depend on the order of the value's fields.
   for (const { key, property } of propertiesOf(schema)) {
     if (!Object.hasOwn(value, key)) continue
     const inner = fieldContext(context, key, name)

@@ -1,17 +1,18 @@
 /**
- * Findings of one schema node. `matchCount` counts the checks that ran; it picks which branch of an `anyOf` or `oneOf`
- * explains a failure best, as the real server does.
+ * Collects the errors from validating a value against one schema. `matchCount` counts the checks that ran. As in
+ * kube-apiserver, the failed branch of an `anyOf` or `oneOf` with the highest count is the one whose errors are
+ * reported.
  */
 import type { FieldError } from './schema.ts'
 
-/** The maximum number of findings, so that a hostile value cannot cause a huge response. */
+/** The maximum number of errors in one result, so that a hostile value cannot cause a huge response. */
 const MAX_FINDINGS = 1000
 
 const NONE: readonly FieldError[] = []
 
 export class ValidationResult {
   matchCount = 0
-  /** Created on the first finding, because most values have none. */
+  /** The errors, keyed by field and message. The map is created on the first error, because most values have none. */
   #errors: Map<string, FieldError> | undefined
 
   get errors(): readonly FieldError[] {
@@ -22,7 +23,7 @@ export class ValidationResult {
     return this.#errors === undefined
   }
 
-  /** A finding that is there already is not repeated. */
+  /** Adds errors, skipping those that are already present. */
   add(...errors: readonly FieldError[]): void {
     for (const error of errors) {
       this.#errors ??= new Map()
@@ -31,7 +32,7 @@ export class ValidationResult {
     }
   }
 
-  /** Drops the findings, not the count of checks. */
+  /** Drops the errors but keeps `matchCount`. */
   forget(): void {
     this.#errors = undefined
   }

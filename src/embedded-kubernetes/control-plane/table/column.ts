@@ -1,4 +1,4 @@
-/** Builders of the columns of built-in kinds. Names, types and fallbacks are those of the real server's printers [k8s printers]. */
+/** Builds the printer columns of built-in kinds. Their names, types and placeholders match kube-apiserver's [k8s printers]. */
 import { at, fieldsAt, isFields, listAt, numberAt, textAt } from '../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../registry/resource-definition.ts'
 import { age } from './human-duration.ts'
@@ -29,7 +29,7 @@ export function integer(name: string, path: string): PrinterColumn {
   return column(name, (object) => numberAt(object, path), 'integer')
 }
 
-/** A numeric column that kube-apiserver declares as a string. */
+/** Returns a column that shows a number but is declared as a string, as kube-apiserver declares some numeric columns. */
 export function count(name: string, path: string): PrinterColumn {
   return column(name, (object) => numberAt(object, path))
 }
@@ -38,17 +38,17 @@ export function since(name: string, path: string, absent = '<unknown>'): Printer
   return column(name, (object, now) => (at(object, path) ? age(at(object, path), now) : absent))
 }
 
-/** `ready/desired`. */
+/** Returns a column that shows the numbers at two paths as `ready/desired`. */
 export function ratio(name: string, ready: string, desired: string): PrinterColumn {
   return column(name, (object) => `${numberAt(object, ready)}/${numberAt(object, desired)}`)
 }
 
-/** Shown only with `-o wide`. */
+/** Marks columns so that kubectl shows them only with `-o wide`. */
 export function wide(...columns: readonly PrinterColumn[]): PrinterColumn[] {
   return columns.map((narrow) => ({ ...narrow, priority: 1 }))
 }
 
-/** Names and images of the containers of a pod template. */
+/** Returns the `-o wide` columns that list the names and the images of the containers at `path`. */
 export function containers(path: string): PrinterColumn[] {
   const joined = (object: StoredObject, field: string): string =>
     listAt(object, path)
@@ -64,7 +64,7 @@ export function selector(path: string, name = 'Selector'): PrinterColumn {
   return column(name, (object) => formatLabelSelector(at(object, path)))
 }
 
-/** `a=b,c=d`, sorted by key; nothing selected is `<none>`. */
+/** Formats labels as `a=b,c=d`, sorted by key, or as `<none>` if there are none. */
 export function formatLabels(labels: unknown): string {
   if (!isFields(labels) || Object.keys(labels).length === 0) return NONE
   return Object.keys(labels)
@@ -73,7 +73,7 @@ export function formatLabels(labels: unknown): string {
     .join(',')
 }
 
-/** A label selector (`matchLabels`, `matchExpressions`) as the text that `-l` takes. */
+/** Formats a label selector (`matchLabels`, `matchExpressions`) in the syntax of `kubectl -l`. */
 export function formatLabelSelector(labelSelector: unknown): string {
   const labels = fieldsAt(labelSelector, 'matchLabels')
   const requirements = [
@@ -96,7 +96,7 @@ function formatExpression(expression: unknown): { key: string; text: string } {
   return { key, text: texts[textAt(expression, 'operator')] ?? key }
 }
 
-/** The first `max` entries, and how many more there are. */
+/** Joins the first `max` entries with commas, and appends "+ N more..." if there are more. */
 export function listWithMore(entries: readonly string[], max: number): string {
   const shown = entries.slice(0, max).join(',')
   return entries.length > max ? `${shown} + ${entries.length - max} more...` : shown

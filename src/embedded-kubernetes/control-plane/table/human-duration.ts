@@ -1,4 +1,4 @@
-/** Ages as kubectl shows them: two to three significant figures. */
+/** Formats ages as kubectl shows them, with two to three significant figures. */
 
 const SECOND = 1000
 const MINUTE = 60 * SECOND
@@ -25,7 +25,10 @@ const RANGES: readonly Range[] = [
   { limit: Number.POSITIVE_INFINITY, unit: [YEAR, 'y'] },
 ]
 
-/** A clock that is up to two seconds ahead counts as now; more is `<invalid>`. */
+/**
+ * Formats a duration such as `5m30s`. A negative duration of less than two seconds is treated as clock skew and shown
+ * as `0s`; a more negative one is `<invalid>`.
+ */
 export function humanDuration(milliseconds: number): string {
   const seconds = Math.trunc(milliseconds / SECOND)
   if (seconds < -1) return '<invalid>'
@@ -38,7 +41,10 @@ export function humanDuration(milliseconds: number): string {
   return rest > 0 && range.rest ? `${text}${rest}${range.rest[1]}` : text
 }
 
-/** The age of an RFC 3339 time at `now` (epoch milliseconds); an absent time is `<unknown>`, another text `<invalid>`. */
+/**
+ * Formats the age of an RFC 3339 time at `now` (epoch milliseconds). Returns `<unknown>` if the time is absent, and
+ * `<invalid>` if it cannot be parsed.
+ */
 export function age(time: unknown, now: number): string {
   if (typeof time !== 'string' || time === '') return '<unknown>'
   const since = Date.parse(time)

@@ -1,8 +1,11 @@
 /**
- * The JSONPath that printer columns use: names (dots escaped with a backslash), quoted keys, indexes, slices, `[*]` and one
- * comparison in a filter. Parsed once, evaluated without recursion and without running anything: a path is data.
+ * Parses and evaluates the subset of JSONPath that printer columns use: names (dots escaped with a backslash), quoted
+ * keys, indexes, slices, `[*]`, and filters with one comparison. A path is parsed into a list of steps, and is never
+ * executed as code.
  *
- *   .spec.replicas   .metadata.labels['a/b']   .status.conditions[?(@.type=="Ready")].status   .spec.hosts[0]   .spec.ports[*].port
+ * Examples:
+ * - `.spec.replicas`, `.metadata.labels['a/b']`, `.spec.hosts[0]`, `.spec.ports[*].port`
+ * - `.status.conditions[?(@.type=="Ready")].status`
  */
 import { isRecord } from '../../../base/is-record.ts'
 
@@ -21,7 +24,7 @@ type Operator = (typeof OPERATORS)[number] | 'exists'
 /** The longest path that is parsed, in characters. */
 const MAX_LENGTH = 1000
 
-/** Thrown for a path that is not of the form above. */
+/** The error for a path that is too long or is outside the supported subset of JSONPath. */
 export class JsonPathError extends Error {
   readonly code = 'JsonPathInvalid'
   constructor(path: string, at: number) {
@@ -47,7 +50,10 @@ const PARSERS: ReadonlyArray<readonly [RegExp, (match: RegExpExecArray) => Step]
   [FILTER, (match) => parseFilter(match[1] ?? '')],
 ]
 
-/** Throws JsonPathError. Surrounding braces and a leading `$` are allowed, a leading dot may be missing. */
+/**
+ * Parses a JSONPath. Surrounding braces and a leading `$` are allowed, and the leading dot may be missing.
+ * @throws JsonPathError if the path is too long or not supported.
+ */
 export function parseJsonPath(text: string): JsonPath {
   const path = text
     .trim()
@@ -93,7 +99,7 @@ function parseLiteral(text: string): unknown {
 
 const unescapeText = (text: string): string => text.replace(/\\(.)/gs, '$1')
 
-/** All values at the path, in order; none when a step finds nothing. */
+/** Returns all values at the path, in order, or an empty list if nothing matches. */
 export function evaluateJsonPath(path: JsonPath, root: unknown): unknown[] {
   let values: unknown[] = [root]
   for (const step of path) values = values.flatMap((value) => applyStep(step, value))

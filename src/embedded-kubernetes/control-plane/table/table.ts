@@ -9,17 +9,20 @@ import { evaluateJsonPath, type JsonPath, JsonPathError, parseJsonPath } from '.
 interface TableOptions {
   /** How much of its object each row includes. The default for clients is `Metadata`. */
   readonly includeObject: 'Metadata' | 'Object' | 'None'
-  /** Epoch milliseconds: ages are relative to it. */
+  /** The time from which ages are computed, in epoch milliseconds. */
   readonly now: number
-  /** Metadata of the list (resourceVersion, continue, remainingItemCount); without it a single object's resourceVersion. */
+  /**
+   * The metadata of the list (resourceVersion, continue, remainingItemCount). If unset, the Table gets the first
+   * object's resourceVersion.
+   */
   readonly listMeta?: Readonly<Record<string, unknown>>
-  /** False for the events of a watch after the first, which repeat no columns. */
+  /** Whether to include the column definitions. A watch sends them only with its first event. */
   readonly withColumns: boolean
 }
 
 type Cell = ExactInteger | string | number | boolean | null
 
-/** Cells of all columns, those for `-o wide` too: the client hides what it does not show. */
+/** Renders objects as a Table with all columns, including those for `-o wide`. The client decides which columns to show. */
 export function renderTable(
   definition: ResourceDefinition,
   objects: readonly StoredObject[],
@@ -39,7 +42,7 @@ export function renderTable(
   }
 }
 
-/** A custom kind's columns begin with the name; a kind that declares none shows its age. */
+/** Returns a kind's columns, with Name prepended if they have no name column. A kind that declares no columns gets Name and Age. */
 function columnsOf({ columns }: ResourceDefinition): readonly PrinterColumn[] {
   if (columns.length === 0) return [NAME, AGE]
   return columns.some(({ format }) => format === 'name') ? columns : [NAME, ...columns]
@@ -67,7 +70,10 @@ function cellReader(column: PrinterColumn): (object: StoredObject, now: number) 
   }
 }
 
-/** A path that cannot be parsed shows nothing: the definition was accepted, so listing its objects must still work. */
+/**
+ * Parses a column's JSONPath, or returns undefined if it is not supported. The column then stays empty, because the CRD
+ * was accepted and listing its objects must still work.
+ */
 function parsePath(text: string): JsonPath | undefined {
   try {
     return parseJsonPath(text)
@@ -77,7 +83,10 @@ function parsePath(text: string): JsonPath | undefined {
   }
 }
 
-/** A value as the column's type; a value of another type shows nothing. */
+/**
+ * The function that converts a value to a cell, for each column type. A value of another type gives an empty cell,
+ * except in a `string` column, which prints any value.
+ */
 const CELLS: Readonly<Record<string, (value: unknown, now: number) => Cell>> = {
   string: (value) => (typeof value === 'string' ? value : printValue(value)),
   integer: (value) => (typeof value === 'number' ? Math.trunc(value) : exactOrNull(value)),

@@ -1,4 +1,4 @@
-/** Admission policies and their bindings [k8s admissionregistration/v1]. */
+/** Defaults and validates admission policies and their bindings [k8s admissionregistration/v1]. */
 
 import { policyValidation } from '../../admission/policy/load.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'

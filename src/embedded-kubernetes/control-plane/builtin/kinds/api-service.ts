@@ -1,4 +1,4 @@
-/** APIServices [k8s apiregistration/v1]. */
+/** Defaults and validates APIServices [k8s apiregistration/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, isFields, setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** CertificateSigningRequests [k8s certificates/v1]. */
+/** Validates CertificateSigningRequests and restricts their updates [k8s certificates/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { cloneJson } from '../../schema/json.ts'
@@ -18,7 +18,7 @@ export const signingRequestStrategy: Strategy = {
   prepareForUpdate(request, old) {
     request['spec'] = cloneJson(old['spec'])
   },
-  // Only `/approval` changes a decision.
+  // Only the `/approval` subresource may change an Approved or Denied condition, so other status writes keep the stored one.
   prepareForStatus(request, old, { subresource }) {
     const conditions = listAt(request, 'status.conditions')
     for (const before of subresource === 'approval' ? [] : listAt(old, 'status.conditions')) {

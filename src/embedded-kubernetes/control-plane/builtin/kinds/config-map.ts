@@ -1,4 +1,4 @@
-/** ConfigMaps, and the rules that Secrets share with them [k8s core/v1]. */
+/** Validates ConfigMaps, and exports the size and immutability rules that Secrets share [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { tooLongError } from '../../schema/field-error.ts'
@@ -6,7 +6,7 @@ import { equalJson } from '../../schema/json.ts'
 import type { Field } from '../validation/field.ts'
 import { dataKey } from '../validation/syntax.ts'
 
-/** One mebibyte. */
+/** The maximum total size of the values in a ConfigMap or Secret: 1 MiB. */
 const MAX_DATA_BYTES = 1_048_576
 const WHEN_IMMUTABLE = 'field is immutable when `immutable` is set'
 

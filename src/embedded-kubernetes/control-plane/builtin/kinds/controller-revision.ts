@@ -1,4 +1,4 @@
-/** ControllerRevisions [k8s apps/v1]. */
+/** Validates ControllerRevisions [k8s apps/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { immutable } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** CronJobs [k8s batch/v1]. */
+/** Defaults and validates CronJobs [k8s batch/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { canonicalZone, scheduleFault } from '../cron-schedule.ts'
@@ -25,7 +25,7 @@ export const cronJobStrategy: Strategy = {
     spec.notNegative('startingDeadlineSeconds', 'successfulJobsHistoryLimit', 'failedJobsHistoryLimit')
     validateJobSpec(spec.get('jobTemplate.spec'))
     validateGeneratedSelector(spec.get('jobTemplate.spec'))
-    // Its Jobs are named with a suffix of 11 characters.
+    // A Job's name has at most 63 characters, and the CronJob controller appends 11 to the CronJob's name.
     cronJob.get('metadata.name').is(matching([/^.{0,52}$/s, 'must be no more than 52 characters']))
   },
 }
@@ -54,7 +54,11 @@ function validateTimeZone(zone: Field): void {
   else if (isMisspelt(zone.text, canonical)) zone.onWrite.invalid(detail)
 }
 
-/** Intl also takes offsets, abbreviations and any case, which the IANA database does not have. It does not list that database's aliases. */
+/**
+ * Reports whether a time zone that Intl accepts is not a name in the IANA database. Intl also accepts offsets,
+ * abbreviations and any letter case. This checks the spelling, because Intl's list of zones omits the database's
+ * aliases.
+ */
 function isMisspelt(zone: string, canonical: string): boolean {
   if (/^(CET|EET|EST|GMT|HST|MET|MST|PRC|ROC|ROK|UCT|UTC|WET)$/.test(zone)) return false
   if (canonical !== zone && canonical.toLowerCase() === zone.toLowerCase()) return true

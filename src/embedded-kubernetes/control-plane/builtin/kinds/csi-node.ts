@@ -1,4 +1,4 @@
-/** CSINodes [k8s storage/v1]. */
+/** Defaults and validates CSINodes [k8s storage/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { isFields, listAt, setDefault } from '../fields.ts'

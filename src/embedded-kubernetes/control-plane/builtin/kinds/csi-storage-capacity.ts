@@ -1,4 +1,4 @@
-/** CSIStorageCapacities [k8s storage/v1]. */
+/** Validates CSIStorageCapacities [k8s storage/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { immutable } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** DaemonSets [k8s apps/v1]. */
+/** Defaults and validates DaemonSets [k8s apps/v1]. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { cloneJson, equalJson } from '../../schema/json.ts'
@@ -9,7 +9,7 @@ import { validateIntOrPercent } from '../validation/syntax.ts'
 import { isZero, validateSelectedPods } from '../validation/workload.ts'
 import { defaultPodTemplate, keepHostPorts } from './pod/defaults.ts'
 
-/** The annotation for the pod template's generation. It predates `metadata.generation`. */
+/** The annotation in which kube-apiserver counts the changes to a DaemonSet's pod template. */
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation'
 
 const templateGeneration = ({ metadata }: StoredObject): number =>

@@ -1,4 +1,4 @@
-/** DeviceClasses [k8s resource/v1]. */
+/** Validates DeviceClasses [k8s resource/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { prefixedPath } from '../validation/syntax.ts'

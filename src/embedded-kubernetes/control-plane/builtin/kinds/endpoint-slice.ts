@@ -1,4 +1,4 @@
-/** EndpointSlices [k8s discovery/v1]. */
+/** Defaults and validates EndpointSlices [k8s discovery/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { isFields, listAt, setDefault } from '../fields.ts'
@@ -53,7 +53,7 @@ const domainName: Syntax = (text) => {
   return name.includes('.') ? subdomain(name) : ['should be a domain with at least two segments separated by dots']
 }
 
-/** An address that the slice already had is not checked again. */
+/** Checks that each IP address belongs to the family that `addressType` names. Addresses that `old` already has are not checked. */
 function validateAddressFamily(slice: Field, old?: Field): void {
   const type = slice.get('addressType').text
   const known = new Set(old?.items('endpoints').flatMap((endpoint) => endpoint.texts('addresses')))

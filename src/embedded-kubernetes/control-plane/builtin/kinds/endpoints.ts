@@ -1,4 +1,4 @@
-/** Endpoints, and the hosts and ports that Services and EndpointSlices share with them [k8s core/v1]. */
+/** Defaults and validates Endpoints, and exports the host and port rules that Services and EndpointSlices share [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { isFields, listAt, setDefault } from '../fields.ts'

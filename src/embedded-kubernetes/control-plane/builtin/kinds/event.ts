@@ -1,4 +1,4 @@
-/** Events of the core group, and of `events.k8s.io`, which requires more fields. */
+/** Defaults and validates Events of the core group and of `events.k8s.io`, which requires more fields. */
 
 import { RENAMED } from '../../registry/event-versions.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'
@@ -6,7 +6,7 @@ import { setDefault } from '../fields.ts'
 import { type Field, IMMUTABLE } from '../validation/field.ts'
 import { qualifiedName } from '../validation/syntax.ts'
 
-/** The timestamps of an Event are always serialized, as null if unset. */
+/** The strategy of core/v1 Events. Their timestamps are always serialized, as null if unset. */
 export const eventStrategy: Strategy = {
   defaults(event) {
     for (const name of ['firstTimestamp', 'lastTimestamp', 'eventTime']) setDefault(event, name, null)
@@ -14,7 +14,8 @@ export const eventStrategy: Strategy = {
   validate(event) {
     const isNew = event.get('eventTime').isSet
     if (isNew) validateReporter(event)
-    // Events about cluster-scoped objects belong in the `default` namespace. Those with an `eventTime` have more choice.
+    // An Event must be in the namespace of its object, or in `default` if the object is cluster-scoped. An Event with
+    // an `eventTime` may also be in `kube-system`, or in any namespace if its object is namespaced.
     const namespace = event.get('metadata.namespace').text
     const about = event.get('involvedObject.namespace')
     const isFree = isNew && (!about.isEmpty || namespace === 'kube-system')
@@ -54,7 +55,7 @@ function validateNewEvent(event: Field): void {
   if (type.text !== 'Normal' && type.text !== 'Warning') type.with('').invalid(`has invalid value: ${type.text}`)
 }
 
-/** Only the series may change. Errors name the fields as the core group does. */
+/** Checks that an update of an `events.k8s.io` Event changes only `series`. Errors use the field names of core/v1 Events. */
 function validateEventUpdate(event: Field, old: Field): void {
   const keep = (name: string, reported = name): void => {
     if (event.differs(old, name)) event.get(reported).with(event.get(name).value).invalid(IMMUTABLE)
@@ -63,7 +64,7 @@ function validateEventUpdate(event: Field, old: Field): void {
   for (const [core, name] of RENAMED) keep(name, name === 'reportingController' ? name : core)
 }
 
-/** Errors name the fields as the core group does. */
+/** Rejects a new `events.k8s.io` Event that sets a `deprecated*` field. Errors use the field names of core/v1 Events. */
 function refuseDeprecated(event: Field): void {
   for (const [core, name] of RENAMED.filter(([, one]) => one.startsWith('deprecated'))) {
     const field = event.get(name)

@@ -1,4 +1,4 @@
-/** FlowSchemas [k8s flowcontrol/v1]. They are stored and served, but not enforced. */
+/** Defaults and validates FlowSchemas [k8s flowcontrol/v1]. They are stored and served, but not enforced. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, numberAt } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** HorizontalPodAutoscalers [k8s autoscaling]. */
+/** Defaults and validates HorizontalPodAutoscalers [k8s autoscaling]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, type Fields, isFields, listAt, setDefault } from '../fields.ts'
@@ -45,7 +45,7 @@ function validateReplicas(spec: Field): void {
   max.atLeast(min.number, 'must be greater than or equal to `minReplicas`')
 }
 
-/** ReplicationController is the only scalable kind without an API group. */
+/** Checks that `scaleTargetRef` names an API group, unless it refers to a ReplicationController, the only scalable kind without one. */
 function validateTargetGroup(target: Field): void {
   if (!target.get('apiVersion').text.includes('/') && target.get('kind').text !== 'ReplicationController')
     target.get('apiVersion').invalid('apiVersion must specify API group')
@@ -53,10 +53,10 @@ function validateTargetGroup(target: Field): void {
 
 interface Source {
   readonly field: string
-  /** One of these fields must be set. If none is, the error names the first. */
+  /** The fields of the metric's `target`, of which at least one must be set. If none is, the error names the first. */
   readonly targets: readonly [string, ...string[]]
   readonly noTarget: string
-  /** Set if the two targets exclude each other. */
+  /** The error message for a metric that sets both target fields. It is undefined if setting both is allowed. */
   readonly bothTargets?: string
 }
 

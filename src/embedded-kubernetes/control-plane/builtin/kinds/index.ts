@@ -1,4 +1,4 @@
-/** The defaults and validation of built-in kinds beyond their schemas, by group and kind. */
+/** Maps each built-in group and kind to its strategy: the defaults and validation that its schema does not express. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { NO_CLASSES } from '../priority-classes.ts'

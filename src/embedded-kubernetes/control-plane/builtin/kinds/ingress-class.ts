@@ -1,4 +1,4 @@
-/** IngressClasses [k8s networking/v1]. */
+/** Defaults and validates IngressClasses [k8s networking/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, isFields, setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** Ingresses [k8s networking/v1]. */
+/** Validates Ingresses [k8s networking/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import type { Field, Syntax } from '../validation/field.ts'

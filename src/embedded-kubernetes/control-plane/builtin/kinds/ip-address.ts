@@ -1,4 +1,4 @@
-/** IPAddresses [k8s networking/v1]. */
+/** Validates IPAddresses [k8s networking/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { immutable } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** Leases [k8s coordination/v1]. */
+/** Validates Leases [k8s coordination/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 

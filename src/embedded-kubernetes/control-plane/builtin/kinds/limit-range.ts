@@ -1,4 +1,4 @@
-/** LimitRanges [k8s core/v1]. */
+/** Defaults and validates LimitRanges [k8s core/v1]. */
 
 import { UNIT } from '../../../../base/quantity.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'
@@ -17,7 +17,7 @@ export const limitRangeStrategy: Strategy = {
   },
 }
 
-/** The limit defaults to the maximum. The request defaults to the limit, and then to the minimum. */
+/** Fills in the `default` (limit) of each resource from `max`, and its `defaultRequest` from `default` or else from `min`. */
 function defaultContainerLimits(item: Fields): void {
   const limits: Fields = { ...fieldsAt(item, 'max'), ...fieldsAt(item, 'default') }
   const requests: Fields = { ...fieldsAt(item, 'min'), ...limits, ...fieldsAt(item, 'defaultRequest') }
@@ -25,7 +25,10 @@ function defaultContainerLimits(item: Fields): void {
   if (Object.keys(requests).length > 0) item['defaultRequest'] = requests
 }
 
-/** Each pair must be in order. The last columns are where the error is reported, and which value it shows. */
+/**
+ * The ordering rules of a LimitRange item. In each row, the first field must not exceed the second. An error is
+ * reported at the third field and shows the value of the fourth.
+ */
 const LIMIT_ORDER = [
   ['min', 'max', 'min', 'min'],
   ['min', 'defaultRequest', 'defaultRequest', 'defaultRequest'],

@@ -1,4 +1,4 @@
-/** Namespaces [k8s core/v1]. */
+/** Defaults and validates Namespaces [k8s core/v1]. */
 
 import { finalizerProblems } from '../../registry/names.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'

@@ -1,4 +1,4 @@
-/** NetworkPolicies [k8s networking/v1]. */
+/** Defaults and validates NetworkPolicies [k8s networking/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, isFields, listAt, setDefault } from '../fields.ts'

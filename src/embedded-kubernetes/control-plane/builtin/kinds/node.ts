@@ -1,4 +1,4 @@
-/** Nodes [k8s core/v1]. */
+/** Defaults and validates Nodes [k8s core/v1]. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { goStruct } from '../../schema/field-error.ts'
@@ -16,7 +16,7 @@ export const nodeStrategy: Strategy = {
     defaultPodRanges(node)
   },
   validate(node) {
-    // kube-apiserver reports taints as part of the metadata.
+    // kube-apiserver reports errors in `spec.taints` under the path `metadata.taints`.
     validateTaints(node.get('metadata').with(node.get('spec').value).items('taints'))
     for (const range of node.items('spec.podCIDRs')) range.is(cidr)
     validateOnePerFamily(node.onWrite.get('spec.podCIDRs'), node.texts('spec.podCIDRs'), 'CIDR for each IP family')
@@ -38,7 +38,7 @@ export const nodeStrategy: Strategy = {
   },
 }
 
-/** `podCIDR` and the first entry of `podCIDRs` are the same field in kube-apiserver's internal type. */
+/** Keeps `podCIDR` equal to the first entry of `podCIDRs`, because they are the same field in kube-apiserver's internal type. */
 function defaultPodRanges(node: StoredObject): void {
   const spec = ensureFields(node, 'spec')
   const [first] = listAt(spec, 'podCIDRs')

@@ -1,4 +1,4 @@
-/** PersistentVolumeClaims, and their templates in other kinds [k8s core/v1]. */
+/** Defaults and validates PersistentVolumeClaims. Claim templates in other kinds use the same spec rules [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { equalJson } from '../../schema/json.ts'
@@ -25,7 +25,10 @@ export const persistentVolumeClaimStrategy: Strategy = {
   validateStatus: validateClaimStatus,
 }
 
-/** On its own, `dataSource` can name only a claim or a snapshot. A stored claim has both fields. */
+/**
+ * Drops a `dataSource` that names neither a claim nor a VolumeSnapshot, unless `dataSourceRef` is set too. A stored
+ * claim keeps its source, because it has both fields.
+ */
 function dropUnknownSource(spec: Fields): void {
   const source = `${textAt(spec, 'dataSource.apiGroup')}/${textAt(spec, 'dataSource.kind')}`
   const isKnown = source === '/PersistentVolumeClaim' || source === 'snapshot.storage.k8s.io/VolumeSnapshot'
@@ -103,7 +106,7 @@ function validateClaimUpdate(claim: Field, old: Field): void {
 
 function validateReductions(claim: Field, old: Field): void {
   const size = claim.get(SIZE).amount || 0n
-  // An expansion that has failed may be tried again with less.
+  // The request may shrink while it stays above the current capacity, so that a failed expansion can be retried with a smaller size.
   if (size < old.get(SIZE).amount && size <= (old.get('status.capacity.storage').amount || 0n))
     claim.get(SIZE).refuse('field can not be less than status.capacity')
   if (
@@ -114,7 +117,10 @@ function validateReductions(claim: Field, old: Field): void {
     claim.get(ATTRIBUTES).refuse('update to nil is forbidden when status.currentVolumeAttributesClassName is not nil')
 }
 
-/** The annotation that named the class before the field existed may only move into that field. */
+/**
+ * Checks that the legacy storage class annotation does not change. An update may remove it only by moving its value to
+ * `spec.storageClassName`.
+ */
 function validateClassAnnotation(claim: Field, old: Field): void {
   const legacyOf = (owner: Field) => owner.get('metadata.annotations').child('volume.beta.kubernetes.io/storage-class')
   const after = legacyOf(claim)

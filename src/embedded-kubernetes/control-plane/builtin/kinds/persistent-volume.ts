@@ -1,4 +1,4 @@
-/** PersistentVolumes [k8s core/v1]. */
+/** Defaults and validates PersistentVolumes [k8s core/v1]. */
 
 import { posix } from 'node:path'
 import type { Strategy } from '../../registry/resource-definition.ts'
@@ -43,7 +43,7 @@ const HOST_PATH_TYPES = [
   'FileOrCreate',
   'Socket',
 ]
-/** Every other field of a persistent volume's spec is a source. */
+/** The fields of a PersistentVolume's spec that are not volume sources. Every other field, such as `csi` or `nfs`, is a source. */
 const VOLUME_SETTINGS = [
   'accessModes',
   'capacity',
@@ -91,7 +91,7 @@ function validatePersistentVolume(volume: Field): void {
   if (spec.get('local').isSet) affinity.required('Local volume requires node affinity')
 }
 
-/** The sources that pods and persistent volumes have in common. */
+/** Validates the `hostPath`, `local`, `nfs` and `csi` sources of a pod's volume or of a PersistentVolume. */
 export function validateDiskSource(volume: Field): void {
   for (const source of volume.present('hostPath', 'local')) source.get('path').required()?.is(noBacksteps)
   volume.get('hostPath.type').oneOf(...HOST_PATH_TYPES)

@@ -1,4 +1,4 @@
-/** PodDisruptionBudgets [k8s policy/v1]. */
+/** Validates PodDisruptionBudgets [k8s policy/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import type { Field } from '../validation/field.ts'

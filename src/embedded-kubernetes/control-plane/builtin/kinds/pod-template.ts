@@ -1,4 +1,4 @@
-/** PodTemplates, and the templates in other kinds [k8s core/v1]. */
+/** Defaults and validates PodTemplates, and validates the pod templates in other kinds [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import type { Field } from '../validation/field.ts'
@@ -14,7 +14,7 @@ export const podTemplateStrategy: Strategy = {
 }
 
 export function validatePodTemplate(template: Field): void {
-  // kube-apiserver leaves `metadata` out of these paths.
+  // kube-apiserver reports errors in a template's labels and annotations without `metadata` in the path, as in `template.labels`.
   const metadata = template.with(template.get('metadata').value)
   const spec = template.get('spec')
   const annotations = metadata.get('annotations')

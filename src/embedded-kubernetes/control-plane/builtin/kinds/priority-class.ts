@@ -1,4 +1,4 @@
-/** PriorityClasses [k8s scheduling/v1]. */
+/** Defaults and validates PriorityClasses [k8s scheduling/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** PriorityLevelConfigurations [k8s flowcontrol/v1]. They are stored and served, but not enforced. */
+/** Defaults and validates PriorityLevelConfigurations [k8s flowcontrol/v1]. They are stored and served, but not enforced. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { at, isFields, numberAt, setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** ReplicaSets [k8s apps/v1]. */
+/** Defaults and validates ReplicaSets [k8s apps/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** ReplicationControllers [k8s core/v1]. */
+/** Defaults and validates ReplicationControllers [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, ensureFields, isFields, setDefault } from '../fields.ts'

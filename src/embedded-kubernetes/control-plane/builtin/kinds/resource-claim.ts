@@ -1,4 +1,4 @@
-/** ResourceClaims and their templates [k8s resource/v1]. */
+/** Defaults and validates ResourceClaims and ResourceClaimTemplates [k8s resource/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, isFields, listAt, setDefault } from '../fields.ts'

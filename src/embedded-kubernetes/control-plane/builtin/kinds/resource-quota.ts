@@ -1,4 +1,4 @@
-/** ResourceQuotas: their amounts and scopes [k8s core/v1]. */
+/** Validates the amounts and scopes of ResourceQuotas [k8s core/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { equalJson, own } from '../../schema/json.ts'
@@ -51,7 +51,7 @@ function validateSpec(spec: Field): void {
   for (const name of names) validateScope(name, hard, scopes, scopes)
   if (areConflicting(names)) scopes.invalid('conflicting scopes')
 
-  // kube-apiserver reports the errors of a requirement without its index.
+  // kube-apiserver leaves the list index out of the path of an error in `matchExpressions`.
   const list = spec.get('scopeSelector.matchExpressions')
   const requirements = spec.items('scopeSelector.matchExpressions').map(({ value }) => list.with(value))
   for (const requirement of requirements) {

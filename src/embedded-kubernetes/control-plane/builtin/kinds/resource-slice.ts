@@ -1,4 +1,4 @@
-/** ResourceSlices [k8s resource/v1]. */
+/** Validates ResourceSlices [k8s resource/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { type Field, immutable } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** RoleBindings and ClusterRoleBindings [k8s rbac/v1]. */
+/** Defaults and validates RoleBindings and ClusterRoleBindings [k8s rbac/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { ensureFields, isFields, listAt, setDefault, textAt } from '../fields.ts'

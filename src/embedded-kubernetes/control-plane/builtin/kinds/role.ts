@@ -1,4 +1,4 @@
-/** Roles and ClusterRoles [k8s rbac/v1]. */
+/** Validates Roles and ClusterRoles [k8s rbac/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import type { Field } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** RuntimeClasses [k8s node/v1]. */
+/** Validates RuntimeClasses [k8s node/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { immutable } from '../validation/field.ts'

@@ -1,4 +1,4 @@
-/** Secrets [k8s core/v1]. */
+/** Defaults and validates Secrets, and merges `stringData` into `data` [k8s core/v1]. */
 
 import { parseJson } from '../../../../base/parse-json.ts'
 import type { Strategy } from '../../registry/resource-definition.ts'

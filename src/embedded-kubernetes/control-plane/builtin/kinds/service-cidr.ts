@@ -1,4 +1,4 @@
-/** ServiceCIDRs [k8s networking/v1]. */
+/** Validates ServiceCIDRs [k8s networking/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { IMMUTABLE } from '../validation/field.ts'
@@ -11,7 +11,7 @@ export const serviceCidrStrategy: Strategy = {
     const what = 'IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64'
     validateOnePerFamily(range.onWrite.get('spec.cidrs'), range.texts('spec.cidrs'), what)
   },
-  // A range of the other family may be added.
+  // Existing CIDRs are immutable, but an update may append a CIDR of the other IP family.
   validateUpdate(range, old) {
     const after = range.items('spec.cidrs')
     const before = old.items('spec.cidrs')

@@ -1,4 +1,4 @@
-/** StatefulSets [k8s apps/v1]. */
+/** Defaults and validates StatefulSets [k8s apps/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { cloneJson, equalJson } from '../../schema/json.ts'
@@ -62,7 +62,7 @@ function validateIdentities(statefulSet: Field): void {
     policy.oneOf('Retain', 'Delete')
 }
 
-/** A claim template is defaulted like a standalone PersistentVolumeClaim. */
+/** Gives a volume claim template the type, volume mode and phase that a standalone PersistentVolumeClaim has by default. */
 function defaultClaim(claim: Fields): void {
   claim['apiVersion'] = 'v1'
   claim['kind'] = 'PersistentVolumeClaim'
@@ -70,7 +70,10 @@ function defaultClaim(claim: Fields): void {
   setDefault(ensureFields(claim, 'status'), 'phase', 'Pending')
 }
 
-/** Adds a volume for each claim template, so that containers may mount it. */
+/**
+ * Returns the StatefulSet's spec with a pod volume for each claim template, so that mounts of those claims pass
+ * validation. `setSpec` is not modified.
+ */
 function withClaimVolumes(setSpec: unknown): unknown {
   const claims = listAt(setSpec, 'volumeClaimTemplates')
   if (claims.length === 0) return setSpec

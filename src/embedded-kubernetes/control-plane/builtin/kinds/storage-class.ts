@@ -1,4 +1,4 @@
-/** StorageClasses [k8s storage/v1]. */
+/** Defaults and validates StorageClasses [k8s storage/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { setDefault } from '../fields.ts'

@@ -1,4 +1,4 @@
-/** VolumeAttributesClasses [k8s storage/v1]. */
+/** Validates VolumeAttributesClasses [k8s storage/v1]. */
 
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { validateParameters } from './storage-class.ts'

@@ -1,4 +1,4 @@
-/** Mutating and validating webhook configurations [k8s admissionregistration/v1]. */
+/** Defaults and validates mutating and validating webhook configurations [k8s admissionregistration/v1]. */
 
 import { policyValidation } from '../../admission/policy/load.ts'
 import { checkClient, checkReviews } from '../../crd/validate-conversion.ts'

@@ -1,4 +1,4 @@
-/** The rules that say which requests a webhook or a policy applies to. */
+/** Defaults and validates the rules that select the requests to which an admission webhook or policy applies. */
 
 import { isFields, setDefault } from '../fields.ts'
 import type { Field } from './field.ts'
@@ -24,7 +24,7 @@ export function validateRule(rule: Field): void {
   rule.get('scope').oneOf('*', 'Cluster', 'Namespaced')
 }
 
-/** A rule must not name a resource that one of its wildcards covers. */
+/** Rejects a resource that a wildcard in the same rule already covers, such as `pods/log` after `pods/*`. */
 function validateWildcards(rule: Field): void {
   const items = rule.items('resources')
   const seen = new Set<string>()
@@ -36,7 +36,7 @@ function validateWildcards(rule: Field): void {
   }
   const field = rule.get('resources')
   if (items.length > 1 && seen.has('*/*')) field.invalid("if '*/*' is present, must not specify other resources")
-  // kube-apiserver looks only at the last resource without a subresource.
+  // kube-apiserver checks only the last entry that has no subresource, so it accepts `["pods", "*"]` but not `["*", "pods"]`.
   if (seen.has('*') && items.findLast(({ text }) => /^[^/]+$/.test(text))?.text !== '*') {
     field.invalid("if '*' is present, must not specify other resources without subresources")
   }

@@ -1,4 +1,4 @@
-/** A cursor into an object that is being validated. It tracks its path and collects errors. */
+/** Defines `Field`, a cursor into an object that is being validated. A `Field` tracks its path and collects errors. */
 
 import { quantityInBillionths } from '../../../../base/quantity.ts'
 import { quoteGo } from '../../../../base/quote-go.ts'
@@ -28,7 +28,7 @@ export type UpdateRule = (next: Field, old: Field) => void
 
 interface Findings {
   readonly errors: FieldError[]
-  /** Receives the errors of the rules that only writes must obey. */
+  /** Collects the errors of rules that apply only when an object is written, and not when it is loaded from a file. */
   readonly onWrite?: Findings
 }
 
@@ -39,7 +39,7 @@ export function errorsOf(rule: Rule | undefined, object: unknown): FieldError[] 
   return [...findings.errors, ...findings.onWrite.errors]
 }
 
-/** Validates an object that is loaded from a file. */
+/** Validates an object that is loaded from a file, ignoring the errors of rules that use `Field.onWrite`. */
 export function errorsOnLoad(rule: Rule | undefined, object: unknown): FieldError[] {
   const errors: FieldError[] = []
   rule?.(new Field(object, '', { errors, onWrite: { errors: [] } }))
@@ -54,7 +54,10 @@ export const immutable =
 
 export const IMMUTABLE = 'field is immutable'
 
-/** A check passes an absent value unless it says otherwise. Types have been checked against the schema before. */
+/**
+ * A value in the object that is being validated, with its path. The checks accept an absent value unless they say
+ * otherwise, and assume that schema validation has already checked the types.
+ */
 export class Field {
   readonly value: unknown
   readonly path: string
@@ -67,8 +70,9 @@ export class Field {
   }
 
   /**
-   * This field, for a rule that objects in a file need not obey, so no code may rely on it. Every new rule in `validate` needs this mark,
-   * because earlier releases stored objects that break it.
+   * Returns this field for a rule that applies to writes but not to objects loaded from a file, so other code must not
+   * assume that stored objects obey the rule. Every new rule in a strategy's `validate` must use `onWrite`, because
+   * files from earlier releases may contain objects that break it.
    */
   get onWrite(): Field {
     return new Field(this.value, this.path, this.#findings.onWrite ?? this.#findings)
@@ -86,7 +90,7 @@ export class Field {
     return typeof this.value === 'string' ? this.value : ''
   }
 
-  /** NaN when absent, so that every comparison fails. */
+  /** The value as a number. It is NaN if the field is absent, so that range checks report no error. */
   get number(): number {
     return Number(this.value)
   }
@@ -96,7 +100,7 @@ export class Field {
     return quantityInBillionths(this.text) ?? Number.NaN
   }
 
-  /** `path` is dotted, and must not come from a client. */
+  /** Returns the field at a dotted path below this one. `path` must not come from a client, because every path is cached forever. */
   get(path: string): Field {
     return new Field(at(this.value, path), childPath(this.path, path), this.#findings)
   }
@@ -111,7 +115,7 @@ export class Field {
     return found
   }
 
-  /** The items of the lists at these paths. */
+  /** Returns the items of the lists at these paths. */
   items(...paths: readonly string[]): Field[] {
     const found: Field[] = []
     for (const path of paths) {
@@ -137,18 +141,21 @@ export class Field {
     return new Field(value, keyPath(this.path, key), this.#findings)
   }
 
-  /** Like `entry`, where kube-apiserver reports the key after a dot. */
+  /** Returns a map entry like `entry`, but errors show its path as `map.key` instead of `map[key]`, as some of kube-apiserver's do. */
   child(key: string): Field {
     return new Field(this.entry(key).value, childPath(this.path, key), this.#findings)
   }
 
-  /** Returns this field as errors show the Go struct with these fields. */
+  /** Returns this field with a value that errors print as a Go struct with the fields `names`, to match kube-apiserver's messages. */
   asStruct(...names: readonly string[]): Field {
     const values = new Map(this.keys().map((key) => [key.toLowerCase(), this.entry(key).value]))
     return this.with(goStruct(Object.fromEntries(names.map((name) => [name, values.get(name.toLowerCase())]))))
   }
 
-  /** Returns a field with this path and another value. kube-apiserver reports some errors at a parent of the field. */
+  /**
+   * Returns a field with the same path and another value. Use it where kube-apiserver reports an error at another path
+   * than the value's own, such as its parent's.
+   */
   with(value: unknown): Field {
     return new Field(value, this.path, this.#findings)
   }
@@ -162,7 +169,7 @@ export class Field {
     if (this.isSet) rule(this)
   }
 
-  /** Applies the rule, and reports whether it found nothing. */
+  /** Applies `rule` to this field, and returns true if that added no errors. */
   passes(rule: Rule): boolean {
     const before = this.#findings.errors.length
     rule(this)
@@ -173,12 +180,12 @@ export class Field {
     if (this.#findings.errors.length <= MAX_CAUSES) this.#findings.errors.push(error)
   }
 
-  /** Adds the errors of a check of CRDs, whose code does not use this class. */
+  /** Runs a check that returns a list of errors, as the CRD validators do, and adds those errors. An absent field is not checked. */
   check(check: (value: unknown, path: string) => readonly FieldError[]): void {
     if (this.isSet) for (const error of check(this.value, this.path)) this.add(error)
   }
 
-  /** `ifAbsent` is what the error shows for a missing value. */
+  /** Adds an "Invalid value" error. If the field is absent, the error shows `ifAbsent` as its value. */
   invalid(detail: string, ifAbsent: unknown = ''): void {
     this.add(invalidError(this.path, this.value ?? ifAbsent, detail))
   }
@@ -187,7 +194,7 @@ export class Field {
     this.add(requiredError(this.path, detail))
   }
 
-  /** Like `invalid`, without showing the value. */
+  /** Adds an "Invalid value" error that does not show the value. */
   wrong(detail: string): void {
     this.add({ reason: 'FieldValueInvalid', field: this.path, message: `Invalid value: ${detail}` })
   }
@@ -205,7 +212,7 @@ export class Field {
     if (this.isSet) this.refuse(detail)
   }
 
-  /** Like `forbidden`, but also if the field is absent. */
+  /** Adds a "Forbidden" error. Unlike `forbidden`, it does so even if the field is absent. */
   refuse(detail: string): void {
     this.add(forbiddenError(this.path, detail))
   }
@@ -214,12 +221,18 @@ export class Field {
     return !equalJson(this.get(path).value, old.get(path).value)
   }
 
-  /** The value at `path` must be as in `old`. kube-apiserver reports some changes under another name. */
+  /**
+   * Adds a "field is immutable" error if the value at `path` differs from the one in `old`. The error names the path
+   * `reportedAs`, because kube-apiserver reports some fields under another name.
+   */
   keeps(old: Field, path: string, reportedAs = path): void {
     if (this.differs(old, path)) this.get(reportedAs).with(this.get(path).value).invalid(IMMUTABLE, null)
   }
 
-  /** Reports an empty field and returns undefined, which skips further checks: `field.required()?.is(subdomain)`. */
+  /**
+   * Returns this field, or adds a "Required value" error and returns undefined if it is empty. Undefined skips further
+   * checks, as in `field.required()?.is(subdomain)`.
+   */
   required(detail = ''): Field | undefined {
     if (!this.isEmpty) return this
     this.missing(detail)
@@ -258,7 +271,7 @@ export class Field {
     if (Array.isArray(this.value) && this.value.length > max) this.add(tooManyError(this.path, this.value.length, max))
   }
 
-  /** For a text, or for the keys and values of a map together. */
+  /** Adds a "Too long" error if a string, or all keys and values of a map together, exceed `max` bytes. */
   atMostBytes(max: number): void {
     const text = isFields(this.value) ? Object.entries(this.value).flat().join('') : this.text
     if (Buffer.byteLength(text) > max) this.add(tooLongError(this.path, max))
@@ -284,7 +297,7 @@ export function uniqueBy(items: readonly Field[], path: string, detail?: string)
   )
 }
 
-/** A union: exactly one of `members` must be set. */
+/** Checks that exactly one of the fields in `members` is set. */
 export function exactlyOne(field: Field, members: readonly string[], noun: string): void {
   const [first, ...others] = field.present(...members)
   if (first === undefined) field.missing(`must specify a ${noun} type`)

@@ -1,4 +1,4 @@
-/** Labels and label selectors. */
+/** Validates labels and label selectors. */
 
 import { type LabelSelector, selectorMatches } from '../../../../base/label-selector.ts'
 import type { Field } from './field.ts'
@@ -31,7 +31,7 @@ export function validateExpression(expression: Field): void {
 export const selects = (selector: unknown, labels: unknown): boolean =>
   selectorMatches(selector as LabelSelector | undefined, labels as Record<string, string> | undefined)
 
-/** A controller must select the pods of its own template. */
+/** Checks that a workload's selector matches the labels of its own pod template. */
 export function validateTemplateLabels(spec: Field, selector = spec.get('selector').value): void {
   const labels = spec.get('template.metadata.labels')
   if (!selects(selector, labels.value)) labels.invalid('`selector` does not match template `labels`', {})

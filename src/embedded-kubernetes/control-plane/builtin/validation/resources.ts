@@ -1,4 +1,4 @@
-/** Resource names and amounts: of containers, quotas and limit ranges. */
+/** Validates the resource names and quantities in containers, ResourceQuotas and LimitRanges. */
 
 import { UNIT } from '../../../../base/quantity.ts'
 import type { Field, Syntax } from './field.ts'

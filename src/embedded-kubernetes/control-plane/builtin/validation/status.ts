@@ -1,4 +1,4 @@
-/** Parts that the statuses of several kinds share. */
+/** Validates the status fields that several kinds share: counters, conditions and load balancer addresses. */
 
 import { type Field, uniqueBy } from './field.ts'
 import { ipAddress, matching, qualifiedName, subdomain } from './syntax.ts'
@@ -9,7 +9,10 @@ export function validateCounters(object: Field, exempt?: string): void {
     if (typeof field.value === 'number') field.atLeast(0)
 }
 
-/** `parts` are the kind's further counts of some of its replicas. */
+/**
+ * Checks that no replica count in the status is negative or exceeds `status.replicas`. `parts` names the counts that
+ * the kind has besides `readyReplicas` and `availableReplicas`, such as `updatedReplicas`.
+ */
 export function validateReplicaCounts(object: Field, parts: readonly string[]): void {
   validateCounters(object)
   const count = (name: string) => object.get('status').get(name).or(0)
@@ -29,7 +32,7 @@ const reason = matching([
   "must start with a letter, and consist of alphanumeric characters or '_,:'",
 ])
 
-/** For kinds whose conditions are of the standard type. */
+/** Validates `status.conditions` of a kind that uses the standard `metav1.Condition` type. */
 export function validateConditions(object: Field): void {
   const conditions = object.items('status.conditions')
   uniqueBy(conditions, 'type')

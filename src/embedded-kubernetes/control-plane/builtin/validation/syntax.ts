@@ -10,7 +10,7 @@ export const subdomain: Syntax = (text) => checkName('subdomain', text)
 export const dnsLabel: Syntax = (text) => checkName('label', text)
 export const pathSegment: Syntax = (text) => checkName('path', text)
 
-/** Each pattern must match. */
+/** Returns a syntax check that reports the `problem` of each pattern that a string does not match. */
 export function matching(...rules: readonly (readonly [pattern: RegExp, problem: string])[]): Syntax {
   return (text) => rules.filter(([pattern]) => !pattern.test(text)).map(([, problem]) => problem)
 }
@@ -25,7 +25,7 @@ export const portName = matching(
 
 export const PROTOCOLS = ['SCTP', 'TCP', 'UDP']
 
-/** A number, or a name where the field allows one. */
+/** Validates a port number, or a port name if the value is a string. */
 export function validatePort(port: Field): void {
   if (typeof port.value === 'string') port.is(portName)
   else port.between(1, 65_535)
@@ -44,7 +44,7 @@ export const ipAddress: Syntax = (text) => {
   return [hasZeros ? 'must not have leading 0s' : 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)']
 }
 
-/** An address that other machines can reach. */
+/** Checks for an IP address that other machines can reach: not unspecified, loopback or link-local. */
 export const routableAddress: Syntax = (text) => {
   if (text === '0.0.0.0' || text === '::') return [`may not be unspecified (${text})`]
   if (/^(127\.|::1$)/.test(text)) return ['may not be in the loopback range (127.0.0.0/8, ::1/128)']
@@ -61,7 +61,7 @@ function parseCidr(text: string): (Address & { readonly prefix: number }) | unde
 export const cidr: Syntax = (text) =>
   parseCidr(text) === undefined ? ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'] : []
 
-/** Passes what is no CIDR at all. */
+/** Checks that a CIDR has no host bits set. A string that is not a CIDR passes, because the `cidr` check reports it. */
 export const networkAddress: Syntax = (text) => {
   const range = parseCidr(text)
   const hasHostBits = range !== undefined && maskAddress(range, range.prefix).value !== range.value
@@ -79,7 +79,7 @@ export function strictSubnetOf(network: string): Syntax {
   }
 }
 
-/** Such as `example.com/name`. */
+/** Checks for a path with a domain prefix, such as `example.com/name`. */
 export const prefixedPath: Syntax = (text) =>
   /^[^/]+\/./.test(text)
     ? subdomain(text.slice(0, text.indexOf('/')))
@@ -94,7 +94,7 @@ export function validateOnePerFamily(list: Field, texts: readonly string[], what
 export const notMulticast: Syntax = (text) =>
   /^(224\.0\.0\.|ff.2:)/i.test(text) ? ['may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'] : []
 
-/** Keys of ConfigMaps and Secrets. */
+/** The pattern of a key in a ConfigMap or Secret. */
 const DATA_KEY = /^[-._a-zA-Z0-9]+$/
 const DATA_KEY_RULE =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"

@@ -1,4 +1,4 @@
-/** What the kinds that keep pods running have in common. */
+/** Validates the selector and pod template of workloads that keep pods running, such as Deployments and StatefulSets. */
 
 import { validatePodTemplate } from '../kinds/pod-template.ts'
 import type { Field } from './field.ts'

@@ -1,4 +1,4 @@
-/** Columns of nodes, namespaces, configuration, access, events and leases. */
+/** Defines the printer columns of nodes, namespaces, configuration, RBAC, events, leases and other cluster-level kinds. */
 import { at, fieldsAt, hasCondition, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import { AGE, column, count, integer, NAME, NONE, text, wide } from '../column.ts'
@@ -25,7 +25,7 @@ function subjects(name: string, kind: string): PrinterColumn {
   )
 }
 
-/** Roles are listed by name and creation time, not by age [k8s printers: kinds without handlers]. */
+/** The column that shows the creation time instead of the age, as kube-apiserver does for Roles and some other kinds [k8s printers]. */
 const createdAt = column('Created At', ({ metadata }) => metadata.creationTimestamp, 'date')
 
 export const clusterColumns: Readonly<Record<string, readonly PrinterColumn[]>> = {
@@ -125,7 +125,10 @@ function kernelVersion(node: StoredObject): string {
   return architecture === '' ? version : `${version} (${architecture})`
 }
 
-/** `regarding` is the name that events.k8s.io gives to `involvedObject`; the other old fields have a `deprecated` prefix there. */
+/**
+ * Returns the columns of Events in either API group. `events.k8s.io` calls `involvedObject` `regarding`, and prefixes
+ * fields such as `firstTimestamp` and `count` with `deprecated`.
+ */
 function eventColumns(subject: 'involvedObject' | 'regarding'): readonly PrinterColumn[] {
   const old = (name: string): string =>
     subject === 'involvedObject' ? name : `deprecated${name.slice(0, 1).toUpperCase()}${name.slice(1)}`

@@ -1,4 +1,4 @@
-/** The columns of the built-in kinds, by group and kind. */
+/** Maps each built-in group and kind to its printer columns. */
 import type { PrinterColumn } from '../../registry/resource-definition.ts'
 import { column, NAME } from '../column.ts'
 import { clusterColumns } from './cluster.ts'

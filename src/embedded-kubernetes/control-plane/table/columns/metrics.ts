@@ -1,4 +1,4 @@
-/** The Targets column of a HorizontalPodAutoscaler, of version 1 (CPU utilisation only) and version 2 (a list of metrics). */
+/** Formats the Targets column of a HorizontalPodAutoscaler, for v1 (CPU utilisation only) and v2 (a list of metrics). */
 import { at, listAt, textAt } from '../../builtin/fields.ts'
 import type { StoredObject } from '../../registry/resource-definition.ts'
 import { NONE } from '../column.ts'

@@ -1,4 +1,4 @@
-/** Columns of services and what routes to them, of storage, and of admission. */
+/** Defines the printer columns of the networking, storage and admission kinds. */
 import { at, isFields, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import {

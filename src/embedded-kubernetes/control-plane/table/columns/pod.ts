@@ -1,4 +1,7 @@
-/** The columns of a Pod. The status is a summary in this order: reason of the pod, its init containers, its containers, deletion. */
+/**
+ * Defines the printer columns of a Pod. The Status column starts from the pod's reason or phase, which the init
+ * containers, the regular containers and a deletion may each override, in that order.
+ */
 import { at, hasCondition, isFields, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import { AGE, column, NAME, NONE, text, wide } from '../column.ts'
@@ -29,7 +32,7 @@ interface Summary {
   ready: number
   total: number
   restarts: number
-  /** An RFC 3339 time, so string order is time order. Empty if there was no restart. */
+  /** The time of the latest container restart, or empty if there was none. It is in RFC 3339, so times compare as strings. */
   lastRestart: string
 }
 
@@ -64,10 +67,13 @@ function containerCount(pod: StoredObject): number {
   return listAt(pod, 'spec.containers').length + sidecars.length
 }
 
-/** An init container that keeps running beside the main ones. */
+/** Reports whether an init container is a sidecar, which keeps running beside the regular containers. */
 const isSidecar = (container: unknown): boolean => textAt(container, 'restartPolicy') === 'Always'
 
-/** Returns whether an init container is still to finish; then the status says which. */
+/**
+ * Adds the init containers to `summary`. Returns true if one has yet to finish, and then sets the status to `Init:`
+ * with its reason or the progress.
+ */
 function summariseInit(pod: StoredObject, summary: Summary): boolean {
   const specs = listAt(pod, 'spec.initContainers')
   for (const [index, container] of listAt(pod, 'status.initContainerStatuses').entries()) {
@@ -96,7 +102,10 @@ function terminatedReason(container: unknown): string {
   return textAt(container, 'state.terminated.reason', otherwise)
 }
 
-/** Restarts of finished init containers no longer count once the main containers run; those of sidecars do. */
+/**
+ * Adds the regular containers to `summary`. Restarts are counted anew, because those of finished init containers do not
+ * count once the pod is initialized. Those of sidecars still do.
+ */
 function summariseMain(pod: StoredObject, summary: Summary): void {
   const containers = listAt(pod, 'status.containerStatuses')
   summary.restarts = 0
@@ -129,7 +138,10 @@ function mainReason(container: unknown): string {
 const isRunning = (container: unknown): boolean =>
   at(container, 'ready') === true && isFields(at(container, 'state.running'))
 
-/** A pod with one completed and one running container is still running. */
+/**
+ * Returns the status of a pod in which a container has completed. The pod is Completed only if no other container is
+ * running or has failed.
+ */
 function completedStatus(pod: StoredObject, running: boolean, error: string): string {
   if (running && hasCondition(pod, 'Ready')) return 'Running'
   if (error !== '') return error

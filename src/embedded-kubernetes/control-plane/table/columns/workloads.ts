@@ -1,4 +1,4 @@
-/** The columns of workload kinds, their autoscalers and their disruption budgets. */
+/** Defines the printer columns of workload kinds, HorizontalPodAutoscalers and PodDisruptionBudgets. */
 import { at, hasCondition, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import {
@@ -115,7 +115,7 @@ function controllerOf({ metadata }: StoredObject): string {
   return `${owner.kind}${group}/${owner.name}`.replace(/^[^/]*/, (kind) => kind.toLowerCase())
 }
 
-/** First hit wins. */
+/** The conditions that a Job's Status column can show, in order of precedence. `(deleted)` stands for a Job that is being deleted. */
 const JOB_CONDITIONS = ['Complete', 'Failed', '(deleted)', 'Suspended', 'FailureTarget', 'SuccessCriteriaMet']
 
 function jobStatus(job: StoredObject): string {

@@ -1,4 +1,4 @@
-/** A Job's spec, in a Job and in a CronJob. */
+/** Validates the spec of a Job, and of a CronJob's job template. */
 
 import { quoteGo } from '../../../../../base/quote-go.ts'
 import { type Field, unique } from '../../validation/field.ts'
@@ -26,7 +26,7 @@ export function validateJobSpec(spec: Field): void {
   if (spec.get('podFailurePolicy').isSet) validateFailurePolicy(spec)
   validatePodTemplate(spec.get('template'))
   const restart = spec.get('template.spec.restartPolicy')
-  // `Always` is the default, so the user may have set nothing.
+  // `Always` is the default restart policy, so the user may have set nothing. It is therefore reported as a missing value.
   if (restart.text === 'Always') restart.missing('valid values: "OnFailure", "Never"')
   else restart.oneOf('OnFailure', 'Never')
 }
@@ -107,7 +107,7 @@ function validateSuccessPolicy(spec: Field): void {
   }
 }
 
-/** Counts the indexes of a list such as `1,3-5`, and reports its first fault. */
+/** Returns the number of indexes in a list such as `1,3-5`. If the list is invalid, reports its first error and returns 0. */
 export function countIndexes(owner: Field, name: string, completions: number): number {
   const list = owner.get(name)
   let total = 0

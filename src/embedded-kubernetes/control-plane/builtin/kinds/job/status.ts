@@ -1,4 +1,4 @@
-/** The status of a Job, which other controllers than Kubernetes' own may write. */
+/** Validates the status of a Job, which a third-party controller may write. */
 
 import { type Field, unique } from '../../validation/field.ts'
 import { validateCounters } from '../../validation/status.ts'
@@ -7,7 +7,7 @@ import { countIndexes } from './spec.ts'
 export const hasCondition = (job: Field, type: string, status = 'True'): boolean =>
   job.items('status.conditions').some((one) => one.get('type').text === type && one.get('status').text === status)
 
-/** Each final condition, with the one that must announce it. */
+/** A terminal condition of a Job, and the interim condition without which it may not be set. `FAILURE` is the same kind of pair. */
 const SUCCESS = ['Complete', 'SuccessCriteriaMet'] as const
 const FAILURE = ['Failed', 'FailureTarget'] as const
 
@@ -52,7 +52,7 @@ function validateCompletionTime(job: Field): void {
     time.invalid('must be equal to or after `startTime`')
 }
 
-/** Go clients drop the fraction of a time that they write back. */
+/** Returns the timestamp at `path` in whole seconds, because Go clients drop the fraction of a second when they write a time back. */
 const secondAt = (job: Field, path: string): number => Math.floor(Date.parse(job.get(path).text) / 1000)
 
 function validateFinished(job: Field): void {

@@ -1,4 +1,4 @@
-/** Jobs: their defaults, their selector, and what may change [k8s batch/v1]. */
+/** Defaults and validates Jobs, generates their selector, and restricts their updates [k8s batch/v1]. */
 
 import type { StoredObject, Strategy } from '../../../registry/resource-definition.ts'
 import { equalJson } from '../../../schema/json.ts'
@@ -10,7 +10,7 @@ import { defaultPodTemplate, keepHostPorts } from '../pod/defaults.ts'
 import { validateJobSpec } from './spec.ts'
 import { hasCondition, validateJobProgress, validateJobStatus } from './status.ts'
 
-/** The labels that select a Job's pods. Older clients use the unprefixed ones. */
+/** The prefix of the labels on a Job's pods. Each label is also set without the prefix, for older clients. */
 const PREFIX = 'batch.kubernetes.io/'
 const UID_LABELS = ['controller-uid', `${PREFIX}controller-uid`]
 const NAME_LABELS = ['job-name', `${PREFIX}job-name`]
@@ -67,7 +67,7 @@ export function defaultJobTemplate(spec: Fields): void {
   defaultPodTemplate(spec)
 }
 
-/** Unless `manualSelector` is set, a Job selects the pods labelled with its UID. */
+/** Adds the Job's name and UID to the labels of its pod template, and selects pods by that UID, unless `manualSelector` is true. */
 function generateSelector(job: StoredObject): void {
   const spec = ensureFields(job, 'spec')
   if (spec['manualSelector'] === true) return
@@ -78,7 +78,7 @@ function generateSelector(job: StoredObject): void {
   setDefault(selector, `${PREFIX}controller-uid`, job.metadata.uid)
 }
 
-/** A Job without labels takes those of its pods. */
+/** Copies the labels of the pod template to a Job that has no labels. */
 function inheritLabels(job: StoredObject): void {
   const labels = at(job, 'spec.template.metadata.labels')
   if (isFields(labels)) job.metadata.labels ??= { ...(labels as Record<string, string>) }
@@ -104,7 +104,7 @@ function validateHostnames(job: Field): void {
     name.invalid(`will not able to create pod with invalid DNS label: ${name.text}-${last}`)
 }
 
-/** An indexed Job may change completions together with parallelism. */
+/** Checks a change of `completions`, which only an Indexed Job allows, and only if the new value equals `parallelism`. */
 function validateCompletions(spec: Field, old: Field): void {
   const completions = spec.get('completions')
   if (spec.get('completionMode').text !== 'Indexed') spec.keeps(old, 'completions')
@@ -112,7 +112,10 @@ function validateCompletions(spec: Field, old: Field): void {
     completions.invalid('can only be modified in tandem with spec.parallelism')
 }
 
-/** Queueing systems may change where the pods of a suspended Job will run, and their resources. */
+/**
+ * Checks that an update leaves the pod template unchanged. While a Job is suspended and has no active pods, its pods'
+ * labels, annotations, scheduling constraints and resources may change, which queueing systems rely on.
+ */
 function validateTemplateUpdate(job: Field, old: Field): void {
   const isAtRest = !old.get('status.startTime').isSet || hasCondition(old, 'Suspended')
   const spec = job.get('spec.template.spec')

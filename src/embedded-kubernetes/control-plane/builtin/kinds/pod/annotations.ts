@@ -1,4 +1,4 @@
-/** The annotations of a pod that Kubernetes itself reads. */
+/** Validates the pod annotations that Kubernetes itself reads: AppArmor and seccomp profiles, mirror pod and deletion cost. */
 
 import { quoteGo } from '../../../../../base/quote-go.ts'
 import type { Field } from '../../validation/field.ts'
@@ -11,7 +11,10 @@ const SECCOMP = 'container.seccomp.security.alpha.kubernetes.io/'
 const MIRROR = 'kubernetes.io/config.mirror'
 const LOCALHOST = 'localhost/'
 
-/** Returns the field that stands for an annotation's value, or undefined if there is none. */
+/**
+ * Converts the value of an AppArmor or seccomp annotation to the equivalent `securityContext` profile. Returns
+ * undefined if the value names no profile.
+ */
 export function profileOf(text: string): { type: string; localhostProfile?: string } | undefined {
   if (text.startsWith(LOCALHOST)) return { type: 'Localhost', localhostProfile: text.slice(LOCALHOST.length) }
   if (text === 'unconfined') return { type: 'Unconfined' }

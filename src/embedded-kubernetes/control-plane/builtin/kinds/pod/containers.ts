@@ -1,4 +1,4 @@
-/** The containers of a pod: regular, init and ephemeral. */
+/** Validates the regular, init and ephemeral containers of a pod. */
 
 import { exactlyOne, type Field, unique, uniqueBy } from '../../validation/field.ts'
 import { validateResources } from '../../validation/resources.ts'
@@ -78,7 +78,10 @@ function validatePorts(ports: readonly Field[]): void {
   uniqueBy(ports, 'name')
 }
 
-/** `containers` run at the same time. */
+/**
+ * Checks that containers which run at the same time use distinct host ports, and that on the host network each host
+ * port equals its container port.
+ */
 function validateHostPorts(containers: readonly Field[], onHostNetwork: boolean): void {
   const ports = containers
     .flatMap((container) => container.items('ports'))

@@ -1,4 +1,4 @@
-/** Defaults of a pod's spec, in a Pod and in every pod template [k8s core/v1 defaults]. */
+/** Applies the defaults of a pod spec, in a Pod and in every pod template [k8s core/v1 defaults]. */
 
 import { cloneJson, equalJson } from '../../../schema/json.ts'
 import {
@@ -30,12 +30,12 @@ export function defaultPodSpec(spec: Fields): void {
   for (const volume of listAt(spec, 'volumes').filter(isFields)) defaultVolume(volume)
 }
 
-/** All containers: init ones, the main ones, ephemeral ones. */
+/** Returns the init, regular and ephemeral containers of a pod spec, in that order. */
 export function containersOf(spec: unknown): Fields[] {
   return ['initContainers', 'containers', 'ephemeralContainers'].flatMap((list) => listAt(spec, list).filter(isFields))
 }
 
-/** `serviceAccount` is the old name of the same field. */
+/** Keeps `serviceAccountName` and its deprecated alias `serviceAccount` equal. */
 function mirrorServiceAccount(spec: Fields): void {
   const name = textAt(spec, 'serviceAccountName', textAt(spec, 'serviceAccount'))
   if (name === '') return
@@ -55,7 +55,10 @@ function defaultContainer(container: Fields): void {
   for (const variable of listAt(container, 'env')) defaultFieldRef(at(variable, 'valueFrom'))
 }
 
-/** An image tagged `latest`, or with neither tag nor digest, is pulled each time, unless its name is malformed. */
+/**
+ * Returns the default pull policy: `Always` for a well-formed image that is tagged `latest` or has neither tag nor
+ * digest, and `IfNotPresent` otherwise.
+ */
 function pullPolicy(image: string): string {
   const [name = '', digest] = image.split('@')
   const tag = /:([^/:]+)$/.exec(name)?.[1] ?? digest ?? 'latest'
@@ -93,7 +96,7 @@ function defaultFieldRef(source: unknown): void {
   if (isFields(resource)) setDefault(resource, 'divisor', '0')
 }
 
-/** rw-r--r--, as the decimal number that JSON takes. */
+/** The default mode of the files in a volume: rw-r--r--, which is 420 in JSON. */
 const READABLE = 0o644
 
 const WITH_MODE = ['secret', 'configMap', 'downwardAPI', 'projected']
@@ -121,8 +124,9 @@ function defaultProjection(source: unknown): void {
 }
 
 /**
- * Earlier releases gave templates the host ports of `exposeHostPorts` too. A write that differs from the stored template only in leaving
- * them out keeps them, so that an unchanged manifest starts no rollout.
+ * Keeps the defaulted host ports of a stored `hostNetwork` pod template if an update differs only by omitting them.
+ * Templates that earlier Kobe releases stored have such ports, and dropping them would start a rollout when an
+ * unchanged manifest is applied.
  */
 export function keepHostPorts(object: unknown, old: unknown): void {
   const path = 'spec.template.spec'
@@ -133,7 +137,7 @@ export function keepHostPorts(object: unknown, old: unknown): void {
   if (equalJson(exposed, at(old, path))) exposeHostPorts(spec)
 }
 
-/** With `hostNetwork`, each host port of a pod defaults to the container port. */
+/** Defaults each `hostPort` to its `containerPort` if the pod uses `hostNetwork`. */
 export function exposeHostPorts(spec: Fields): void {
   for (const container of spec['hostNetwork'] === true ? containersOf(spec) : []) {
     for (const port of listAt(container, 'ports').filter(isFields)) {

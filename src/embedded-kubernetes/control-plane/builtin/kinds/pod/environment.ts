@@ -1,4 +1,4 @@
-/** Environment variables, and the downward API that they share with volumes. */
+/** Validates a container's environment variables, and the downward API references in variables and volumes. */
 
 import { checkGenerateName } from '../../../registry/names.ts'
 import type { Field } from '../../validation/field.ts'
@@ -83,7 +83,7 @@ function validateFieldRef(reference: Field, supported: readonly string[]): void 
   if (version !== 'v1') path.invalid(`error converting fieldPath: unsupported pod version: ${version}`)
   else if (key !== undefined) reference.with(map === 'labels' ? key : key.toLowerCase()).is(qualifiedName)
   else if (KNOWN_PATHS.includes(path.text)) path.oneOf(...supported)
-  // `spec.host` is the old name of `spec.nodeName`.
+  // `spec.host` is accepted as a legacy alias of `spec.nodeName`.
   else if (path.text !== 'spec.host')
     path.invalid(`error converting fieldPath: field label not supported: ${path.text}`)
 }

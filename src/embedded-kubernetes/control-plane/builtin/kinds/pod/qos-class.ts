@@ -1,11 +1,15 @@
-/** The quality of service class of a pod, from the requests and limits of its containers. [doc: Pod QoS classes] */
+/** Computes the quality of service (QoS) class of a pod from its CPU and memory requests and limits. */
 
 import { quantityInBillionths } from '../../../../../base/quantity.ts'
 import { at, fieldsAt, isFields, listAt } from '../../fields.ts'
 
 const COUNTED = ['cpu', 'memory']
 
-/** Guaranteed: every container has both limits and equal requests; BestEffort: none has any; else Burstable. */
+/**
+ * Returns Guaranteed if every container has CPU and memory limits that equal its requests, BestEffort if no container
+ * has a request or limit for either, and Burstable otherwise. Pod-level `resources`, if set, are used instead of the
+ * containers'.
+ */
 export function qosClass(pod: unknown): 'BestEffort' | 'Burstable' | 'Guaranteed' {
   const spec = at(pod, 'spec')
   const containers = isFields(at(spec, 'resources'))

@@ -1,4 +1,4 @@
-/** Resource claims, and the resources of a pod as a whole. */
+/** Validates a pod's resource claims, the resource names in its containers, and its pod-level `resources`. */
 
 import { quantityText } from '../../../../../base/quantity.ts'
 import { podResources } from '../../../admission/resource-list.ts'
@@ -30,7 +30,10 @@ function validateClaim(claim: Field): void {
     shown.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified')
 }
 
-/** A container uses a claim either as a whole or by its requests. */
+/**
+ * Checks that a container's `resources.claims` name claims of the pod, without duplicates. A container may list a whole
+ * claim or single requests of that claim, but not both.
+ */
 function validateClaimUses(uses: readonly Field[], declared: ReadonlySet<string>): void {
   const keys = new Set<string>()
   const names = new Set<string>()

@@ -1,4 +1,4 @@
-/** Where a pod may run: affinities, tolerations, spread constraints and gates. */
+/** Validates a pod's affinities, tolerations, topology spread constraints and scheduling gates. */
 
 import { type Field, unique } from '../../validation/field.ts'
 import { validateExpression, validateSelector } from '../../validation/labels.ts'
@@ -101,7 +101,10 @@ function validateSpread(constraint: Field): void {
   validatePodSelection(constraint)
 }
 
-/** A pod's keys have been merged into its selector, so a key that the user also put there occurs twice. */
+/**
+ * Rejects a key of `matchLabelKeys` that is also in `mismatchLabelKeys` or `labelSelector`. Creating a pod adds each
+ * such key to the selector once, so a key counts as the user's only if it occurs there twice.
+ */
 function validateLabelKeys(term: Field): void {
   const seen = new Set(term.get('labelSelector.matchLabels').keys())
   const repeated = new Set<string>()

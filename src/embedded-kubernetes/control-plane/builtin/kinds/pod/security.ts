@@ -1,4 +1,4 @@
-/** Security contexts, host namespaces, and the settings that depend on a pod's operating system. */
+/** Validates a pod's security contexts, its host namespaces, and the settings that depend on its operating system. */
 
 import { type Field, type Syntax, uniqueBy } from '../../validation/field.ts'
 import { matching, relativePath, subdomain } from '../../validation/syntax.ts'
@@ -124,7 +124,7 @@ function validateHostUsers(spec: Field, contexts: readonly Field[]): void {
       if (mount.text === 'Unmasked') mount.invalid('`hostUsers` must be false to use `Unmasked`')
     return
   }
-  // kube-apiserver reports two of these with a capital letter.
+  // kube-apiserver capitalizes `HostPID` and `HostIPC` in the paths of these errors.
   const shared = Object.entries({ hostNetwork: 'hostNetwork', hostPID: 'HostPID', hostIPC: 'HostIPC' }).map(
     ([name, reported]) => spec.get(reported).with(spec.get(name).value),
   )

@@ -1,4 +1,4 @@
-/** A pod's spec, in a Pod and in every pod template. */
+/** Validates a pod spec, in a Pod and in every pod template. */
 
 import type { Field, Syntax } from '../../validation/field.ts'
 import { validateLabels } from '../../validation/labels.ts'
@@ -31,7 +31,7 @@ export function validatePodSpec(spec: Field): void {
   spec.get('os').ifSet((os) => os.with(os.get('name').required()?.value).oneOf('linux', 'windows'))
 }
 
-/** A search domain may be the root, end in a dot, and contain underscores. */
+/** Checks a DNS search domain. Unlike other subdomains, it may be `.`, end in a dot, and contain underscores. */
 const searchDomain: Syntax = (text) => (text === '.' ? [] : subdomain(text.replace(/\.$/, '').replaceAll('_', 'a')))
 
 function validateDns(spec: Field): void {

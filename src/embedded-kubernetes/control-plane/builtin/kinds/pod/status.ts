@@ -1,4 +1,4 @@
-/** The status of a pod: how it begins, and what a kubelet may write. */
+/** Builds the initial status of a pod, and defaults and validates status updates. */
 
 import type { StoredObject, Strategy } from '../../../registry/resource-definition.ts'
 import { goStruct } from '../../../schema/field-error.ts'
@@ -31,7 +31,7 @@ export const podStatusStrategy: Strategy = {
     const listed = textAt(listAt(status, 'podIPs')[0], 'ip')
     const ip = textAt(status, 'podIP', listed)
     if (ip !== '') status['podIP'] = ip
-    // An invalid address that is stored already must not become a new error.
+    // An invalid `podIP` that is already stored is not copied to `podIPs`, where it would make this write fail validation.
     const isOldFlaw = ip === at(old, 'status.podIP') && ipAddress(ip).length > 0
     if (ip !== listed && !isOldFlaw) status['podIPs'] = [{ ip }]
   },
@@ -63,7 +63,10 @@ function validateStatus(pod: Field): void {
     if (!claims.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`')
 }
 
-/** A container that has ended stays so, unless its restart policy says otherwise. Restart rules are not evaluated. */
+/**
+ * Rejects a status in which a terminated container starts again although its restart policy forbids that. The check is
+ * skipped if any container has `restartPolicyRules`.
+ */
 function validateRestarts(pod: Field, old: Field): void {
   const containers = pod.items('spec.containers', 'spec.initContainers')
   if (containers.some((container) => container.get('restartPolicyRules').isSet)) return

@@ -1,4 +1,4 @@
-/** Pods: the defaults, admission and rules that templates do not have [k8s core/pod]. */
+/** Defines the defaults, admission and validation that apply to Pods but not to pod templates [k8s core/pod]. */
 
 import { quantityText } from '../../../../../base/quantity.ts'
 import { podResources } from '../../../admission/resource-list.ts'
@@ -85,7 +85,7 @@ const podStrategy: Strategy = {
   parts: POD_PARTS,
 }
 
-/** A missing request defaults to the limit. This applies to pods, not to templates. */
+/** Defaults each missing container request to its limit. This applies to pods, not to templates. */
 function completeRequests(spec: Fields): void {
   for (const container of containersOf(spec)) {
     const limits = at(container, 'resources.limits')
@@ -95,7 +95,10 @@ function completeRequests(spec: Fields): void {
   }
 }
 
-/** A pod with limits of its own requests what its containers do, or else its limit. */
+/**
+ * Defaults the pod-level requests of a pod that has pod-level limits. CPU and memory default to the containers' total
+ * request, and any request that is still missing defaults to its limit.
+ */
 function completePodRequests(spec: Fields): void {
   const limits = at(spec, 'resources.limits')
   if (!isFields(limits)) return
@@ -133,7 +136,7 @@ function mergeLabelKeys({ spec, metadata: { labels = {} } }: StoredObject): void
 
 const NODE_TROUBLE = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
 
-/** By default, a pod tolerates a node that is not ready for five minutes. */
+/** Adds the default tolerations, which let a pod stay on a not-ready or unreachable node for five minutes. */
 function admitTolerations(spec: Fields): void {
   const tolerations = listAt(spec, 'tolerations')
   const missing = NODE_TROUBLE.filter((key) => !tolerations.some((toleration) => covers(toleration, key)))

@@ -1,4 +1,4 @@
-/** The parts of a pod's spec that only a subresource may change: `ephemeralcontainers` (kubectl debug) and `resize`. */
+/** Defines the parts of a pod's spec that only a subresource may change: `ephemeralcontainers` (kubectl debug) and `resize`. */
 
 import type { SpecPart } from '../../../registry/resource-definition.ts'
 import { equalJson } from '../../../schema/json.ts'

@@ -1,4 +1,4 @@
-/** What an update may change in a pod's spec. */
+/** Validates updates of a pod's spec, most of which is immutable. */
 
 import { cloneJson, equalJson } from '../../../schema/json.ts'
 import { at, except, type Fields, fieldsAt, isFields, listAt } from '../../fields.ts'
@@ -49,7 +49,10 @@ function withOldUpdatables(next: Fields, previous: Fields): Fields {
   return spec
 }
 
-/** A pod with scheduling gates may still change its node selector and node affinity. */
+/**
+ * Returns the extra spec fields that an update may change while the pod has scheduling gates: `nodeSelector`, and
+ * `affinity` if only its node affinity differs.
+ */
 function whileGated(next: Fields, previous: Fields): string[] {
   if (listAt(previous, 'schedulingGates').length === 0) return []
   const [after, before] = [next, previous].map((spec) => except(spec['affinity'], 'nodeAffinity'))
@@ -66,7 +69,7 @@ export function copyFields(target: Fields, source: unknown, names: readonly stri
 
 const NODE_TERMS = 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms'
 
-/** Gates can only be removed, and the choice of nodes only be narrowed. */
+/** Checks that an update adds no scheduling gate, and that it only narrows the node selector and node affinity of a gated pod. */
 function validateGated(pod: Field, old: Field): void {
   const gatesOf = (owner: Field) => owner.items('spec.schedulingGates').map((gate) => gate.get('name'))
   const known = new Set(gatesOf(old).map(({ text }) => text))

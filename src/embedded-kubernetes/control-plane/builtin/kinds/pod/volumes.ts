@@ -1,4 +1,4 @@
-/** A pod's volumes, and how containers mount them. */
+/** Validates a pod's volumes, and the volume mounts and devices of its containers. */
 
 import { exactlyOne, type Field, unique, uniqueBy } from '../../validation/field.ts'
 import { dnsLabel, noBacksteps, relativePath, subdomain } from '../../validation/syntax.ts'
@@ -17,7 +17,7 @@ const byName = (volumes: readonly Field[]): ByName => new Map(volumes.map((one) 
 
 export function validateVolumes(spec: Field): Volumes {
   const volumes = spec.items('volumes')
-  // An invalid volume cannot be mounted.
+  // Mounts are checked against the valid volumes only, so a mount of an invalid volume is reported as not found.
   const valid = volumes.filter((volume) => volume.passes(validateVolume))
   uniqueBy(volumes, 'name')
   return { all: byName(volumes), valid: byName(valid) }
@@ -133,7 +133,7 @@ function validateMountOptions(mount: Field, container: Field): void {
     recursive.forbidden('may only be specified when mountPropagation is None or not specified')
 }
 
-/** The template of a claim has only labels and annotations. */
+/** Rejects a name, namespace, finalizers or owners in the metadata of a claim template, which is meant for labels and annotations. */
 export function validateTemplateMetadata(metadata: Field): void {
   for (const field of metadata.present('name', 'generateName', 'namespace', 'finalizers', 'ownerReferences'))
     field.forbidden('cannot be set')
@@ -156,7 +156,7 @@ function validateDeviceConflicts(container: Field): void {
   }
 }
 
-/** These rules do not apply to templates. */
+/** Checks the volume rules that apply to Pods but not to pod templates. */
 export function validatePodVolumes(pod: Field): void {
   const volumes = pod.items('spec.volumes')
   for (const volume of volumes) {
@@ -167,7 +167,10 @@ export function validatePodVolumes(pod: Field): void {
   validateEphemeralClaims(volumes, pod.get('metadata.name').text)
 }
 
-/** The claim of an ephemeral volume is named after the pod and the volume. */
+/**
+ * Checks the name of the claim that each ephemeral volume will get, `<pod>-<volume>`. The name must not be too long,
+ * and no other volume may refer to it.
+ */
 function validateEphemeralClaims(volumes: readonly Field[], pod: string): void {
   const claims = new Set<string>()
   for (const name of volumes.filter((volume) => volume.get('ephemeral').isSet).map((volume) => volume.get('name'))) {

@@ -1,4 +1,4 @@
-/** Services: defaults, and the allocation of addresses and node ports [k8s core/v1]. */
+/** Defaults Services, and allocates their cluster IPs and node ports [k8s core/v1]. */
 
 import type { StoredObject, Strategy } from '../../../registry/resource-definition.ts'
 import { equalJson } from '../../../schema/json.ts'
@@ -91,7 +91,10 @@ function allocate(service: StoredObject, addresses: ServiceAddresses): void {
   allocateNodePorts(service, addresses)
 }
 
-/** This server is single-stack, but a headless Service without a selector may have endpoints of both families. */
+/**
+ * Defaults `ipFamilies` and `ipFamilyPolicy`. This server is IPv4 only, but a headless Service without a selector gets
+ * both families, because its endpoints may be of either.
+ */
 function allocateFamilies(spec: Fields): void {
   const both = isHeadless(spec) && Object.keys(fieldsAt(spec, 'selector')).length === 0
   setDefault(spec, 'ipFamilies', both ? ['IPv4', 'IPv6'] : ['IPv4'])
@@ -116,7 +119,7 @@ function allocateNodePorts(service: StoredObject, addresses: ServiceAddresses): 
   if (needsHealthCheck(spec)) spec['healthCheckNodePort'] ||= pick()
 }
 
-/** Keeps the allocated values that an update omits. */
+/** Keeps the cluster IP, IP families and node ports that an update omits, and drops those that the Service's new type does not use. */
 function keepAllocated(service: StoredObject, old: StoredObject): void {
   const spec = ensureFields(service, 'spec')
   const before = fieldsAt(old, 'spec')
@@ -133,13 +136,13 @@ function keepAllocated(service: StoredObject, old: StoredObject): void {
   else keepNodePorts(spec, before)
 }
 
-/** A change to `clusterIP` alone also updates `clusterIPs`. */
+/** Updates `clusterIPs` to match if an update changes only `clusterIP`. */
 function followClusterIp(spec: Fields, before: Fields): void {
   const changed = spec['clusterIP'] !== before['clusterIP'] && equalJson(spec['clusterIPs'], before['clusterIPs'])
   if (changed) spec['clusterIPs'] = [spec['clusterIP']]
 }
 
-/** Drops the cluster IP fields of the old Service type, unless the client changed them. */
+/** Drops the cluster IP fields of a Service that becomes an ExternalName Service, unless the client changed them. */
 function dropClusterFields(spec: Fields, before: Fields): void {
   for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy']) {
     if (equalJson(spec[name], before[name])) delete spec[name]

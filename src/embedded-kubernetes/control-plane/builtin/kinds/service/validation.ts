@@ -1,4 +1,4 @@
-/** The spec of a Service, and what may change in it. */
+/** Validates the spec of a Service, and its updates. */
 
 import { goStruct } from '../../../schema/field-error.ts'
 import { type Fields, fieldsAt } from '../../fields.ts'
@@ -118,7 +118,7 @@ function validateExposure(spec: Field): void {
       .ifSet((port) =>
         port.invalid("may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is 'Local'"),
       )
-  // kube-apiserver reports this field with a capital letter.
+  // kube-apiserver capitalizes `LoadBalancerSourceRanges` in the paths of errors.
   const renamed = spec.with({ LoadBalancerSourceRanges: spec.get('loadBalancerSourceRanges').value })
   for (const range of renamed.items('LoadBalancerSourceRanges')) {
     range.is((text) => cidr(text.trim()))
@@ -137,7 +137,10 @@ function validateExposure(spec: Field): void {
     .ifSet((policy) => policy.invalid('may only be set for externally-accessible services'))
 }
 
-/** `others` must not count the Service itself. */
+/**
+ * Checks that no other Service uses this Service's cluster IP or node ports, and that the IP is in the configured
+ * range. `others` must not include the Service's own addresses.
+ */
 export function validateAllocations(service: Field, others: ServiceAddresses): void {
   const address = service.get('spec.clusterIP').text
   if (address !== 'None' && others.isClusterIpTaken(address))
