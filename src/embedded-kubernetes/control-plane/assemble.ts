@@ -1,4 +1,7 @@
-/** Puts together a store and everything that works on it. */
+/**
+ * Opens the store and connects everything that works on it: authentication, RBAC, admission, request dispatch and the
+ * background controllers.
+ */
 
 import { AdmissionChain } from './admission/chain.ts'
 import { PolicyStatus } from './admission/policy/status.ts'
@@ -30,10 +33,13 @@ import { Store } from './store/store.ts'
 import { TokenService } from './tokens/token-service.ts'
 
 const DEFAULT_WATCH_HISTORY = 1024
-/** The release that the built-in schemas were taken from. */
+/** The Kubernetes version that the server reports by default. The built-in schemas were taken from this release. */
 const DEFAULT_VERSION = 'v1.36.3'
 
-/** With `content`, the storage is replaced. Nothing runs in the background before `start`. */
+/**
+ * Opens the storage and builds the server's parts on it. If `content` is given, it replaces whatever was stored.
+ * Nothing runs in the background until the result's `start` is called.
+ */
 export async function assemble(
   options: ControlPlaneOptions,
   content: StoreContent | undefined,
@@ -142,7 +148,7 @@ function createCore(
   }
 }
 
-/** Returns a function that stops it. */
+/** Starts the server's background work, such as garbage collection and the expiry of Events. Returns a function that stops it. */
 function startBackground(
   core: Core,
   admission: AdmissionChain,

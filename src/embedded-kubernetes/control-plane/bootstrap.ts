@@ -1,4 +1,4 @@
-/** The initial objects of a new control plane. */
+/** Creates the objects that every Kubernetes cluster has, such as the system namespaces and the `kubernetes` Service. */
 
 import { randomUUID } from 'node:crypto'
 import { atOnce } from '../../base/steps.ts'
@@ -17,7 +17,7 @@ import { keyOf } from './store/entry.ts'
 
 const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** Creates the missing initial objects and leaves existing ones unchanged. */
+/** Creates the system namespaces that are missing, and leaves existing ones unchanged. */
 export function bootstrap(core: Core): void {
   for (const name of SYSTEM_NAMESPACES) {
     if (core.store.get('namespaces', name) === undefined) putNamespace(core, name)
@@ -37,8 +37,9 @@ const SYSTEM_OBJECTS = new Map<string, (core: Core, clientCa: string) => SystemO
 ])
 
 /**
- * Creates the objects of this resource that kube-apiserver maintains. That happens before a request about them instead of at the start,
- * which it would make slower. A failure, as on a full disk, must not fail reads.
+ * Creates the missing objects of this resource that kube-apiserver maintains, such as the system PriorityClasses. This
+ * runs before a request for the resource, because doing it at startup would slow the start. A failure, as on a full
+ * disk, is only reported, so that it does not fail a read.
  */
 export function ensureSystemObjects(core: Core, definition: ResourceDefinition, clientCa: string): void {
   const resource = storageName(definition)
@@ -54,12 +55,15 @@ export function ensureSystemObjects(core: Core, definition: ResourceDefinition, 
   }
 }
 
-/** Where pods really run, Services have the addresses of the host, and whoever starts the server gives its range. */
+/**
+ * Returns the default ServiceCIDR. There is none if pods run in real containers, because Services then get their
+ * addresses from the host cluster, and whoever starts the server supplies that range.
+ */
 function serviceCidr({ containers, serviceRange = DEFAULT_RANGE }: Core): SystemObject[] {
   return containers ? [] : [{ metadata: { name: 'kubernetes' }, spec: { cidrs: [serviceRange.cidr] } }]
 }
 
-/** Charts and operators learn the Service range from `default/kubernetes`. */
+/** Returns the Service `default/kubernetes` if it does not exist yet. Charts and operators learn the Service range from its address. */
 function apiService({ store, serviceRange }: Core): SystemObject[] {
   const metadata = {
     namespace: 'default',
@@ -68,7 +72,8 @@ function apiService({ store, serviceRange }: Core): SystemObject[] {
   }
   if (store.get('services', keyOf(metadata.namespace, metadata.name)) !== undefined) return []
   const address = apiServerAddress(serviceRange)
-  // In a store of an earlier release, a user's Service may have the address.
+  // In a store that an earlier release of Kobe wrote, a user's Service may already have this address. An empty
+  // `clusterIP` then has another one allocated.
   const clusterIP = serviceAddresses(store)(metadata).isClusterIpTaken(address) ? '' : address
   return [{ metadata, spec: { clusterIP, ports: [{ name: 'https', port: 443, targetPort: 6443 }] } }]
 }
@@ -83,7 +88,10 @@ export class NamespaceFurniture {
     this.#rootCa = rootCa
   }
 
-  /** Populates existing and new namespaces, and restores these objects in an active namespace. */
+  /**
+   * Creates the root CA ConfigMap and the default ServiceAccount in existing and new namespaces, and restores them
+   * later unless the namespace is being deleted.
+   */
   start(): void {
     const { store } = this.#core
     for (const entry of [...store.collection('namespaces').entries()]) this.#furnish(entry.key)
@@ -117,7 +125,10 @@ function isFurniture(resource: string, key: string): boolean {
   )
 }
 
-/** These objects skip decoding and validation, because loading the schemas would take a fifth of the startup time. */
+/**
+ * Returns a minimal core/v1 object for writing directly to the store. Such objects skip decoding and validation,
+ * because loading the schemas would take a fifth of the startup time.
+ */
 export function newObject(core: Core, kind: string, names: { name: string; namespace?: string }): StoredObject {
   return {
     apiVersion: 'v1',

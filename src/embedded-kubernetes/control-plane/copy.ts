@@ -1,6 +1,7 @@
 /**
- * Copies of a control plane's objects. A copy has no identity: the key that signs tokens, the tokens in Secrets, the root CA
- * and issued certificates are left out, and the server that loads it makes its own.
+ * Makes and loads copies of a control plane's objects. A copy contains none of the cluster's credentials: the key that
+ * signs tokens, the tokens in Secrets, the root CA and issued certificates are left out, and the server that loads the
+ * copy makes its own.
  */
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -28,7 +29,10 @@ export async function answerCopy(store: Store, http: IncomingMessage): Promise<A
   return { status: 200, contentType: 'text/plain', body: formatCopy(contentOf(store, secrets && new Set(secrets))) }
 }
 
-/** It is synchronous, so the copy has exactly the writes up to one revision. */
+/**
+ * Returns the objects to copy. If `secrets` is given, only the Secrets that it lists are included. The function is
+ * synchronous, so the copy has exactly the writes up to one revision.
+ */
 export function contentOf(store: Store, secrets?: ReadonlySet<unknown>): StoreContent {
   const [damaged] = store.damaged.list()
   if (damaged !== undefined)
@@ -58,16 +62,22 @@ function without(entry: Entry, field: string, keys: readonly string[]): string {
   const object = entry.copy()
   const part = object[field]
   if (isRecord(part)) for (const key of keys) delete part[key]
-  // kubectl repeats in this annotation what it has applied, which may be an export of the object.
+  // This annotation repeats what kubectl applied. If that was an export of the object, it contains the removed credentials too.
   const { annotations }: { annotations?: Record<string, string> } = object.metadata
   delete annotations?.['kubectl.kubernetes.io/last-applied-configuration']
   return objectText(object)
 }
 
-/** @throws StoreError `Corrupt` */
+/**
+ * Parses a copy and gives it a new cluster ID.
+ * @throws StoreError `Corrupt` if the copy is malformed.
+ */
 export const loadCopy = (copy: Buffer): StoreContent => withNewId(parseCopy(copy))
 
-/** Tools take the UID of `kube-system` for the cluster's ID, so it is new, also in references to it. All other UIDs stay. */
+/**
+ * Gives the namespace `kube-system` a new UID, also in references to it, because tools use that UID as the cluster's
+ * ID. All other UIDs are kept.
+ */
 export function withNewId({ rows, revision }: StoreContent): StoreContent {
   const system = rows.find(({ resource, key }) => resource === 'namespaces' && key === 'kube-system')
   if (system === undefined) return { rows, revision }

@@ -1,4 +1,4 @@
-/** Failures of the API, each carrying the `Status` object that kubectl and client libraries read. */
+/** Defines the errors of the API. Each carries the `Status` object that kubectl and client libraries read. */
 import type { FieldError } from './schema/schema.ts'
 
 interface StatusCause {
@@ -16,7 +16,7 @@ interface StatusDetails {
   readonly retryAfterSeconds?: number
 }
 
-/** Identifies a resource (`deployments` in `apps`) or a kind in error messages. */
+/** Identifies a resource, such as `deployments` in the group `apps`, in error messages. */
 interface Qualified {
   readonly group: string
   readonly plural: string
@@ -26,7 +26,7 @@ export class ApiError extends Error {
   override readonly name = 'ApiError'
   /** HTTP status code. */
   readonly code: number
-  /** Machine-readable reason of the Status, such as `NotFound`; empty where the real server leaves it out. */
+  /** The machine-readable reason of the Status, such as `NotFound`. It is empty where kube-apiserver sends none. */
   readonly reason: string
   readonly details: StatusDetails | undefined
   /** The `metadata.continue` of the Status, with which a client may resume an expired list at the cost of consistency. */
@@ -40,7 +40,7 @@ export class ApiError extends Error {
     this.continueToken = extra.continueToken
   }
 
-  /** The body that is sent. */
+  /** Returns the `Status` object that is sent as the response body. */
   toStatus(): Record<string, unknown> {
     return {
       kind: 'Status',
@@ -98,7 +98,7 @@ export class NoSuchPage extends ApiError {
   }
 }
 
-/** No such path: no group, version or resource is served there. */
+/** Returns the 404 Status for a path at which no group, version or resource is served. */
 export function noSuchPath(): ApiError {
   return new ApiError(404, 'NotFound', 'the server could not find the requested resource', { details: {} })
 }
@@ -150,7 +150,7 @@ interface QualifiedKind {
 export const MAX_CAUSES = 1000
 const MAX_CAUSES_LENGTH = 256 * 1024
 
-/** 422 with one cause per finding. */
+/** Returns the 422 error for an invalid object, with one cause for each field error. */
 export function invalid(kind: QualifiedKind, name: string, found: readonly FieldError[]): ApiError {
   const findings = firstOf(found)
   const subject = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`
@@ -205,12 +205,12 @@ export function tooLarge(limitBytes: number): ApiError {
   return new ApiError(413, 'RequestEntityTooLarge', `Request entity too large: limit is ${limitBytes}`)
 }
 
-/** 410: the revision asked for is no longer kept. */
+/** Returns the 410 error for a resourceVersion that is too old to be served. */
 export function expired(message: string, continueToken?: string): ApiError {
   return new ApiError(410, 'Expired', message, continueToken === undefined ? {} : { continueToken })
 }
 
-/** 504: the revision asked for lies in the future. */
+/** Returns the 504 error for a resourceVersion that the store has not reached yet. */
 export function revisionTooLarge(asked: number, current: number): ApiError {
   return new ApiError(504, 'Timeout', `Timeout: Too large resource version: ${asked}, current: ${current}`, {
     details: {
@@ -220,7 +220,7 @@ export function revisionTooLarge(asked: number, current: number): ApiError {
   })
 }
 
-/** 507: the store could not be written; nothing was changed. */
+/** Returns the 507 error for a write that the store could not save. Nothing was changed. */
 export function storageFailed(message: string, cause: unknown): ApiError {
   return new ApiError(507, 'InsufficientStorage', message, { cause })
 }

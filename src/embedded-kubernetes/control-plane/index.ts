@@ -19,7 +19,7 @@ export { StoreError, type StoreErrorCode } from './store/store-error.ts'
 
 /**
  * Starts a control plane, which serves requests once the promise resolves.
- * @throws StoreError if the storage file cannot be used; the error of `listen` if the address cannot be bound
+ * @throws StoreError if the storage file cannot be used, or the error of `listen` if the address cannot be bound.
  */
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   // Loaded on demand, so that callers who only need certificates or kubeconfigs do not pay for the server.
@@ -29,13 +29,13 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
 
 /**
  * Converts one YAML document to JSON, as the server does with the body of a request.
- * @throws Error that says what is wrong, and in which line
+ * @throws Error if the YAML is invalid. The message says what is wrong, and in which line.
  */
 export async function yamlToJson(text: string): Promise<string> {
   return await (await import('./yaml/yaml-json.ts')).convert('toJson', text)
 }
 
-/** Whether a start would lose committed writes, because this write-ahead log is damaged. */
+/** Returns true if this SQLite write-ahead log is damaged so that starting a server on it would lose committed writes. */
 export async function isDamagedLog(log: Buffer): Promise<boolean> {
   return (await import('./store/sqlite-log.ts')).dropsCommits(log)
 }

@@ -1,4 +1,4 @@
-/** The objects that the caller wants in a new cluster, and how to tell them from what clients have written. */
+/** Stores the `initialObjects` option in a new cluster, and tells those objects apart from the ones that clients write later. */
 
 import { randomUUID } from 'node:crypto'
 import type { ControlPlaneOptions, InitialObject } from './options.ts'
@@ -6,7 +6,10 @@ import { type Core, formatTime } from './registry/core.ts'
 import { type Entry, keyOf } from './store/entry.ts'
 import type { Store } from './store/store.ts'
 
-/** Stored after the last initial object. No API serves this resource. */
+/**
+ * A marker that is stored after the last initial object, so every object with a higher revision was written later. No
+ * API serves its resource.
+ */
 export const MARKER: InitialObject = {
   resource: 'initialobjects.internal',
   object: { apiVersion: 'internal/v1', kind: 'InitialObjects', metadata: { name: 'stored' } },
@@ -15,8 +18,8 @@ export const MARKER: InitialObject = {
 const markerOf = (store: Store): Entry | undefined => store.get(MARKER.resource, MARKER.object.metadata.name)
 
 /**
- * Must run before the system namespaces are created. They cannot be deleted, so a store without them is new, or its first start was
- * interrupted.
+ * Stores the initial objects if the store is new. This must run before the system namespaces are created: they cannot
+ * be deleted, so a store without them is new, or its first start was interrupted.
  */
 export function storeInitialObjects({ store, now }: Core, { initialObjects }: ControlPlaneOptions): void {
   if (initialObjects === undefined || store.collection('namespaces').size > 0) return
@@ -36,7 +39,10 @@ export function hasInitialObjects(store: Store): boolean {
   return markerOf(store) !== undefined
 }
 
-/** See `ControlPlane.onFirstObject`. */
+/**
+ * Calls `listener` once, as soon as the store has an object of one of the resources. Unchanged initial objects and the
+ * Service `default/kubernetes` do not count.
+ */
 export function onFirstObject(store: Store, resources: readonly string[], listener: () => void): void {
   const initialRevision = markerOf(store)?.revision ?? 0
   const counts = (resource: string, { key, revision }: Entry): boolean =>

@@ -1,4 +1,7 @@
-/** RE2 (as in Go) for patterns in schemas and rules. Matching takes linear time. The engine is loaded on first use. */
+/**
+ * Compiles the regular expressions in schemas and validation rules with RE2, as Go does, so that matching takes linear
+ * time. The engine is loaded on first use.
+ */
 import { createRequire } from 'node:module'
 import type { RE2JS } from 're2js'
 
@@ -8,13 +11,13 @@ interface Re2Library {
 
 const require = createRequire(import.meta.url)
 
-/** Throws what the engine throws for a pattern that it cannot compile. */
+/** @throws the RE2 engine's error if the pattern is invalid. */
 export function compileRe2(pattern: string): RE2JS {
   const { RE2JS: engine } = require('re2js') as Re2Library
   return engine.compile(pattern)
 }
 
-/** Caches up to `limit` results and evicts the oldest, so that the patterns of deleted CRDs do not accumulate. */
+/** Wraps `make` in a cache of up to `limit` results. The oldest is evicted, so that the patterns of deleted CRDs do not accumulate. */
 export function remembering<Result>(limit: number, make: (pattern: string) => Result): (pattern: string) => Result {
   const made = new Map<string, Result>()
   return (pattern) => {

@@ -1,4 +1,4 @@
-/** Starts a control plane: a listener, and behind it a store that can be replaced. */
+/** Starts a control plane: an HTTPS listener, and behind it a store that can be replaced while the listener stays open. */
 import { assemble } from './assemble.ts'
 import type { Replaceable } from './content/answer-content.ts'
 import { hasInitialObjects, onFirstObject } from './initial-objects.ts'
@@ -53,7 +53,10 @@ function reportLostWrites(message: string, { onError }: ControlPlaneOptions): vo
 async function serve(options: ControlPlaneOptions) {
   const { copy, onReplace, storageLimitBytes: limitBytes } = options
   let isClosed = false
-  /** Requests wait for it. If it fails, the old objects are gone, so every request gets its error, also the health check. */
+  /**
+   * The replacement of the store that is in progress, for which requests wait. If it fails, the old objects are gone,
+   * so every later request gets its error, including health checks.
+   */
   let replacing: Promise<void> | undefined
   const swap = async (content: () => StoreContent) => {
     if (isClosed) throw new Error('the server is shutting down')

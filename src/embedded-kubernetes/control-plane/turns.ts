@@ -1,4 +1,7 @@
-/** Runs steps in time slices, so that the event loop can serve other clients in between. */
+/**
+ * Runs long work, written as a generator of steps, in time slices called turns, so that the event loop can serve other
+ * clients in between.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { advance, type Steps } from '../../base/steps.ts'
 
@@ -13,14 +16,16 @@ export function startTurn(): () => boolean {
 
 /** Resolves after pending I/O has been served. */
 export async function nextTurn(): Promise<void> {
-  // An immediate that is set from an I/O callback runs before the loop polls again; the second one cannot.
+  // Two immediates are needed. One that is set from an I/O callback runs before the event loop polls for I/O again, and
+  // only the second runs after that.
   await setImmediate()
   await setImmediate()
 }
 
 /**
- * Runs the steps without a pause when they are quick, else over several turns. `onResume` may throw to abandon them.
- * @param start starts each turn
+ * Runs the steps to their end, pausing for other clients whenever a time slice is used up or a step awaits a promise.
+ * `onResume` is called after each pause, and may throw to abandon the steps.
+ * @param start starts a time slice, and returns a function that says when it is used up.
  */
 export async function inTurns<T>(
   steps: Steps<T>,

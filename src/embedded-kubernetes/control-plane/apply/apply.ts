@@ -38,11 +38,11 @@ export interface ApplyRequest {
   readonly live: StoredObject | undefined
   readonly applied: JsonObject
   readonly manager: string
-  /** Takes over fields that other managers own. */
+  /** Whether the apply takes over fields that other managers own, instead of failing with a conflict. */
   readonly force: boolean
-  /** Empty for the object itself. */
+  /** The subresource that is applied to, such as `status`, or an empty string for the object itself. */
   readonly subresource: string
-  /** RFC 3339. */
+  /** The time of the request, in RFC 3339 format. */
   readonly now: string
 }
 
@@ -50,10 +50,15 @@ export type ApplyOutcome =
   | { readonly kind: 'applied'; readonly object: JsonObject; readonly managedFields: unknown[] | undefined }
   | { readonly kind: 'conflict'; readonly conflicts: readonly Conflict[] }
 
-/** The manager that owns the fields of an untracked object. */
+/** The manager that receives the existing fields when an object without `managedFields` is applied to. */
 const BEFORE_FIRST_APPLY = 'before-first-apply'
 
-/** @throws ApiError 400 (another kind, owners in the body), 500 (fields that do not fit the schema); FieldsError */
+/**
+ * Returns the merged object with its new `managedFields`, or the conflicts with other managers.
+ * @throws ApiError 400 if the body is of another kind or contains `managedFields`, and 500 if it does not fit the
+ * schema.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export function* applyServerSide(request: ApplyRequest): Steps<ApplyOutcome> {
   const { definition, live, applied, registry, subresource } = request
   checkKind(definition, applied)
@@ -89,7 +94,10 @@ export function kindText({ apiVersion, kind }: { apiVersion: string; kind: strin
   return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
 }
 
-/** Checks that the body is an object of this kind. @throws ApiError 400, 500 */
+/**
+ * Checks that an applied body is an object of this kind.
+ * @throws ApiError 400 if it is of another kind or contains `managedFields`, and 500 if it does not fit the schema.
+ */
 export function checkApplied(definition: ResourceDefinition, applied: JsonObject): void {
   checkKind(definition, applied)
   checkFit(objectType(definition), applied)
@@ -104,7 +112,10 @@ function checkFit(type: KindVersion['type'], applied: JsonObject): void {
   throw new ApiError(500, '', `failed to create typed patch object (${subject}): ${misfits}`)
 }
 
-/** An untracked object that was never applied belongs entirely to its previous writer. */
+/**
+ * Returns the field managers of the live object. If it has no `managedFields`, all of its fields are assigned to the
+ * manager `before-first-apply`.
+ */
 function* managersOf({ registry, definition, live, subresource, now }: ApplyRequest): Steps<Managers> {
   const managers = readManagedFields(live?.metadata.managedFields, 'stored') ?? new Map()
   if (managers.size > 0 || live === undefined) return managers

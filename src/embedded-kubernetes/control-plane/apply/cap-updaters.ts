@@ -13,7 +13,8 @@ export function capUpdaters(managers: Managers): Managers {
   let excess = updaters.length - MAX_UPDATERS
   if (excess <= 0) return managers
   const capped: Managers = new Map(managers)
-  // A bucket is created only once two entries have the same API version.
+  // Maps each API version to the key of its oldest entry. That entry is merged only once a second one of the same
+  // version is found, because merging a single entry would not shorten the list.
   const firsts = new Map<string, string>()
   for (const [key, updater] of updaters.sort(byAge)) {
     if (excess <= 0) break

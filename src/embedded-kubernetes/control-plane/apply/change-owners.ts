@@ -1,4 +1,4 @@
-/** The fields a write takes from other managers, and the resulting conflicts. */
+/** Computes which fields a write takes from other field managers, and the resulting conflicts. */
 import type { JsonObject } from '../schema/json.ts'
 import { type Comparison, compareObjects, ignoreFields, writtenFields } from './compare-objects.ts'
 import { differenceOf, type FieldSet, intersectionOf, isEmptySet } from './field-set.ts'
@@ -16,9 +16,9 @@ export interface Write {
 }
 
 interface Effects {
-  /** What changed, in the version of the request. */
+  /** The fields that the write added, modified and removed, in the API version of the request. */
   readonly comparison: Comparison
-  /** By manager: its fields that the write changes. */
+  /** For each manager's key, the fields that the manager owns and the write changes. */
   readonly conflicts: ReadonlyMap<string, FieldSet>
   /** All managers without the fields that the write changes or removes. The writer's own entry is unchanged. */
   readonly remaining: Managers
@@ -43,9 +43,13 @@ export function effectsOf(comparisons: Comparisons, managers: Managers): Effects
   return { comparison: comparisons.own, conflicts, remaining }
 }
 
-/** The write as each version of the kind sees it. @throws FieldsError */
+/**
+ * Compares the object before and after a write, separately for each API version, because every manager's fields are
+ * recorded in the version that it used.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export class Comparisons {
-  /** In the version of the request. */
+  /** The comparison in the API version of the request. */
   readonly own: Comparison
   readonly #write: Write
   readonly #others = new Map<string, Comparison | undefined>()

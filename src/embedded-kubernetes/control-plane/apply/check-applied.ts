@@ -29,7 +29,7 @@ function checkValue(type: ValueType, value: unknown, path: string, found: string
   }
 }
 
-/** How the value is wrapped where the real server prints it. */
+/** Formats a value as kube-apiserver prints it in these error messages: `&{value}`. */
 function shown(value: unknown): string {
   return `&{${typeof value === 'string' ? value : JSON.stringify(value)}}`
 }
@@ -42,7 +42,7 @@ function checkMap(map: MapType, value: JsonObject, path: string, found: string[]
   for (const [name, field] of Object.entries(value)) {
     const type = map.declared(name) ?? map.rest
     if (type === undefined) {
-      // The rest of this object is not looked at.
+      // Only the first undeclared field is reported. The remaining fields of this object are not checked.
       report(found, `${path}.${name}`, 'field not declared in schema')
       return
     }

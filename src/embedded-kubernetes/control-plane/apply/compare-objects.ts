@@ -1,4 +1,4 @@
-/** Diffs two objects by ownable field. */
+/** Computes the difference between two objects, in terms of the fields that a field manager can own. */
 import { equalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 import { type FieldSet, FieldSetBuilder, unionOf, withoutBranches } from './field-set.ts'
 import { itemsByElement } from './item-element.ts'
@@ -6,15 +6,15 @@ import { branchOf } from './object-fields.ts'
 import { fieldElement, type PathElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, type Shape, shapeOf, type ValueType } from './value-type.ts'
 
-/** No field is in more than one of the sets. */
+/** The fields in which two objects differ. No field is in more than one of the three sets. */
 export interface Comparison {
   readonly added: FieldSet
-  /** In both, with different values. */
+  /** The fields that both objects have, with different values. */
   readonly modified: FieldSet
   readonly removed: FieldSet
 }
 
-/** @throws FieldsError */
+/** @throws FieldsError if the items of a list cannot be identified by their keys. */
 export function compareObjects(type: ValueType, before: unknown, after: unknown): Comparison {
   const comparing = new Comparing()
   comparing.compare(type, before, after)
@@ -25,7 +25,7 @@ export function isSame({ added, modified, removed }: Comparison): boolean {
   return [added, modified, removed].every(({ children }) => children === undefined || children.size === 0)
 }
 
-/** What the author of `after` now owns. */
+/** Returns the fields that a write added or modified. The writer becomes their owner. */
 export function writtenFields({ added, modified }: Comparison): FieldSet {
   return unionOf(added, modified)
 }
@@ -45,7 +45,10 @@ class Comparing {
   readonly removed = new FieldSetBuilder()
   readonly #path: PathElement[] = []
 
-  /** An absent field is undefined, and null is a value. */
+  /**
+   * Records the differences between two values at the current path. Undefined means that the field is absent, whereas
+   * null counts as a value.
+   */
   compare(type: ValueType, before: unknown, after: unknown): void {
     if (before === after) return
     if (before === undefined) this.added.add(this.#path, branchOf(type, after))
@@ -74,7 +77,7 @@ class Comparing {
   #compareMaps(map: MapType, before: unknown, after: unknown): void {
     const old = isObject(before) ? before : {}
     const current = isObject(after) ? after : {}
-    // Empty and null are told apart although neither has fields.
+    // A change between `{}` and null counts as a modification, although neither value has fields.
     if (isEmpty(old) && isEmpty(current)) this.#compareWhole(before, after)
     for (const name in current) {
       if (current[name] === old[name]) continue
@@ -104,7 +107,7 @@ class Comparing {
     for (const [element, items] of old) if (!current.has(element)) this.#compareItems(list, element, items, [])
   }
 
-  /** Items with the same key are owned together, as one field. */
+  /** Compares the list items that have the same key. If a list has several items with that key, they are owned together, as one field. */
   #compareItems(list: ListType, element: PathElement, before: readonly unknown[], after: readonly unknown[]): void {
     if (before.length <= 1 && after.length <= 1) {
       this.#step(element, list.items, before[0], after[0])

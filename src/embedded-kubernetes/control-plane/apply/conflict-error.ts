@@ -1,10 +1,10 @@
-/** The 409 of an apply that would change what others own. */
+/** Builds the 409 error for an apply that would change fields that other managers own. */
 import { ApiError } from '../errors.ts'
 import { type ManagerId, managerKey } from './managed-fields.ts'
 import { type PathElement, pathText } from './path-element.ts'
 
 export interface Conflict {
-  /** Who owns the field. */
+  /** The manager that owns the field. */
   readonly manager: ManagerId
   readonly path: readonly PathElement[]
 }

@@ -1,6 +1,7 @@
 /**
- * A kind's empty object, against which a create is diffed. A built-in kind always has its nested structures, so
- * creating a Deployment does not confer ownership of `spec`; a custom object has only the fields it contains.
+ * Builds the empty object of a kind, with which a created object is compared to find the fields that its creator owns.
+ * The empty object of a built-in kind already has its nested structures, so the creator of a Deployment does not own
+ * `spec` itself. That of a custom resource has only `apiVersion` and `kind`.
  */
 
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -11,7 +12,7 @@ import type { ResolveRef, Schema } from '../schema/schema.ts'
 
 const known = new WeakMap<Schema, JsonObject>()
 
-/** Shared: never change it. */
+/** Returns the empty object of a kind. The result is cached and shared, so callers must not change it. */
 export function emptyObject(definition: ResourceDefinition): JsonObject {
   const { group, version, kind } = definition
   const typeMeta = { apiVersion: apiVersionOf(group, version), kind }

@@ -1,6 +1,6 @@
 /**
- * A set of fields of an object, as a tree of path elements. A node that is a member stands for the field (or item) at
- * its path; one that is not only leads to members below. Sets are values: no operation changes one.
+ * A set of fields of an object, stored as a tree of path elements. If a node's `member` is true, the field or list item
+ * at its path is in the set. Other nodes only lead to the members below them. Sets are immutable.
  */
 import { compareElements, type PathElement } from './path-element.ts'
 
@@ -10,7 +10,7 @@ export interface FieldSet {
 }
 
 export const NO_FIELDS: FieldSet = { member: false, children: undefined }
-/** A member with nothing below. */
+/** A node that is in the set and has no children. */
 export const LEAF: FieldSet = { member: true, children: undefined }
 
 type Children = ReadonlyMap<PathElement, FieldSet>
@@ -28,7 +28,7 @@ export function unionOf(left: FieldSet, right: FieldSet): FieldSet {
   return node(left.member || right.member, children ?? left.children)
 }
 
-/** Returns undefined if `right` adds nothing. */
+/** Returns the union of two nodes' children, or undefined if `right` adds nothing to `left`. */
 function uniteChildren(left: Children, right: Children): Children | undefined {
   let children: Map<PathElement, FieldSet> | undefined
   for (const [element, child] of right) {
@@ -41,7 +41,6 @@ function uniteChildren(left: Children, right: Children): Children | undefined {
   return children
 }
 
-/** Returns the intersection. */
 export function intersectionOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isApart(left, right)) return NO_FIELDS
   return node(left.member && right.member, filterChildren(left, right, intersectionWith))
@@ -50,7 +49,7 @@ export function intersectionOf(left: FieldSet, right: FieldSet): FieldSet {
 const intersectionWith = (child: FieldSet, other: FieldSet | undefined): FieldSet =>
   other === undefined ? NO_FIELDS : intersectionOf(child, other)
 
-/** Returns the difference. Removing a field keeps the fields below it. */
+/** Returns the fields of `left` that are not in `right`. Removing a field keeps the fields below it. */
 export function differenceOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isApart(left, right)) return left
   return node(left.member && !right.member, filterChildren(left, right, differenceWith))
@@ -70,7 +69,10 @@ function branchWithout(child: FieldSet, other: FieldSet | undefined): FieldSet {
   return other.member ? NO_FIELDS : withoutBranches(child, other)
 }
 
-/** A quick test for disjoint sets. That is the usual case, and it needs no new set. */
+/**
+ * Returns true if the top level alone shows that two sets are disjoint. This is the usual case, and it saves the caller
+ * from building a new set.
+ */
 function isApart(left: FieldSet, right: FieldSet): boolean {
   if (left.member && right.member) return false
   if (left.children === undefined || right.children === undefined) return true
@@ -101,7 +103,10 @@ export function hasPath(set: FieldSet, path: readonly PathElement[]): boolean {
   return at?.member === true
 }
 
-/** Every member's path: those of one level before those below it, in the order of their elements. */
+/**
+ * Returns the path of every member of the set. A node's direct children come first, in sorted order, followed by the
+ * members below them.
+ */
 export function pathsOf(set: FieldSet, prefix: readonly PathElement[] = []): PathElement[][] {
   const children = sortedElements(set).map((element) => [element, set.children?.get(element) ?? NO_FIELDS] as const)
   const here = children.filter(([, child]) => child.member).map(([element]) => [...prefix, element])
@@ -119,10 +124,13 @@ interface MutableNode {
   children: Map<PathElement, FieldSet> | undefined
 }
 
-/** Collects a set path by path. */
+/** Builds a FieldSet by adding one path at a time. */
 export class FieldSetBuilder {
   readonly #root: MutableNode = { member: false, children: undefined }
-  /** Nodes made here, which may still change; others are shared with other sets. */
+  /**
+   * The nodes that this builder created and may therefore change. All other nodes are shared with other sets, and are
+   * copied before a change.
+   */
   readonly #own = new Set<FieldSet>([this.#root])
 
   get set(): FieldSet {
@@ -156,7 +164,7 @@ export class FieldSetBuilder {
   }
 }
 
-/** For tables of paths: `fieldSetOf([['f:spec'], ['f:metadata', 'f:name']])`. */
+/** Builds a set from a list of paths, for example `fieldSetOf([['f:spec'], ['f:metadata', 'f:name']])`. */
 export function fieldSetOf(paths: ReadonlyArray<readonly PathElement[]>): FieldSet {
   const builder = new FieldSetBuilder()
   for (const path of paths) builder.add(path)

@@ -1,6 +1,7 @@
 /**
- * FieldsV1, how `managedFields` writes a set of fields: nested objects whose names are path elements. `{}` is a member
- * with nothing below, `.` inside of an object makes that object's own path a member too.
+ * Reads and writes FieldsV1, the format in which `managedFields` stores a set of fields: nested objects whose keys are
+ * path elements. `{}` is a member of the set without children. A key `.` means that the enclosing object's own path is
+ * a member too.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -8,7 +9,7 @@ import { isObject, type JsonObject, MAX_DEPTH } from '../schema/json.ts'
 import { type FieldSet, LEAF, sortedElements } from './field-set.ts'
 import { canonicalElement, type PathElement } from './path-element.ts'
 
-/** Stored fields are already canonical. Fields that a client sent must be normalized. */
+/** Where a FieldsV1 value comes from. A stored value is already canonical, whereas one that a client sent must be normalized. */
 export type Origin = 'stored' | 'sent'
 
 /** Throws a SyntaxError for invalid FieldsV1. */
@@ -37,7 +38,10 @@ function parseChildren(value: JsonObject, origin: Origin, depth: number): FieldS
   return children
 }
 
-/** Keeps the JSON that it was read from, so that a write renders only the branches that it changes. */
+/**
+ * A node of a set that was read from a stored object. It keeps its JSON, so that a write has to serialize only the
+ * branches that it changes.
+ */
 class StoredNode implements FieldSet {
   readonly member: boolean
   readonly children: FieldSet['children']
@@ -56,10 +60,11 @@ class StoredNode implements FieldSet {
 
 const ELEMENTS_PER_STEP = 1000
 
-/** The canonical form: names in the order of the path elements, `.` first. */
+/** Serializes a set as canonical FieldsV1, in which `.` comes first and the other keys are sorted as path elements. */
 export function* toFieldsV1(set: FieldSet): Steps<JsonObject> {
   const root: JsonObject = {}
-  // The loop extends this list, because a generator for each node would cost more than the node.
+  // This is a queue of nodes to fill, which grows while the loop runs. Recursion would need a generator for each node,
+  // which costs more than filling the node.
   const open: Unfilled[] = [{ set, node: root }]
   let count = 0
   for (const { set: parent, node } of open) {
@@ -77,10 +82,10 @@ interface Unfilled {
   readonly node: JsonObject
 }
 
-/** Stored objects are never changed, so all of them share one leaf. */
+/** The `{}` that is used for every leaf. It can be shared because stored objects are never changed. */
 const EMPTY: JsonObject = Object.freeze({})
 
-/** Returns the node of a set, and adds it to `open` if its children are still missing. */
+/** Returns the JSON object for a set, and queues it in `open` if its children still have to be filled in. */
 function startNode(set: FieldSet, open: Unfilled[]): JsonObject {
   if (set instanceof StoredNode) return set.json
   if (!set.children?.size) return EMPTY

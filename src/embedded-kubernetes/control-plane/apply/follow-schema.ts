@@ -7,8 +7,9 @@ import type { ValueType } from './value-type.ts'
 import type { Versions } from './versions.ts'
 
 /**
- * The same map when nothing changes. Managers of versions that are gone are left out.
- * @throws VersionError if `live` does not fit the version of one
+ * Adjusts each manager's fields to the current schema, and drops the managers whose API version no longer exists.
+ * Returns the same map if nothing changes.
+ * @throws VersionError if `live` cannot be converted to the API version of one of the managers.
  */
 export function followSchema(managers: Managers, versions: Versions, live: JsonObject = {}): Managers {
   let changed: Managers | undefined

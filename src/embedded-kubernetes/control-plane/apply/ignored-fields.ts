@@ -1,4 +1,7 @@
-/** Fields that an endpoint neither writes nor assigns ownership of `[k8s GetResetFields]`. */
+/**
+ * Lists the fields that a write to a resource or subresource cannot change, and that the writer therefore does not own,
+ * such as `status` in a write to the object itself `[k8s GetResetFields]`.
+ */
 import { statusWriteKeepsMetadata, storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { type FieldSet, fieldSetOf } from './field-set.ts'
@@ -21,7 +24,7 @@ const OTHERS: Readonly<Record<string, FieldSet>> = {
   'certificatesigningrequests.certificates.k8s.io/approval': fieldSetOf([SPEC, ['f:status', 'f:certificate']]),
 }
 
-/** `subresource` is empty for the object itself. */
+/** Returns the fields that a write to `subresource` ignores. `subresource` is empty for the object itself. */
 export function ignoredFields(definition: ResourceDefinition, subresource: string): FieldSet | undefined {
   const name = storageName(definition)
   const special = OTHERS[`${name}/${subresource}`]

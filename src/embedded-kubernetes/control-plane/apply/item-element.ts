@@ -3,12 +3,15 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import { keyElement, type PathElement, valueElement } from './path-element.ts'
 import type { ListType } from './value-type.ts'
 
-/** A value to which its schema's list types and keys cannot be applied. */
+/** Thrown if the items of a list cannot be identified as its schema demands, for example because an item lacks all of its key fields. */
 export class FieldsError extends Error {
   override readonly name = 'FieldsError'
 }
 
-/** @throws FieldsError */
+/**
+ * Returns the path element that identifies a list item: its key fields, or its value if the list is a set.
+ * @throws FieldsError if the item cannot be identified that way.
+ */
 export function itemElement(list: ListType, item: unknown): PathElement {
   return list.keys.length === 0 ? setElement(item) : keyedElement(list, item)
 }
@@ -26,7 +29,10 @@ function keyedElement(list: ListType, item: unknown): PathElement {
   )
 }
 
-/** An omitted key takes its default. If it has none, its absence is part of the item's identity. */
+/**
+ * Returns the names and values of an item's key fields. An omitted key field takes its default from the schema, and is
+ * left out if it has no default.
+ */
 function keyFields(list: ListType, item: JsonObject): Array<readonly [string, unknown]> {
   const fields: Array<readonly [string, unknown]> = []
   for (const key of list.keys) {
@@ -43,7 +49,10 @@ function setElement(item: unknown): PathElement {
   return valueElement(item)
 }
 
-/** Groups the items by path element. @throws FieldsError */
+/**
+ * Groups the items of a list by the path element that identifies them.
+ * @throws FieldsError if an item cannot be identified.
+ */
 export function itemsByElement(list: ListType, items: readonly unknown[]): Map<PathElement, unknown[]> {
   const found = new Map<PathElement, unknown[]>()
   for (const item of items) {

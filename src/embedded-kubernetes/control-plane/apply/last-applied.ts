@@ -1,6 +1,7 @@
 /**
- * Migration from client-side to server-side apply. `kubectl apply` stores what it applied in an annotation. When the manager
- * `kubectl` later applies server-side, the fields in that annotation cause no conflicts.
+ * Supports the migration from client-side to server-side apply. Client-side `kubectl apply` stores what it applied in
+ * an annotation. When the manager `kubectl` later applies server-side, the fields in that annotation cause no
+ * conflicts.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -18,10 +19,14 @@ import { comparable } from './update-ownership.ts'
 import { objectType } from './value-type.ts'
 
 const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration'
-/** Annotations of an object may be this long together, in UTF-8 bytes. */
+/** The maximum total size of an object's annotations, in UTF-8 bytes. */
 const MAX_ANNOTATIONS_BYTES = 256 * 1024
 
-/** `applyServerSide`, and for the manager `kubectl` also what keeps the annotation in step. @throws as that does */
+/**
+ * Runs a server-side apply. For the manager `kubectl`, it also overrides conflicts on fields from the last-applied
+ * annotation, and keeps that annotation up to date.
+ * @throws the same errors as `applyServerSide`.
+ */
 export function* applyForManager(request: ApplyRequest): Steps<ApplyOutcome> {
   const outcome = yield* applyServerSide(request)
   if (request.manager !== 'kubectl') return outcome
@@ -53,7 +58,7 @@ function fieldsLastApplied({ definition }: ApplyRequest, live: StoredObject): Fi
   }
 }
 
-/** Returns undefined unless the text is a JSON object, because any client can write the annotation. */
+/** Parses the last-applied annotation. Returns undefined unless the text is a JSON object, because any client can write anything there. */
 function parse(text: string | undefined): JsonObject | undefined {
   if (text === undefined || text === '') return undefined
   try {

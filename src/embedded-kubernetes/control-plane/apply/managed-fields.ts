@@ -1,4 +1,7 @@
-/** `metadata.managedFields`: who owns which fields. Kept as JSON; an entry's set is read when it is needed. */
+/**
+ * Reads and writes `metadata.managedFields`, which records which manager owns which fields. An entry's fields stay JSON
+ * until they are needed as a set.
+ */
 
 import { atOnce, type Steps } from '../../../base/steps.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
@@ -8,12 +11,12 @@ import { compareTexts } from './path-element.ts'
 
 export type Operation = 'Apply' | 'Update'
 
-/** Identifies one entry of the list. */
+/** Identifies one entry of `metadata.managedFields`. */
 export interface ManagerId {
   readonly manager: string
   readonly operation: Operation
   readonly apiVersion: string
-  /** Empty for the object itself. */
+  /** The subresource that the manager wrote to, or an empty string for the object itself. */
   readonly subresource: string
 }
 
@@ -28,7 +31,7 @@ export class Manager implements ManagerId {
   readonly #json: JsonObject | undefined
   #read: FieldSet | undefined
 
-  /** `fields` is a set, or the canonical FieldsV1 of one, which is read when it is asked for. */
+  /** `fields` is either a FieldSet or canonical FieldsV1 JSON. The JSON is parsed only when `set` is first read. */
   constructor(id: ManagerId, time: string | undefined, fields: FieldSet | JsonObject) {
     this.manager = id.manager
     this.operation = id.operation
@@ -70,10 +73,10 @@ function isFieldSet(fields: FieldSet | JsonObject): fields is FieldSet {
   return typeof fields['member'] === 'boolean'
 }
 
-/** By `managerKey`. */
+/** The entries of `managedFields`, keyed by the result of `managerKey`. */
 export type Managers = Map<string, Manager>
 
-/** Returns the identity of a manager. That of an applier does not depend on the API version. */
+/** Returns the key that identifies an entry of `managedFields`. The key of an Apply entry does not include the API version. */
 export function managerKey({ manager, operation, apiVersion, subresource }: ManagerId): string {
   return JSON.stringify({
     manager: manager || undefined,
@@ -83,7 +86,7 @@ export function managerKey({ manager, operation, apiVersion, subresource }: Mana
   })
 }
 
-/** Returns undefined if the list is malformed. */
+/** Parses a `managedFields` list. Returns undefined if the list is malformed. */
 export function readManagedFields(list: unknown, origin: Origin): Managers | undefined {
   const managers: Managers = new Map()
   if (list === undefined || list === null) return managers
@@ -107,7 +110,7 @@ function readEntry(entry: unknown, origin: Origin): Manager | undefined {
   return fields && new Manager(id, typeof time === 'string' ? time : undefined, fields)
 }
 
-/** Returns the canonical form, or undefined for invalid FieldsV1. */
+/** Converts the FieldsV1 that a client sent to its canonical form. Returns undefined if it is invalid. */
 function readSentFields(fieldsV1: JsonObject): JsonObject | undefined {
   try {
     return atOnce(toFieldsV1(parseFieldsV1(fieldsV1, 'sent')))
@@ -117,7 +120,10 @@ function readSentFields(fieldsV1: JsonObject): JsonObject | undefined {
   }
 }
 
-/** The list as it is stored: appliers first, then by time. Undefined when nobody owns anything. */
+/**
+ * Returns the `managedFields` list to store, with Apply entries first and then sorted by time. Returns undefined if
+ * there are no managers.
+ */
 export function* writeManagedFields(managers: Managers): Steps<JsonObject[] | undefined> {
   if (managers.size === 0) return undefined
   const entries: JsonObject[] = []
@@ -139,7 +145,7 @@ export function secondsOf(time: string | undefined): number {
   return time === undefined ? 0 : Math.floor(Date.parse(time) / 1000)
 }
 
-/** `managedFields: []`, or one empty entry: the client gives up all tracking. */
+/** Returns true if a client asks to clear `managedFields`, by sending an empty list or a list of one empty entry. */
 export function isReset(list: unknown): boolean {
   if (!Array.isArray(list)) return false
   if (list.length === 0) return true

@@ -4,7 +4,11 @@ import { itemElement } from './item-element.ts'
 import type { PathElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, shapeOf, type ValueType } from './value-type.ts'
 
-/** Undefined stands for an absent value, in the arguments and in the result. @throws FieldsError */
+/**
+ * Returns the live value with the applied value merged into it. Undefined means an absent value, in the arguments and
+ * in the result.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export function mergeObjects(type: ValueType, live: unknown, applied: unknown): unknown {
   switch (shapeOf(type, applied === undefined ? live : applied)) {
     case 'map':
@@ -26,7 +30,7 @@ function mergeMaps(map: MapType, live: unknown, applied: unknown): unknown {
     const value = mergeObjects(fieldType(map, name), own(old, name), own(stated, name))
     if (value !== undefined) setOwn(merged, name, value)
   }
-  // Empty and null are told apart.
+  // If there are no fields, the input is returned as it is, so that `{}` and null stay distinct.
   return Object.keys(merged).length === 0 ? lastOf(live, applied) : merged
 }
 
@@ -43,8 +47,8 @@ interface Item {
 }
 
 /**
- * The items of both lists. Those that the applied list states come in its order; those of the live list alone keep their
- * place among the live ones, before the next item that both have.
+ * Merges the items of a live and an applied list. Applied items appear in the order of the applied list. An item that
+ * is only in the live list keeps its position, before the next live item that both lists have.
  */
 class ListMerge {
   readonly #list: ListType
@@ -78,7 +82,7 @@ class ListMerge {
     }
   }
 
-  /** False when it is the applied list's turn. */
+  /** Merges or skips the next live item. Returns false if the next applied item has to be taken first. */
   #takeLive(live: Item, applied: Item | undefined): boolean {
     if (!this.#stated.has(live.element)) {
       this.#push(live.value, undefined)
@@ -91,7 +95,8 @@ class ListMerge {
       this.#liveAt += 1
       return true
     }
-    // Shared, but another shared item comes first in the applied list.
+    // This item is in both lists, but the applied list has another such item before it. It is skipped here and merged
+    // when the applied list reaches it.
     if (applied !== undefined && next !== undefined && next !== live.element) {
       this.#liveAt += 1
       return true
@@ -113,7 +118,7 @@ class ListMerge {
   }
 }
 
-/** Items with the same key are owned together, as one field. */
+/** Indexes list items by their key. A key that several items share maps to null, because those items are owned together, as one field. */
 function indexOf(items: readonly Item[]): Map<PathElement, unknown> {
   const found = new Map<PathElement, unknown>()
   for (const { element, value } of items) found.set(element, found.has(element) ? null : value)

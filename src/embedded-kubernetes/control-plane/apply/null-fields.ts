@@ -1,6 +1,7 @@
 /**
- * In a custom object, a map or list becomes null when its last owned entry is removed, which the schema may forbid.
- * Like the real server, this one rejects such an apply; the owner must apply an empty value first.
+ * Finds the nulls that an apply leaves in a custom resource. A map or list becomes null when its last owned entry is
+ * removed, which the schema may forbid. Like kube-apiserver, this server rejects such an apply, so the owner must apply
+ * an empty value first.
  */
 
 import { fieldSchema } from '../schema/default.ts'
@@ -9,7 +10,10 @@ import { isObject } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
 import { checkType } from '../schema/validate-type.ts'
 
-/** The nulls in `value` that its schema neither takes nor replaces by a default; `parent` is where the value is. */
+/**
+ * Returns an error for each null in `value` that the schema neither allows nor replaces with a default. `parent` is the
+ * field path of `value`.
+ */
 export function nullErrors(schema: Schema, value: unknown, parent = ''): FieldError[] {
   const errors: FieldError[] = []
   visitField(schema, value, '', { parent, errors })

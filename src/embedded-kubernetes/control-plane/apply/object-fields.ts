@@ -6,8 +6,10 @@ import { fieldElement, type PathElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, shapeOf, type ValueType } from './value-type.ts'
 
 /**
- * The set of an applied object: its scalars, atomic parts, items, and the fields that no schema names; an object that the
- * schema names is not in it (nobody owns `spec`), unless it is empty or null. @throws FieldsError
+ * Returns the fields that the applier of `value` owns: scalars, atomic maps and lists, list items, and fields that the
+ * schema does not declare by name. A nested object that the schema declares, such as `spec`, is not itself included
+ * unless it is empty or null.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
  */
 export function fieldsOf(type: ValueType, value: unknown): FieldSet {
   return { ...statedFields(type, value), member: false }
@@ -50,7 +52,10 @@ function statedList(list: ListType, value: unknown): FieldSet {
   return { member: false, children }
 }
 
-/** Returns all fields of a value that is added or removed as a whole. @throws FieldsError */
+/**
+ * Returns all fields of a value that is added or removed as a whole, including its nested objects.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export function branchOf(type: ValueType, value: unknown): FieldSet {
   switch (shapeOf(type, value)) {
     case 'map':

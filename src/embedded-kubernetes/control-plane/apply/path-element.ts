@@ -1,13 +1,17 @@
 /**
  * One step of a field path, as FieldsV1 writes it: `f:name` (a field), `k:{...}` (a list item by its keys), `v:...` (an
- * item of a set by its value), `i:0` (an item by its index). A text per step: equal texts are equal steps.
+ * item of a set by its value) or `i:0` (an item by its index). Each step has one canonical string, so steps can be
+ * compared as strings.
  */
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { isObject } from '../schema/json.ts'
 
 export type PathElement = string
 
-/** Most names recur in every write, and a newly joined string must be hashed before it can be a key. */
+/**
+ * A cache from field names to their `f:name` strings. Most names recur in every write, and a newly concatenated string
+ * would have to be hashed again before each use as a Map key.
+ */
 const knownElements = new Map<string, PathElement>()
 const KNOWN = { names: 2000, length: 64 }
 
@@ -20,7 +24,7 @@ export function fieldElement(name: string): PathElement {
   return element
 }
 
-/** `fields` in any order; they are written sorted by name. */
+/** Returns the `k:{...}` element for a list item's key fields. The fields may be given in any order, and are written sorted by name. */
 export function keyElement(fields: ReadonlyArray<readonly [name: string, value: unknown]>): PathElement {
   const sorted = fields.length > 1 ? [...fields].sort(([left], [right]) => compareTexts(left, right)) : fields
   return `k:{${sorted.map(([name, value]) => `${JSON.stringify(name)}:${jsonOf(value)}`).join(',')}}`
@@ -30,7 +34,7 @@ export function valueElement(value: unknown): PathElement {
   return `v:${jsonOf(value)}`
 }
 
-/** The name of an `f:` element, undefined for others. */
+/** Returns the field name of an `f:` element, or undefined for any other element. */
 export function fieldNameOf(element: PathElement): string | undefined {
   return element.startsWith('f:') ? element.slice(2) : undefined
 }
@@ -41,7 +45,7 @@ export function isKeyElement(element: PathElement): boolean {
 
 const HTML = /[<>&\u2028\u2029]/g
 
-/** JSON as Go writes it: the characters that matter to HTML are escaped. */
+/** Serializes a value as Go's JSON encoder does, which escapes the characters that are special in HTML. */
 function jsonOf(value: unknown): string {
   return escapeHtml(JSON.stringify(value))
 }
@@ -55,8 +59,9 @@ export function escapeUnit(unit: string): string {
 }
 
 /**
- * The element in its canonical form, undefined for one of an unknown type (a later server may know it; it is dropped).
- * Throws a SyntaxError for one that is broken.
+ * Returns the canonical form of a path element. Returns undefined if its type prefix is unknown, as one from a newer
+ * Kubernetes could be, and the caller then drops the element.
+ * @throws SyntaxError if the element is malformed.
  */
 export function canonicalElement(text: string): PathElement | undefined {
   switch (text.slice(0, 2)) {
@@ -82,7 +87,7 @@ function keysOf(element: PathElement): Record<string, unknown> {
 
 const KINDS = 'fkvi'
 
-/** Fields first, then items by keys, by value, by index. */
+/** Orders path elements: fields (`f:`) first, then list items identified by keys (`k:`), by value (`v:`) and by index (`i:`). */
 export function compareElements(left: PathElement, right: PathElement): number {
   if (left.startsWith('f:') && right.startsWith('f:')) return left < right ? -1 : Number(left !== right)
   const byKind = KINDS.indexOf(left.charAt(0)) - KINDS.indexOf(right.charAt(0))
@@ -113,7 +118,7 @@ function compareKeys(left: Record<string, unknown>, right: Record<string, unknow
 
 const RANKS: Readonly<Record<string, number>> = { number: 0, string: 1, boolean: 2 }
 
-/** Numbers, then texts, then booleans, then the rest. */
+/** Orders values by type (numbers, strings, booleans, then all others), and by value within a type. */
 function compareValues(left: unknown, right: unknown): number {
   const byType = (RANKS[typeof left] ?? 3) - (RANKS[typeof right] ?? 3)
   if (byType !== 0) return byType
@@ -127,7 +132,7 @@ export function compareTexts(left: string, right: string): number {
   return left < right ? -1 : 1
 }
 
-/** The path as messages name it: `.spec.ports[port=80,protocol="TCP"].name`. */
+/** Formats a path for error messages, for example `.spec.ports[port=80,protocol="TCP"].name`. */
 export function pathText(path: readonly PathElement[]): string {
   return path.map(elementText).join('')
 }

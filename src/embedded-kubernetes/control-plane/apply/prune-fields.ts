@@ -15,12 +15,15 @@ interface Applied {
   readonly merged: JsonObject
   /** All managers after this apply, including the applier with its new fields. */
   readonly managers: Managers
-  /** The entry that the applying manager had. */
+  /** The applier's entry in `managedFields` before this apply, if it had one. */
   readonly last: Manager | undefined
   readonly versions: Versions
 }
 
-/** @throws FieldsError */
+/**
+ * Returns the merged object without the fields that the applier has stopped applying and that nobody else owns.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export function pruneFields({ merged, managers, last, versions }: Applied): JsonObject {
   const version = last === undefined ? undefined : versions(last.apiVersion)
   if (last === undefined || version === undefined || isEmptySet(last.set)) return merged
@@ -40,7 +43,7 @@ interface PutBack {
   readonly stripped: JsonObject
   readonly managers: Managers
   readonly versions: Versions
-  /** The version to begin with. */
+  /** The API version whose managers are handled first: that of the applier's previous apply. */
   readonly first: string
 }
 
@@ -70,7 +73,10 @@ function namedFieldsOf(type: ValueType, object: JsonObject): FieldSet {
   return withNamed(fieldsOf(type, object), type)
 }
 
-/** Adds each object that the schema declares to the set if a field below it is a member. */
+/**
+ * Returns the set with the parents of its members added, where the schema declares the parent by name. For example,
+ * `spec` is added if the set has `spec.replicas`.
+ */
 function withNamed(set: FieldSet, type: ValueType | undefined): FieldSet {
   if (set.children === undefined) return set
   const children = new Map<PathElement, FieldSet>()

@@ -1,11 +1,14 @@
-/** Takes fields and items out of a value. */
+/** Removes a set of fields and list items from a value. */
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 import { type FieldSet, isEmptySet } from './field-set.ts'
 import { itemElement } from './item-element.ts'
 import { fieldElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, shapeOf, type ValueType } from './value-type.ts'
 
-/** Returns a changed copy; an object or list that loses everything it had becomes null. @throws FieldsError */
+/**
+ * Returns a copy of `value` without the fields in `gone`. An object or list that is left empty becomes null.
+ * @throws FieldsError if the items of a list cannot be identified by their keys.
+ */
 export function removeFields(type: ValueType, value: unknown, gone: FieldSet): unknown {
   switch (shapeOf(type, value)) {
     case 'map':

@@ -1,6 +1,6 @@
 /**
- * Field ownership after a create, PUT or patch: the writer becomes the sole owner of changed fields, and removed fields
- * lose their owners. A no-op write leaves ownership unchanged.
+ * Updates field ownership after a create, PUT or patch. The writer becomes the sole owner of the fields that it
+ * changed, and removed fields lose their owners. A write that changes nothing leaves ownership unchanged.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -27,28 +27,31 @@ import {
 } from './managed-fields.ts'
 import { versionsOf } from './versions.ts'
 
-/** Managers of this subresource have no timestamp. */
+/** The subresource whose entries in `managedFields` get no timestamp. */
 export const TIMELESS = 'scale'
 
 interface Updater {
   readonly registry: Pick<Registry, 'find'>
   readonly definition: ResourceDefinition
   readonly manager: string
-  /** Empty for the object itself. */
+  /** The subresource that is written, or an empty string for the object itself. */
   readonly subresource: string
-  /** RFC 3339. */
+  /** The time of the request, in RFC 3339 format. */
   readonly now: string
 }
 
 interface UpdatedObject {
-  /** Absent on create. */
+  /** The stored object before the write. It is absent when the object is created. */
   readonly live?: StoredObject | undefined
   readonly next: StoredObject
-  /** `metadata.managedFields` of the request's body; undefined when it says nothing. */
+  /** The `metadata.managedFields` in the request's body, or undefined if the body has none. */
   readonly sent?: unknown
 }
 
-/** Returns the `managedFields` of `next`, or undefined if there are none. An untracked object stays untracked until it is applied. */
+/**
+ * Returns the `managedFields` to store with `next`, or undefined if there are none. An existing object without
+ * `managedFields` gets none until its first server-side apply.
+ */
 export function* updateOwnership(updater: Updater, object: UpdatedObject): Steps<unknown[] | undefined> {
   try {
     return yield* ownersAfter(updater, object)
@@ -72,7 +75,7 @@ function* ownersAfter(updater: Updater, object: UpdatedObject): Steps<unknown[] 
   const isMixed =
     definition.origin === 'custom' && [...start.managers.values()].some((one) => one.apiVersion !== apiVersion)
   if (isSame(comparisons.own) && start.stored !== undefined && !isMixed) return start.stored
-  // The schemas of built-in kinds do not change.
+  // Only the schema of a custom resource can change, so the managers of built-in kinds need no adjustment.
   const managers = definition.origin === 'custom' ? followSchema(start.managers, versions, before) : start.managers
   yield
   const effects = effectsOf(comparisons, managers)
@@ -92,7 +95,7 @@ function addWritten(managers: Managers, updater: Updater, apiVersion: string, wr
   managers.set(key, new Manager(id, subresource === TIMELESS ? previous?.time : now, set))
 }
 
-/** Leaves out `managedFields` and null fields, which have no owner. */
+/** Returns the object as it is compared for ownership: without `managedFields` and without top-level null fields, which have no owner. */
 export function comparable(object: StoredObject): JsonObject {
   const { managedFields: _owners, ...metadata } = object.metadata
   const fields: JsonObject = { ...object, metadata }
@@ -102,11 +105,14 @@ export function comparable(object: StoredObject): JsonObject {
 
 interface Start {
   readonly managers: Managers
-  /** The stored list, if `managers` was read from it. */
+  /** The stored `managedFields` list, if `managers` was read from it and not from the request. */
   readonly stored: unknown[] | undefined
 }
 
-/** A client may replace the list with a PUT or patch of the object. A missing or malformed list is ignored. */
+/**
+ * Returns the managers from which a write starts. A client may replace `managedFields` in a PUT or patch of the object
+ * itself. If it sends no list or a malformed one, the stored list is used.
+ */
 function managersBefore({ subresource }: Updater, { live, sent }: UpdatedObject): Start {
   const list = live?.metadata.managedFields
   const stored: Start = { managers: readManagedFields(list, 'stored') ?? new Map(), stored: list }

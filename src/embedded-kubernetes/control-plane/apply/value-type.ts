@@ -1,7 +1,7 @@
 /**
- * What a schema says about owning and merging a value: which parts of it have an owner of their own. A scalar has one; an
- * atomic list or map has one as a whole; other lists (sets, and maps by keys) have one per item, other maps one per field.
- * A field without a type may be any of the three; which one, its value tells.
+ * Describes, from a schema, how server-side apply merges a value and which of its parts are owned separately. A scalar,
+ * an atomic list and an atomic map are owned as a whole. Other lists are owned per item, and other maps per field. If
+ * the schema gives no type, all three properties are set and the value decides which one applies.
  */
 import { isEmptyTextByDefault, REF_PREFIX, resolveBuiltin } from '../builtin/schemas.ts'
 import { GO_BYTES } from '../schema/formats.ts'
@@ -19,18 +19,18 @@ export type ScalarKind = 'number' | 'string' | 'boolean' | 'any'
 
 export interface ListType {
   readonly atomic: boolean
-  /** The fields that identify an item. A set has none. */
+  /** The names of the fields that identify an item. It is empty for a list of type `set`. */
   readonly keys: readonly string[]
   readonly items: ValueType
 }
 
 export interface MapType {
   readonly atomic: boolean
-  /** The type of a field that the schema names. */
+  /** Returns the type of a field that the schema declares by name. */
   declared(name: string): ValueType | undefined
-  /** The default of such a field. */
+  /** Returns the default value of a field that the schema declares by name. */
   defaultOf(name: string): unknown
-  /** The type of all other fields; undefined when there must be none. */
+  /** The type of the fields that the schema does not declare by name, or undefined if it allows no such fields. */
   readonly rest: ValueType | undefined
 }
 
@@ -63,13 +63,13 @@ function freeType(atomic: boolean, inner: () => ValueType): ValueType {
 
 interface Context {
   readonly resolve: ResolveRef
-  /** Set below `x-kubernetes-preserve-unknown-fields`, where every object keeps unknown fields. */
+  /** True at and below a schema with `x-kubernetes-preserve-unknown-fields`, where every object keeps unknown fields. */
   readonly preserve: boolean
 }
 
 const types = { pruned: new WeakMap<Schema, ValueType>(), preserving: new WeakMap<Schema, ValueType>() }
 
-/** The type of the values that a schema describes; made once per schema. */
+/** Returns the type of the values that a schema describes. The result is cached for each schema. */
 export function valueTypeOf(schema: Schema, context: Context): ValueType {
   const known = context.preserve ? types.preserving : types.pruned
   const type = known.get(schema)
@@ -79,7 +79,7 @@ export function valueTypeOf(schema: Schema, context: Context): ValueType {
   return made
 }
 
-/** It may hold any object and is replaced as a whole. */
+/** The schema reference of a RawExtension, which may contain any object and is replaced as a whole. */
 const RAW = `${REF_PREFIX}io.k8s.apimachinery.pkg.runtime.RawExtension`
 
 function makeType(schema: Schema, context: Context): ValueType {
@@ -133,7 +133,10 @@ class SchemaList implements ListType {
   }
 }
 
-/** For a list without a list type, the strategic merge key decides. */
+/**
+ * Returns whether a list is atomic, and which fields identify its items. Without `x-kubernetes-list-type`, the strategy
+ * and merge key for strategic merge patches decide.
+ */
 function listKind(schema: Schema): { atomic: boolean; keys: readonly string[] } {
   const type = schema['x-kubernetes-list-type']
   if (type === 'map') return { atomic: false, keys: schema['x-kubernetes-list-map-keys'] ?? [] }
@@ -167,7 +170,7 @@ class SchemaMap implements MapType {
     const known = this.#fields.get(name)
     if (known !== undefined) return known
     const made = this.#declared(name)
-    // Only names of the schema are kept: a client may send any others.
+    // Only names that the schema declares are cached, because a client could fill the cache with any number of others.
     if (made !== undefined) this.#fields.set(name, made)
     return made
   }
@@ -183,7 +186,7 @@ class SchemaMap implements MapType {
     const field = own(this.#schema.properties, name)
     if (field === undefined || field.default !== undefined) return field?.default
     if (isEmptyTextByDefault(field)) return ''
-    // A built-in structure always has its required texts: left out, they are empty.
+    // A required string field of a built-in kind is always present, so it counts as an empty string if it is omitted.
     const isText = this.#context.resolve === resolveBuiltin && field.type === 'string'
     return isText && this.#schema.required?.includes(name) === true ? '' : undefined
   }
@@ -215,7 +218,10 @@ interface TypedKind {
 
 const roots = new WeakMap<Schema, ValueType>()
 
-/** The type of a kind's objects. Custom kinds have the same metadata as all others, whatever their schema says of it. */
+/**
+ * Returns the type of a kind's objects. A custom resource gets the standard `apiVersion`, `kind` and `metadata`,
+ * whatever its schema says about them.
+ */
 export function objectType(kind: TypedKind): ValueType {
   const schema = kind.schema()
   if (kind.origin === 'builtin') return valueTypeOf(schema, { resolve: kind.resolve, preserve: false })
@@ -229,7 +235,10 @@ export function objectType(kind: TypedKind): ValueType {
 
 export type Shape = 'map' | 'scalar' | 'list'
 
-/** Returns the shape of the type that the value has, or the type's first shape if none fits. */
+/**
+ * Returns whether a value is handled as a map, a list or a scalar. If the type does not allow the value's own shape,
+ * the result is the first of map, scalar and list that it does allow.
+ */
 export function shapeOf(type: ValueType, value: unknown): Shape {
   if (Array.isArray(value)) {
     if (type.list !== undefined) return 'list'
@@ -242,7 +251,7 @@ export function shapeOf(type: ValueType, value: unknown): Shape {
   return type.scalar === undefined ? 'list' : 'scalar'
 }
 
-/** Returns the type of a field. That of a field outside the schema is deduced from its value. */
+/** Returns the type of a map's field. If the schema does not cover the field, its type is deduced from its value. */
 export function fieldType(map: MapType, name: string): ValueType {
   return map.declared(name) ?? map.rest ?? DEDUCED
 }

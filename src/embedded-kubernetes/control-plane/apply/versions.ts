@@ -1,4 +1,7 @@
-/** The other versions of a kind, in which some of an object's managers may have written. */
+/**
+ * Gives server-side apply access to every API version of a kind, because an object's field managers may have written in
+ * different versions.
+ */
 
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
@@ -13,14 +16,17 @@ import { objectType, type ValueType } from './value-type.ts'
 export interface KindVersion {
   readonly type: ValueType
   readonly ignored: FieldSet | undefined
-  /** @throws VersionError */
+  /**
+   * Converts an object to this version.
+   * @throws VersionError if the object does not fit this version's schema.
+   */
   convert(object: JsonObject): JsonObject
 }
 
-/** Returns undefined for a version that is gone, whose managers are then dropped. */
+/** Looks up one API version of a kind. Returns undefined if the version no longer exists, and its field managers are then dropped. */
 export type Versions = (apiVersion: string) => KindVersion | undefined
 
-/** For most kinds, converting an object between versions changes only its `apiVersion`. */
+/** Returns a lookup for the API versions of a kind. For most kinds, converting an object between versions changes only its `apiVersion`. */
 export function versionsOf(
   registry: Pick<Registry, 'find'>,
   definition: ResourceDefinition,
@@ -64,20 +70,21 @@ type Find = (apiVersion: string) => ResourceDefinition | undefined
 function convertTo(target: ResourceDefinition, object: JsonObject, find: Find): JsonObject {
   const { apiVersion } = object
   const source = typeof apiVersion === 'string' ? find(apiVersion) : undefined
-  // The object comes from the store or was decoded, so it has its type and metadata.
+  // The cast is safe because the object comes from the store or was decoded, so it has `apiVersion`, `kind` and `metadata`.
   const whole = object as StoredObject
   const stored = source?.conversion?.toStorage(whole) ?? whole
   const converted = target.conversion?.fromStorage(stored) ?? stored
-  // Without a webhook, nothing drops or converts the fields that this version does not have.
+  // Without a conversion webhook, nothing drops or converts the fields that the target version lacks, so the object is
+  // checked against that version's schema.
   const misfits = target.origin === 'custom' && !target.conversionWebhook && misfitsOf(objectType(target), converted)
   if (misfits) throw new VersionError(misfits)
   return { ...converted, apiVersion: apiVersionOf(target.group, target.version) }
 }
 
-/** An object does not fit the version in which one of its managers wrote. */
+/** Thrown if an object does not fit the schema of an API version that one of its field managers used. */
 export class VersionError extends FieldsError {}
 
-/** Puts `what` before the message of a VersionError, as kube-apiserver does. */
+/** Runs `work`. If it throws a VersionError, `what` is put before the message, as kube-apiserver does. */
 export function converting<T>(what: string, work: () => T): T {
   try {
     return work()

@@ -11,8 +11,8 @@ import { ANONYMOUS, AUTHENTICATED_GROUP, type UserInfo } from './user.ts'
 
 export interface Authenticator {
   /**
-   * Returns `ANONYMOUS` if there are no credentials, and undefined if they are invalid. Returns a promise only for a ServiceAccount token
-   * that is not cached yet.
+   * Returns the user of a request: `ANONYMOUS` if there are no credentials, and undefined if they are invalid. Returns
+   * a promise only for a ServiceAccount token that is not cached yet.
    */
   ofRequest(request: IncomingMessage): UserInfo | undefined | Promise<UserInfo | undefined>
   /** Returns the user of a bearer token that is valid for at least one of the audiences. */
@@ -41,13 +41,13 @@ export function createAuthenticator(tokens: readonly TokenRecord[], accounts: To
   }
 }
 
-/** Returns undefined for a missing header or another scheme, which makes the request anonymous. */
+/** Returns the bearer token in the Authorization header, or undefined if the header is missing or has another scheme. */
 function bearerToken({ headers }: IncomingMessage): string | undefined {
   const { authorization } = headers
   return authorization === undefined ? undefined : /^bearer +(\S+)/i.exec(authorization)?.[1]
 }
 
-/** A static token is valid only for this server's own audiences. */
+/** Accepts the user of a static token only if the wanted audiences include this server's own, which is its issuer. */
 function forAudiences(user: UserInfo, wanted: readonly string[], issuer: string): TokenVerdict {
   const audiences = wanted.filter((audience) => audience === issuer)
   return audiences.length === 0 ? NOT_A_TOKEN : { user, audiences }
@@ -62,7 +62,10 @@ interface KnownToken {
   readonly user: UserInfo
 }
 
-/** Compares equal-length digests of all tokens, so that timing reveals nothing about them. */
+/**
+ * Returns the user of a static token. It compares the digests of all known tokens in constant time, so that the
+ * response time reveals nothing about them.
+ */
 function findToken(known: readonly KnownToken[], token: string): UserInfo | undefined {
   const digest = digestOf(token)
   let found: UserInfo | undefined

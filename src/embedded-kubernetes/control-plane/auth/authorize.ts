@@ -1,4 +1,4 @@
-/** Authorization requests and decisions. `rbac/` makes the decision. */
+/** Defines authorization requests and decisions, and the 403 error for a denial. The decision itself is made in `rbac/`. */
 import { ApiError, forbidden } from '../errors.ts'
 import type { UserInfo } from './user.ts'
 
@@ -13,7 +13,10 @@ export interface ResourceAttributes {
 
 export interface Attributes {
   readonly user: UserInfo
-  /** get, list, watch, create, update, patch, delete or deletecollection; for a non-resource path, the method in lower case. */
+  /**
+   * The verb to authorize, such as get, list, watch, create, update, patch, delete or deletecollection. For a
+   * non-resource path, it is the HTTP method in lower case.
+   */
   readonly verb: string
   readonly resource?: ResourceAttributes
   /** The path of a non-resource request. */
@@ -38,7 +41,7 @@ function explainDenial(attributes: Attributes): string {
   return `${who} resource "${plural}" in API group "${resource.group}" ${where}`
 }
 
-/** The 403 for a denied request. `reason` comes from the decision or from another rule. */
+/** Builds the 403 error for a denied request. `reason` is appended to the message unless it is empty. */
 export function denied(attributes: Attributes, reason: string): ApiError {
   const why = reason === '' ? explainDenial(attributes) : `${explainDenial(attributes)}: ${reason}`
   const { resource } = attributes
@@ -46,7 +49,7 @@ export function denied(attributes: Attributes, reason: string): ApiError {
   return forbidden(resource, resource.name ?? '', why)
 }
 
-/** @throws ApiError 403 */
+/** @throws ApiError 403 if the authorizer denies the request. */
 export function requireAllowed(authorize: Authorizer, attributes: Attributes): void {
   const { allowed, reason } = authorize(attributes)
   if (!allowed) throw denied(attributes, reason)

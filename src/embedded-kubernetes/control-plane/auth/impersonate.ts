@@ -1,8 +1,9 @@
 /**
- * User impersonation through `Impersonate-User` and related headers. The modes are tried in order: first the constrained ones (the verb
- * `impersonate:MODE` on the identity and `impersonate-on:MODE:VERB` on the request), then the plain verb `impersonate`. The first allowed
- * mode is used; if none is allowed, the first error is reported. A user's last allowed mode is tried first. `[k8s
- * endpoints/filters/impersonation]`
+ * Implements user impersonation through `Impersonate-User` and related headers `[k8s endpoints/filters/impersonation]`.
+ * There are several modes of authorizing it. The constrained modes are tried first: they need the verb
+ * `impersonate:MODE` on the identity and `impersonate-on:MODE:VERB` on the request. Then the plain verb `impersonate`
+ * is tried. The first allowed mode is used, and if none is allowed, the first error is reported. The mode that last
+ * succeeded for a user is tried before all others.
  */
 import { badRequest } from '../errors.ts'
 import { type Attributes, type Authorizer, denied, type ResourceAttributes } from './authorize.ts'
@@ -25,7 +26,7 @@ interface Wanted {
 
 const EXTRA_PREFIX = 'impersonate-extra-'
 
-/** How many users' last modes are remembered. */
+/** The maximum number of users for whom the last successful impersonation mode is remembered. */
 const REMEMBERED_USERS = 1000
 
 export class Impersonation {
@@ -37,9 +38,9 @@ export class Impersonation {
   }
 
   /**
-   * Returns the effective user of the request. `headers` alternates raw names and values. `attributes` describes the request with its
-   * authenticated user.
-   * @throws ApiError 400 (no user named), 403
+   * Returns the effective user of the request. `headers` alternates raw names and values. `attributes` describes the
+   * request with its authenticated user.
+   * @throws ApiError 400 if the impersonation headers name no user, and 403 if the impersonation is not allowed.
    */
   actingAs(headers: readonly string[], attributes: Attributes): UserInfo {
     const wanted = readHeaders(headers)
@@ -75,7 +76,10 @@ export class Impersonation {
   }
 }
 
-/** @throws ApiError 400 */
+/**
+ * Returns the identity that the `Impersonate-*` headers ask for, or undefined if there are no such headers.
+ * @throws ApiError 400 if they give a UID, groups or extra values but no user name.
+ */
 function readHeaders(headers: readonly string[]): Wanted | undefined {
   const pairs = pairsOf(headers)
   const valuesOf = (name: string) => pairs.flatMap(([header, value]) => (header === name ? [value] : []))
@@ -102,7 +106,7 @@ function addTo(extra: Record<string, string[]>, key: string, value: string): voi
   else known.push(value)
 }
 
-/** A key with invalid escapes is used literally. */
+/** Decodes the percent-escapes in the key of an `Impersonate-Extra-` header. A key with invalid escapes is used literally. */
 function unescapeKey(key: string): string {
   try {
     return decodeURIComponent(key)
@@ -152,7 +156,10 @@ function constrainedMode(name: string, applies: Mode['applies']): Mode {
 
 const ASSOCIATED_NODE = 'associated-node'
 
-/** In associated-node mode, a permission applies to the node of every pod, so the user's extra values are dropped. */
+/**
+ * Returns the sender as the authorizer is to see it. In associated-node mode the sender's `extra` values, which name
+ * its pod and node, are dropped, because the permission applies to the node of any pod.
+ */
 function withoutValues(mode: string, user: UserInfo): UserInfo {
   return mode === ASSOCIATED_NODE ? { name: user.name, groups: user.groups } : user
 }
@@ -239,7 +246,10 @@ function* extraChecks({ constrained }: IdentityCheck, extra: Wanted['extra'], as
   }
 }
 
-/** Keys come from header names, so they are already in lower case. */
+/**
+ * Returns the reason why an `extra` entry may not be impersonated, or undefined if it is valid. The case of the key is
+ * not checked, because it comes from a header name that was already lowercased.
+ */
 function refusedExtra(key: string, values: readonly string[]): string | undefined {
   if (key === '') return 'impersonating the empty string key in extra is not allowed'
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9/\-._~%!$&'()*+,;=:]+$/.test(key)) {

@@ -4,7 +4,7 @@ export interface UserInfo {
   readonly groups: readonly string[]
   /** The UID of a ServiceAccount. */
   readonly uid?: string
-  /** What else the authenticator knows, such as the pod that a token is bound to. */
+  /** Further facts that the authenticator knows about the user, such as the pod that a token is bound to. */
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
 
@@ -33,7 +33,7 @@ export function serviceAccountUser(namespace: string, name: string): string {
   return `${SERVICE_ACCOUNT_PREFIX}${namespace}:${name}`
 }
 
-/** The groups of every ServiceAccount of a namespace. */
+/** Returns the groups that every ServiceAccount of a namespace belongs to. */
 export function serviceAccountGroups(namespace: string): string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
 }

@@ -1,4 +1,7 @@
-/** APIServices that a Service serves: their availability, their place in discovery, and where their requests go. */
+/**
+ * Implements API aggregation for APIServices that are backed by a Service. It checks their availability, lists their
+ * resources for discovery, and finds the address to which their requests are forwarded.
+ */
 import { errorMessage } from '../../../base/error-message.ts'
 import { type Destination, fetchFrom } from '../../../net/relay.ts'
 import { MASTERS_GROUP, type UserInfo } from '../auth/user.ts'
@@ -20,7 +23,7 @@ const isRemote = (apiService: StoredObject): boolean => textAt(apiService, 'spec
 export class Aggregator {
   readonly #core: Core
   readonly #options: ContainerOptions
-  /** What each available APIService serves, by its name. */
+  /** The resources that each available APIService serves, keyed by the name of the APIService. */
   readonly #served = new Map<string, ResourceDefinition[]>()
   readonly #stopping = new AbortController()
   #timer: NodeJS.Timeout | undefined
@@ -37,12 +40,16 @@ export class Aggregator {
     clearTimeout(this.#timer)
   }
 
-  /** Only the fields that discovery reads are set. */
+  /** Returns the resources of all available APIServices. Only the fields that discovery reads are set. */
   definitions(): ResourceDefinition[] {
     return [...this.#served].flatMap(([name, served]) => (this.#find(name) === undefined ? [] : served))
   }
 
-  /** Returns undefined if this server itself is in charge of the group version. @throws ApiError 503 */
+  /**
+   * Returns where to forward a request for the APIService `name`, or undefined if this server handles that group
+   * version itself.
+   * @throws ApiError 503 if the APIService is not available.
+   */
   destination(name: string, path: string, user: UserInfo): Destination | undefined {
     const apiService = this.#find(name)
     if (apiService === undefined) return undefined
@@ -50,7 +57,10 @@ export class Aggregator {
     return this.#destination(apiService, path, user)
   }
 
-  /** A built-in group cannot be taken over, because the server's own controllers depend on it. */
+  /**
+   * Returns the APIService with this name if it is backed by a Service. One that names a built-in group version is
+   * ignored, because the server's own controllers depend on the built-in APIs.
+   */
   #find(name: string): StoredObject | undefined {
     const apiService = this.#core.store.get(API_SERVICES, name)?.object
     if (apiService === undefined || !isRemote(apiService)) return undefined

@@ -1,4 +1,7 @@
-/** The requests that a server with real pods leaves to them: those for a proxy, and those for an aggregated API. */
+/**
+ * Forwards the requests that real pods answer: those for the `proxy` subresource and those for an aggregated API. It is
+ * used only if pods run in real containers.
+ */
 
 import type { UserInfo } from '../auth/user.ts'
 import { newObject } from '../bootstrap.ts'
@@ -20,9 +23,12 @@ interface Call extends Exchange {
 }
 
 export interface Forwarder {
-  /** For an authorized request. Resolves to false if no aggregated API has a part in the answer. */
+  /**
+   * Answers an already authorized request if it is for an aggregated API, or for discovery that includes one. Otherwise
+   * it sends nothing and resolves to false.
+   */
   aggregate(call: Call): Promise<boolean>
-  /** Returns undefined if the path is not that of a proxy. */
+  /** Returns the handler for a `proxy` subresource, or undefined if the path addresses something else. */
   proxyFor(address: ResourcePath): Handler | undefined
   stop(): void
 }

@@ -1,4 +1,7 @@
-/** Logs, exec, attach and port forwarding of a pod that really runs, in the routes of a kubelet `[k8s registry/core/pod]`. */
+/**
+ * Serves logs, exec, attach and port forwarding for pods that run in real containers, by relaying each request to the
+ * matching route of a kubelet `[k8s registry/core/pod]`.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import { pipeline } from 'node:stream/promises'
@@ -16,11 +19,18 @@ import { relay, textOf, unavailable } from './relay.ts'
 const LOG_PARAMETERS = /^(follow|previous|timestamps|sinceSeconds|sinceTime|tailLines|limitBytes|stream)$/
 const STREAMS = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 const REASONS: Readonly<Record<number, string>> = { 400: 'BadRequest', 403: 'Forbidden', 404: 'NotFound' }
-/** A kubelet refuses the media types that clients ask an API server for. */
+/**
+ * The request headers that are not passed on to the kubelet. `Accept` is among them because a kubelet refuses the media
+ * types that clients ask an API server for.
+ */
 const WITHHELD = /^(impersonate-|proxy-|accept$)/
 const MAX_REFUSAL_LENGTH = 50_000
 
-/** @throws ApiError 400, 403, 503, or what the kubelet answers */
+/**
+ * Relays a log, exec, attach or port-forward request for a pod to the kubelet.
+ * @throws ApiError 400 if the request is invalid, 403 if the user may not connect to the pod, 503 if the kubelet cannot
+ * be reached, or the error that the kubelet answers with.
+ */
 export async function relayToKubelet(
   request: ApiRequest,
   pod: StoredObject,
@@ -31,7 +41,7 @@ export async function relayToKubelet(
   const protocols = request.http.headers['sec-websocket-protocol'] ?? ''
   if (isTrue(request.query.get('stdin')) && protocols.includes('v5.') && protocols.includes('v4.'))
     request.core.containers?.onWebSocketInput?.(`${pod.metadata.namespace}/${pod.metadata.name}`)
-  // A real kubelet has no WebSocket for logs.
+  // A real kubelet does not serve logs over a WebSocket, so this server fetches them over HTTP and serves the WebSocket itself.
   if (request.subresource === 'log' && request.core.containers?.hasOwnNode && isWebSocketRequest(request.http))
     await sendLog(request.http, destination)
   else await relay(request, destination, { refusalOf, withheld: WITHHELD })
@@ -48,12 +58,15 @@ async function sendLog(http: IncomingMessage, destination: Destination): Promise
   if (log.statusCode !== 200) throw await refusalOf(log)
   const isBase64 = /(base64\.)?binary\.k8s\.io/.exec(http.headers['sec-websocket-protocol'] ?? '')?.[1] !== undefined
   const output = await acceptWebSocket(http, !isBase64)
-  // If either side breaks off, the other is cut, and that is all the reporting it needs.
+  // The result is ignored: if either side breaks off, `pipeline` closes the other, and there is nothing more to report.
   if (output)
     await Promise.allSettled([pipeline(isBase64 ? log.map((part: Buffer) => part.toString('base64')) : log, output)])
 }
 
-/** A WebSocket begins with a GET, but the right to read must not be enough to run commands. */
+/**
+ * Checks that an exec, attach or port-forward request is a connection upgrade, and that the user has the verb `create`.
+ * A WebSocket begins with a GET, but permission to read must not be enough to run commands.
+ */
 function requireConnection({ rbac, user, http, namespace = '', name = '', subresource = '' }: ApiRequest): void {
   const resource = { group: '', version: 'v1', plural: 'pods', subresource, namespace, name }
   requireAllowed(rbac.authorize, { user, verb: 'create', resource })
@@ -78,7 +91,10 @@ function kubeletPath({ subresource, query }: ApiRequest, pod: StoredObject): str
   return path(subresource ?? '', [...streams, ...command], container)
 }
 
-/** @throws ApiError 400 */
+/**
+ * Returns the name of the container that a request addresses. `wanted` may be empty if the pod has only one container.
+ * @throws ApiError 400 if the pod has no such container, or if it has several and none is named.
+ */
 function containerOf({ metadata, spec }: StoredObject, wanted: string): string {
   const namesIn = (list: string): string[] => listAt(spec, list).map((container) => textAt(container, 'name'))
   const all = ['initContainers', 'containers', 'ephemeralContainers'].flatMap(namesIn)

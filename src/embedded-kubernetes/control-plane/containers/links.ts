@@ -1,20 +1,26 @@
-/** Keeps the redirects and links of a pod's pages under the path of the proxy, as kube-apiserver does. */
+/**
+ * Rewrites the redirects and HTML links in a proxied pod's responses so that they stay under the path of the proxy, as
+ * kube-apiserver does.
+ */
 import type { IncomingMessage } from 'node:http'
 import { pipeline } from 'node:stream'
 import { constants, createGunzip } from 'node:zlib'
 import type { Answer } from '../../../net/relay.ts'
 
 export interface Proxied {
-  /** The path of the proxy, without a slash at its end. */
+  /** The URL path of the proxy, without a trailing slash. */
   readonly prefix: string
-  /** The `host:port` that the pod was called by. */
+  /** The `host:port` at which the proxy called the pod. */
   readonly authority: string
 }
 
-/** A page is held in memory, so a larger one goes on as it is. */
+/**
+ * The size of the largest page whose links are rewritten. Rewriting needs the whole page in memory, so a larger one is
+ * passed on unchanged.
+ */
 const MAX_PAGE_BYTES = 4 << 20
 
-/** The HTML attributes that hold a URL, and their elements. */
+/** The HTML attributes that contain a URL, each with the elements on which it does. */
 const LINKS = new Map(
   Object.entries({
     href: 'a area base link',
@@ -35,7 +41,10 @@ const LINKS = new Map(
   }).map(([attribute, elements]) => [attribute, elements.split(' ')]),
 )
 
-/** A comment, an element whose content is not markup, or a start tag. Each may run to the end, so that none is scanned twice. */
+/**
+ * Matches an HTML comment, an element whose content is not markup, or a start tag. An unterminated one matches to the
+ * end of the page, so that no text is scanned twice.
+ */
 const MARKUP = /<!--.*?(?:-->|$)|<(script|style|textarea|title)(\s[^>]*|(?=>)).*?(?:<\/\1|$)|<([a-z][^\s/>]*)([^>]*)/gis
 const ATTRIBUTE = /([^\s=/]+)(?:\s*=\s*("[^"]*"?|'[^']*'?|\S*))?/g
 
@@ -47,7 +56,8 @@ export function underProxy(answer: IncomingMessage, proxied: Proxied): Answer {
   const isPart = answer.statusCode === 206
   if (isPart || !/^text\/html\s*(;|$)/i.test(type) || (encoding !== undefined && encoding !== 'gzip'))
     return { rawHeaders: answer.rawHeaders, body: answer }
-  // The answer to a HEAD has no body to unpack. An error ends the reading of `page`, which reports it.
+  // The decompression accepts truncated input, because the response to a HEAD request has no body. The `pipeline`
+  // callback ignores errors, because the reader of `page` gets them too.
   const lenient = { finishFlush: constants.Z_SYNC_FLUSH }
   const page = encoding === undefined ? answer : pipeline(answer, createGunzip(lenient), () => undefined)
   return { rawHeaders: without(answer, /^content-(length|encoding)$/i), body: rewritten(page, proxied) }
@@ -70,7 +80,7 @@ async function* rewritten(page: AsyncIterable<Buffer>, proxied: Proxied): AsyncI
     size += part.length
     if (size > MAX_PAGE_BYTES) yield* held.splice(0)
   }
-  // Latin-1 keeps every byte, whatever the page's character set is.
+  // Decoding and encoding as Latin-1 preserves every byte, whatever the page's character set is.
   yield Buffer.from(withLinks(Buffer.concat(held).toString('latin1'), proxied), 'latin1')
 }
 

@@ -1,4 +1,7 @@
-/** The subresource `proxy` of pods, Services and nodes. NAME is `name`, `name:port` or `scheme:name:port`. */
+/**
+ * Serves the `proxy` subresource of pods, Services and nodes. The name in the URL has the form `name`, `name:port` or
+ * `scheme:name:port`.
+ */
 
 import { authorityOf } from '../../../net/relay.ts'
 import { ApiError, badRequest } from '../errors.ts'
@@ -9,7 +12,10 @@ import { endpointAddress, find, podAddress } from './addresses.ts'
 import { underProxy } from './links.ts'
 import { relay } from './relay.ts'
 
-/** What follows the subresource goes on as it was sent, with its escapes. */
+/**
+ * Splits the URL of a pod or Service proxy into the path up to `/proxy`, an optional slash and the rest. The rest is
+ * forwarded as it was sent, with its percent-escapes.
+ */
 const REST = /^((?:\/[^/?]+){6}\/proxy)(?![^/?])(\/?)(.*)$/
 
 const NO_NODE_PROXY =
@@ -20,7 +26,10 @@ export const refuseNodeProxy = (): Promise<never> => Promise.reject(new ApiError
 export const isProxy = ({ group, plural, subresource }: ResourcePath): boolean =>
   group === '' && ['pods', 'services', 'nodes'].includes(plural) && /^proxy(\/|$)/.test(subresource)
 
-/** @throws ApiError 400, 404, 503 */
+/**
+ * Proxies a request to a pod, or to a ready pod of a Service.
+ * @throws ApiError 400 if the target is invalid, 404 if it does not exist, and 503 if it cannot be reached.
+ */
 export async function handleProxy(request: ApiRequest): Promise<undefined> {
   const { core, definition, http, response, namespace = '', name: id = '' } = request
   const [, prefix = '', slash, rest] = REST.exec(http.url ?? '') ?? []
@@ -28,11 +37,12 @@ export async function handleProxy(request: ApiRequest): Promise<undefined> {
   if (rest === undefined || name === undefined) throw badRequest(`invalid proxy request "${id}"`)
   const address = (definition.plural === 'pods' ? podAddress : endpointAddress)(core.store, { namespace, name }, port)
   if (slash === '' && /^(GET|HEAD)$/.test(http.method ?? '') && http.headers.upgrade === undefined) {
-    // The relative links of a page need the slash. A relative target also works under the path of a lease.
+    // Redirect to the path with a trailing slash, which the relative links of a page need. The `Location` is relative
+    // so that it also works when the cluster is reached under the URL prefix of a lease.
     response.writeHead(301, { Location: `proxy/${rest}` }).end()
     return undefined
   }
-  // As in kube-apiserver: nothing says which authority has signed a pod's certificate.
+  // As in kube-apiserver, a pod's certificate is not verified, because nothing says which CA has signed it.
   const tls = scheme === 'https' ? { rejectUnauthorized: false } : undefined
   const headers = ['X-Forwarded-Uri', `${prefix}/${rest.split('?')[0]}`]
   const proxied = { prefix, authority: authorityOf(address) }
@@ -41,7 +51,11 @@ export async function handleProxy(request: ApiRequest): Promise<undefined> {
   return undefined
 }
 
-/** As in kube-apiserver, only the kubelet's port needs no number. Every port must speak TLS. @throws ApiError 400, 404, 503 */
+/**
+ * Proxies a request to a port of a node. As in kube-apiserver, the port defaults to the kubelet's. Every port must
+ * speak TLS.
+ * @throws ApiError 400 if the target is invalid, 404 if the node does not exist, and 503 if it cannot be reached.
+ */
 export async function handleNodeProxy(
   request: ApiRequest,
   { host, port: own, ...tls }: ContainerOptions['kubelet'],
@@ -53,7 +67,8 @@ export async function handleNodeProxy(
   if (rest === undefined || name === undefined || port < 1 || port > 65_535)
     throw badRequest(`invalid proxy request "${id}"`)
   find(core.store, 'nodes', { namespace: '', name })
-  // The API server shares the machine, and would take these credentials for its administrator's.
+  // The API server's own port is refused. It runs on the node's machine, and would accept the client certificate meant
+  // for the kubelet as its administrator's.
   if (port === http.socket.localPort) throw badRequest('address not allowed')
   await relay(request, { host, port, tls, path: `/${rest}` })
   return undefined

@@ -9,21 +9,21 @@ export interface Exchange {
   readonly response: ServerResponse
 }
 
-/** This server has already acted on an impersonation. */
+/** The request headers that are not passed on. This server has already applied the `Impersonate-*` headers. */
 const WITHHELD = /^(impersonate|proxy)-/
 
 export const unavailable = (message: string): ApiError => new ApiError(503, 'ServiceUnavailable', message)
 
 /**
- * Resolves when the exchange is over.
- * @throws ApiError 503 if the destination does not answer
+ * Forwards a request or an upgraded connection to `destination`, and resolves when the exchange is over.
+ * @throws ApiError 503 if the destination does not answer.
  */
 export async function relay(
   { http, response }: Exchange,
   destination: Destination,
   hooks: Pick<Relay, 'refusalOf' | 'rewrite'> & { readonly withheld?: RegExp } = {},
 ): Promise<void> {
-  // The client may have left while its request was admitted.
+  // The client may have disconnected while its request went through admission.
   if (http.socket.destroyed) return
   const gone = new AbortController()
   response.once('close', () => gone.abort())
@@ -33,7 +33,8 @@ export async function relay(
   try {
     await (isWebSocketRequest(http) || isTunnelRequest(http) ? tunnel(request, socket) : forward(request, response))
   } catch (error) {
-    // If either side broke off, the other has been cut, and that is all the reporting it needs.
+    // Once the response has begun or the client is gone, no error response can be sent. Both connections are already
+    // closed then, so the error is dropped.
     if (!response.headersSent && !socket.destroyed) throw error
   }
 }

@@ -1,4 +1,4 @@
-/** Saves and replaces all objects of a cluster, for its administrator. */
+/** Serves the endpoint with which a cluster's administrator saves (GET) or replaces (PUT) all of its objects. */
 import type { IncomingMessage } from 'node:http'
 import { MAX_CONTENT_BYTES, OVER_THE_LIMIT } from '../../../base/cluster-file.ts'
 import { contentOf, withNewId } from '../copy.ts'
@@ -15,15 +15,21 @@ import { checkRows } from './check-rows.ts'
 
 export interface Replaceable {
   readonly limitBytes: number | undefined
-  /** Calls `content` once the present store takes no more requests. */
+  /** Replaces all objects with the result of `content`, which is called once the current store has stopped taking requests. */
   replace(content: () => StoreContent): Promise<void>
 }
 
-/** Far below the numbers at which adding one has no effect. */
+/**
+ * The highest revision that an uploaded copy may have. It is far below 2^53, from where adding one to a JavaScript
+ * number has no effect.
+ */
 const MAX_REVISION = 2 ** 48
 const DONE = { status: 200, contentType: 'text/plain', body: '' }
 
-/** Each request holds a whole cluster in memory, so a server takes one at a time. */
+/**
+ * The servers that are handling a save or replace request. Each such request keeps a whole cluster in memory, so a
+ * server accepts only one at a time.
+ */
 const busy = new WeakSet<Replaceable>()
 
 export async function answerContent(server: Replaceable, store: Store, http: IncomingMessage): Promise<Answer> {
@@ -38,7 +44,10 @@ export async function answerContent(server: Replaceable, store: Store, http: Inc
   }
 }
 
-/** What could not be opened later is refused now, while its cluster still exists. */
+/**
+ * Returns a copy of all objects. It runs the checks of a restore first, so that a copy that could not be restored is
+ * refused while its cluster still exists.
+ */
 async function save(store: Store): Promise<Answer> {
   const content = contentOf(store)
   let size = 0
@@ -54,7 +63,7 @@ async function replace(server: Replaceable, store: Store, http: IncomingMessage)
   const { rows, revision } = withNewId(await checked(await readBody(http, MAX_CONTENT_BYTES), server))
   await server.replace(() => {
     const keys = [...store.collection(SIGNING_KEYS).entries()].map((entry) => ({ ...entry, resource: SIGNING_KEYS }))
-    // With a higher revision, a watch that resumes is told to list again.
+    // The new revision is higher than any that a client has seen, so a watch that resumes is told to list again.
     return { rows: [...rows, ...keys], revision: Math.max(revision, store.revision) + 1 }
   })
   return DONE

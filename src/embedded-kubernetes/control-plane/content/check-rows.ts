@@ -31,15 +31,24 @@ import { keyOf } from '../store/entry.ts'
 import { objectText } from '../store/object-text.ts'
 import type { PersistedRow } from '../store/persistence.ts'
 
-/** The server adds defaults and managed fields to the largest body. */
+/**
+ * The maximum length of one object's JSON. It is twice the limit for a request body, because the server adds defaults
+ * and managed fields to what it receives.
+ */
 const MAX_OBJECT_LENGTH = 2 * BODY_LIMIT_BYTES
 const UID = /^[\da-f-]{36}$/
-/** The group of a CRD has a dot, which that of the server's private records does not. */
+/**
+ * Matches the `plural.group` name of a custom resource. The group of a CRD must contain a dot, which excludes the
+ * records that the server stores for its own use.
+ */
 const CUSTOM_RESOURCE = /^([a-z\d-]+)\.([a-z\d-]+\.[a-z\d.-]+)$/
 
 const builtin = new Registry(builtinResources())
 
-/** Returns the rows as they are to be stored. @throws ApiError 422, which names the first object that is refused */
+/**
+ * Validates the rows and returns them as they are to be stored.
+ * @throws ApiError 422, which names the first object that is refused.
+ */
 export function* checkRows(
   rows: Iterable<PersistedRow>,
   revision: number,
@@ -55,7 +64,7 @@ export function* checkRows(
       if (taken.has(name) || taken.has(object.metadata.uid)) throw badRequest('its name or UID is used twice')
       taken.add(name).add(object.metadata.uid)
       const text = objectText(object)
-      // Defaults can make an object much larger than it was sent.
+      // The size is counted after defaulting, which can make an object much larger than it was sent.
       size += text.length
       if (size > limitBytes) throw badRequest('the cluster has no room for it')
       checked.push({ ...row, text })
@@ -68,7 +77,7 @@ export function* checkRows(
 
 function refusal(name: string, error: unknown): unknown {
   if (!(error instanceof ApiError)) return error
-  // The parser quotes the text, which may be that of a Secret.
+  // The message of a syntax error is not passed on, because it quotes the text, which may be that of a Secret.
   return new ApiError(422, 'Invalid', `${name}: ${error instanceof SyntaxProblem ? 'it is not JSON' : error.message}`)
 }
 
@@ -78,7 +87,7 @@ function* checkRow(row: PersistedRow, lastRevision: number): Steps<StoredObject>
     throw badRequest('its revision is out of range')
   const body = yield* jsonSteps(row.text)
   const definition = definitionOf(row, body)
-  // A field of a later Kubernetes must not be dropped in silence.
+  // Unknown fields are an error here, so that a field from a newer Kubernetes version is not silently dropped.
   const findings = new FieldFindings('Strict')
   const { meta, fields, errors } = yield* decodeObject(definition, body, findings)
   findings.refuse('')
@@ -121,10 +130,13 @@ function errorsOf(
   return [...ofSchema, ...(resource === CRD_RESOURCE ? validateCrd(object) : errorsOnLoad(strategy?.validate, object))]
 }
 
-/** A custom object may be older than its CRD's schema, or outlive the CRD, so it has no schema here. */
+/**
+ * Returns the definition against which a row is checked. A custom resource gets one without a schema, because the
+ * object may be older than its CRD's schema or may have outlived the CRD.
+ */
 function definitionOf({ resource, key }: PersistedRow, body: unknown): ResourceDefinition {
   const known = builtin.findStored(resource)
-  // Two APIs with different rules write Events.
+  // Events are not validated, because the core API and `events.k8s.io` both write them, with different rules.
   if (known?.kind === 'Event') return { ...known, strategy: { ...known.strategy, validate: () => undefined } }
   if (known?.verbs.includes('create'))
     return resource === CRD_RESOURCE ? withCrdStrategy(known, () => ({ validateCrd, definitionsOfCrd })) : known

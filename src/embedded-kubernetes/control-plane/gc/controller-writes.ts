@@ -1,4 +1,7 @@
-/** The writes of the server's own controllers. They pass admission under the names that kube-controller-manager uses. */
+/**
+ * Performs the writes of the server's own controllers, such as the garbage collector. They pass admission under the
+ * ServiceAccount names that kube-controller-manager uses.
+ */
 
 import type { Steps } from '../../../base/steps.ts'
 import type { AdmissionChain, Caller } from '../admission/chain.ts'
@@ -32,7 +35,11 @@ export class ControllerWrites {
     }
   }
 
-  /** @throws ApiError, StaleEntryError, StoreError */
+  /**
+   * Deletes an object if admission allows it.
+   * @throws ApiError if the deletion is refused, StaleEntryError if the object has changed since `entry` was read, and
+   * StoreError if the write fails.
+   */
   *delete(definition: ResourceDefinition, entry: Entry, options: DeleteOptions): Steps {
     const caller = this.#caller({ kind: 'DeleteOptions', ...describeOptions(options) })
     yield* admitDeletion(this.#core, { definition: this.#versionOf(definition, entry), caller, options }, entry)
@@ -40,8 +47,10 @@ export class ControllerWrites {
   }
 
   /**
-   * Stores `wanted` in place of `entry`, or removes the object if nothing holds it any more.
-   * @throws ApiError, StaleEntryError, StoreError
+   * Stores `wanted` in place of `entry`. If the object is being deleted and no finalizer or grace period is left, it is
+   * removed instead.
+   * @throws ApiError if the update is refused, StaleEntryError if the object has changed since `entry` was read, and
+   * StoreError if the write fails.
    */
   *update(definition: ResourceDefinition, entry: Entry, wanted: StoredObject): Steps<Entry> {
     const object = yield* this.#admitUpdate(this.#versionOf(definition, entry), wanted, entry.object)
@@ -61,7 +70,7 @@ export class ControllerWrites {
     return object
   }
 
-  /** The version in which the object is stored, so that it needs no conversion. */
+  /** Returns the definition for the API version in which the object is stored, so that the object needs no conversion. */
   #versionOf(definition: ResourceDefinition, { object }: Entry): ResourceDefinition {
     return this.#core.registry.findKind(object) ?? definition
   }
@@ -77,7 +86,10 @@ export class ControllerWrites {
   }
 }
 
-/** A mutated object must be as valid as any other, and must stay the same object. @throws ApiError 422 */
+/**
+ * Validates an object that admission has mutated, after restoring its original name, namespace and UID.
+ * @throws ApiError 422 if the object is invalid.
+ */
 function* checked(definition: ResourceDefinition, mutated: StoredObject, old: StoredObject): Steps<StoredObject> {
   const incoming = { meta: mutated.metadata, fields: {}, errors: [] }
   const { name, namespace, uid } = old.metadata

@@ -3,13 +3,16 @@ import type { Core } from '../registry/core.ts'
 import type { Entry } from '../store/entry.ts'
 
 const LIFETIME_MS = 3_600_000
-/** After a long stop all events are due at once; requests are served between batches. */
+/**
+ * The maximum number of Events to delete at once. After the server was stopped for a long time, all Events are due
+ * together, and requests must be served between the batches.
+ */
 const BATCH = 200
 const EVENTS = 'events'
 
 export class EventExpiry {
   readonly #core: Core
-  /** When each stored event expires. Ordered by that time, because all events have the same TTL. */
+  /** The time at which each stored Event expires, by key. Insertion order is also expiry order, because all Events have the same TTL. */
   readonly #pending = new Map<string, number>()
   #timer: NodeJS.Timeout | undefined
   #stopped = false
@@ -18,7 +21,7 @@ export class EventExpiry {
     this.#core = core
   }
 
-  /** How many events wait to expire. */
+  /** The number of Events that are waiting to expire. */
   get size(): number {
     return this.#pending.size
   }
@@ -73,7 +76,7 @@ export class EventExpiry {
   }
 }
 
-/** After a restart, only the event's own timestamps are available. */
+/** Estimates when an Event was last written from its own timestamps, which are all that is available after a restart. */
 function lastWritten(entry: Entry, now: number): number {
   const { metadata, lastTimestamp } = entry.object
   const text = typeof lastTimestamp === 'string' ? lastTimestamp : metadata.creationTimestamp

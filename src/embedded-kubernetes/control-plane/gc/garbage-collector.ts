@@ -1,10 +1,8 @@
 /**
- * Owner references.
- *
- * - An object whose owners are all gone is deleted; if some remain, the references to the others are dropped.
+ * The garbage collector, which acts on owner references:
+ * - An object whose owners are all gone is deleted. If some owners remain, the references to the others are dropped.
  * - An owner deleted in the foreground stays until the dependents that block it are gone.
- * - An owner deleted with `orphan` stays until no dependent names it any more.
- *
+ * - An owner deleted with `orphan` stays until no dependent refers to it any more.
  * Owners are matched by UID, so a recreated object with the same name is not the owner.
  */
 
@@ -43,7 +41,7 @@ export class GarbageCollector {
     this.#examineAll()
   }
 
-  /** Resumes the work that an earlier process left unfinished. */
+  /** Examines every stored object. At startup, this resumes the work that an earlier process left unfinished. */
   #examineAll(): void {
     const { store } = this.#core
     for (const resource of store.resources()) {
@@ -67,7 +65,10 @@ export class GarbageCollector {
     for (const owner of ownersOf(event.previous)) this.#addOwner(owner, entry)
   }
 
-  /** A foreground deletion may be waiting for this dependent. */
+  /**
+   * Queues the owner if its deletion is waiting for the garbage collector, because a foreground deletion may have been
+   * blocked by this dependent.
+   */
   #addOwner(owner: OwnerReference, dependent: Entry): void {
     const found = this.#find(owner, dependent)
     if (found !== undefined && isHeld(found.entry)) this.#queue.add(addressOf(found.resource, found.entry.key))
@@ -122,7 +123,8 @@ export class GarbageCollector {
   }
 
   #stateOf(owner: OwnerReference, definition: ResourceDefinition, dependent: Entry): OwnerState {
-    // Deleting a CRD also removes the owner's kind; an owner whose deletion was observed needs no lookup.
+    // An owner whose deletion was observed is not looked up. The lookup would fail if the owner's kind was removed too,
+    // as happens when its CRD is deleted.
     if (this.#graph.isGone(owner.uid)) return 'gone'
     const kind = this.#core.registry.findKind(owner)
     if (kind === undefined) return 'unknown'
@@ -134,7 +136,10 @@ export class GarbageCollector {
     return deletionTimestamp !== undefined && hasFinalizer(found.entry, FOREGROUND) ? 'waiting' : 'alive'
   }
 
-  /** A damaged object cannot be read, so it is unknown whether its UID matches the reference. */
+  /**
+   * Returns true if the object with the owner's name is corrupt in the store. It cannot be read, so it is unknown
+   * whether its UID matches the reference.
+   */
   #isDamaged(kind: ResourceDefinition, owner: OwnerReference, { object }: Entry): boolean {
     const key = keyOf(kind.namespaced ? object.metadata.namespace : undefined, owner.name)
     return this.#core.store.damaged.find(storageName(kind), key) !== undefined
@@ -174,7 +179,7 @@ export class GarbageCollector {
       yield
     }
     const resource = storageName(definition)
-    // Between two steps the owner may have changed, or gained a dependent that would be deleted with it.
+    // While this task was paused, the owner may have changed, or gained a new dependent that would be deleted with it.
     const isSettled =
       this.#core.store.get(resource, owner.key) === owner &&
       this.#graph.dependentsOf(uid).every((address) => dependents.has(address))

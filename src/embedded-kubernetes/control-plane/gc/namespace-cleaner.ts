@@ -1,6 +1,6 @@
 /**
- * Namespace deletion. The contents are deleted, pods first. When nothing is left, the `kubernetes` finalizer and the namespace are removed.
- * Until then, its conditions report what remains.
+ * Deletes the contents of terminating namespaces, pods first. When nothing is left, it removes the `kubernetes`
+ * finalizer and the namespace. Until then, the namespace's conditions report what remains.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -70,7 +70,7 @@ export class NamespaceCleaner {
     if (!this.#terminating.has(name)) return
     if (left.length === 0) this.#finalize(definition, name)
     else this.#report(name, left, refusals)
-    // The queue tries again later.
+    // Throwing the admission error makes the queue retry this namespace later.
     if (refusals[0] !== undefined) throw refusals[0]
   }
 
@@ -78,11 +78,14 @@ export class NamespaceCleaner {
     return [...this.#core.registry.stored()].filter(({ namespaced }) => namespaced)
   }
 
-  /** Returns the first refusal of admission for each kind. */
+  /**
+   * Deletes the namespace's objects of the given kinds. Returns, for each kind, the first error with which admission
+   * refused a deletion.
+   */
   *#deleteAll(kinds: readonly ResourceDefinition[], namespace: string): Steps<ApiError[]> {
     const refusals: ApiError[] = []
     for (const definition of kinds) {
-      // Between two steps the namespace may have been finalized by hand and created again.
+      // While this task was paused, the namespace may have been finalized by hand and created again. Its new contents must not be deleted.
       if (!this.#terminating.has(namespace)) break
       try {
         const remove = (entry: Entry) => this.#writes.delete(definition, entry, { propagationPolicy: 'Background' })

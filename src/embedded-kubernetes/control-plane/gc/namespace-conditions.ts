@@ -1,4 +1,4 @@
-/** Conditions of a namespace that is being deleted, worded as the real namespace controller words them. */
+/** Builds the conditions of a namespace that is being deleted, in the words of Kubernetes' namespace controller. */
 import type { StoredObject } from '../registry/resource-definition.ts'
 
 interface Condition {
@@ -9,7 +9,10 @@ interface Condition {
   readonly lastTransitionTime: string
 }
 
-/** `before` holds the current conditions. A transition time changes only when the status does. */
+/**
+ * Returns the conditions for a namespace that still contains the objects `left`. `before` is its current conditions,
+ * whose transition times are kept unless the status changes.
+ */
 export function remainingConditions(
   left: readonly StoredObject[],
   time: string,

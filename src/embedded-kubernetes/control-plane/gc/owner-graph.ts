@@ -2,7 +2,7 @@
 import type { StoredObject } from '../registry/resource-definition.ts'
 import type { Entry, StoreEvent } from '../store/entry.ts'
 
-/** `resource key` of a stored object. */
+/** Identifies a stored object by its resource and key, separated by a space. */
 export type Address = string
 
 export function addressOf(resource: string, key: string): Address {
@@ -16,7 +16,10 @@ export function splitAddress(address: Address): { resource: string; key: string 
 
 export type OwnerReference = NonNullable<StoredObject['metadata']['ownerReferences']>[number]
 
-/** Checks the JSON text first, which avoids parsing the majority of objects that have no owner. */
+/**
+ * Returns an object's owner references. It searches the JSON text first, which avoids parsing the majority of objects
+ * that have no owner.
+ */
 export function ownersOf(entry: Entry | undefined): readonly OwnerReference[] {
   if (entry === undefined || !entry.text.includes('"ownerReferences"')) return []
   return entry.object.metadata.ownerReferences ?? []
@@ -27,7 +30,7 @@ export class OwnerGraph {
   /** The UIDs of deleted objects that are still referenced as owners. */
   readonly #gone = new Set<string>()
 
-  /** Addresses of objects that name this UID as an owner. */
+  /** Returns the addresses of the objects that name this UID as an owner. */
   dependentsOf(uid: string): readonly Address[] {
     return [...(this.#dependents.get(uid) ?? [])]
   }

@@ -1,6 +1,7 @@
 /**
- * Keys to work on, each once, in time slices so that requests are not held up. Long tasks take turns with the others, and a task that
- * waits holds up nobody. A task that admission refuses is tried again later.
+ * A work queue that runs one task for each queued key, in short time slices so that requests are not delayed. Long
+ * tasks alternate with the others, and a task that awaits a promise blocks none of them. A task that admission refuses
+ * is retried with a backoff.
  */
 
 import { advance, type Steps } from '../../../base/steps.ts'
@@ -10,7 +11,10 @@ import { startTurn } from '../turns.ts'
 
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 10_000
-/** Limits the calls that a webhook gets at once `[k8s --concurrent-gc-syncs]`. */
+/**
+ * The maximum number of tasks that may await a promise at once. This limits the concurrent calls to an admission
+ * webhook `[k8s --concurrent-gc-syncs]`.
+ */
 const MAX_WAITING = 20
 
 export class TaskQueue {

@@ -1,4 +1,4 @@
-/** SubjectAccessReview and its relatives `[k8s apis/authorization/validation]`. */
+/** Answers SubjectAccessReview, SelfSubjectAccessReview and LocalSubjectAccessReview `[k8s apis/authorization/validation]`. */
 import type { Attributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
 import { badRequest, invalid } from '../errors.ts'
@@ -7,7 +7,10 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { ApiRequest } from './api-request.ts'
 
-/** @throws ApiError 400, 422 */
+/**
+ * Returns the review with the authorizer's decision in its status.
+ * @throws ApiError 400 if the namespace in the body differs from that in the URL, and 422 if the review is invalid.
+ */
 export function reviewAccess(request: ApiRequest, body: JsonObject, spec: JsonObject): JsonObject {
   const { rbac, user, namespace, definition } = request
   const metadata = isObject(body['metadata']) ? body['metadata'] : {}

@@ -1,4 +1,4 @@
-/** Admission for requests whose body is not the stored object, such as an Eviction, a review or the options of `kubectl exec`. */
+/** Runs admission for requests whose body is not the stored object, such as an Eviction, a review or the options of `kubectl exec`. */
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Change, GroupVersionKind } from '../admission/plugin.ts'
 import { apiVersionOf, type StoredObject } from '../registry/resource-definition.ts'
@@ -8,7 +8,10 @@ import { type ApiRequest, type Handler, isTrue } from './api-request.ts'
 import { callerOf } from './caller.ts'
 import { readObject, replaceObject } from './read-body.ts'
 
-/** The handler reads the mutated body. `kind` is the kind of the body, if it is not that of the resource. */
+/**
+ * Wraps a handler so that the request body passes admission first, and the handler reads the mutated body. `kind` is
+ * the kind of the body, if it is not that of the resource.
+ */
 export function admitBody(handler: Handler, kind?: GroupVersionKind): Handler {
   return async (request) => {
     const change = changeOf(request, 'CREATE')
@@ -35,7 +38,10 @@ export function isConnect(subresource: string): boolean {
   return Object.hasOwn(CONNECT_KINDS, subresource)
 }
 
-/** The handler reads the mutated options from the query. */
+/**
+ * Wraps the handler of an exec, attach, port-forward or proxy request so that its options pass admission first. Except
+ * for a proxy, the handler finds the mutated options in the query.
+ */
 export function admitConnect(handler: Handler): Handler {
   return async (request) => {
     const { definition, subresource = '' } = request

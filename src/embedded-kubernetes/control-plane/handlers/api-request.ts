@@ -18,19 +18,22 @@ import type { MediaChoice } from './negotiate.ts'
 export interface ApiRequest {
   readonly core: Core
   readonly definition: ResourceDefinition
-  /** From the path; absent for cluster-scoped kinds and for lists over all namespaces. */
+  /** The namespace in the URL path. It is absent for cluster-scoped kinds and for lists across all namespaces. */
   readonly namespace?: string
   readonly name?: string
   readonly subresource?: string
   readonly query: URLSearchParams
   readonly user: UserInfo
-  /** Used to evaluate token and access reviews. */
+  /** The authenticator with which a TokenReview checks its token. */
   readonly authenticator: Authenticator
   readonly rbac: Rbac
   readonly admission: AdmissionChain
   readonly tokens: TokenService
   readonly http: IncomingMessage
-  /** Only a watch writes its body. */
+  /**
+   * The HTTP response. Most handlers return an `Answer` instead. Only those that stream, such as a watch or a proxy,
+   * write the body themselves.
+   */
   readonly response: ServerResponse
   readonly media: MediaChoice
 }
@@ -38,9 +41,9 @@ export interface ApiRequest {
 export interface Answer {
   readonly status: number
   readonly contentType: string
-  /** A generator is consumed only as fast as the client reads. */
+  /** The response body. A generator is consumed only as fast as the client reads. */
   readonly body: string | Buffer | Generator<string> | AsyncGenerator<string>
-  /** Default: `no-cache, private`. */
+  /** The value of the `Cache-Control` header. The default is `no-cache, private`. */
   readonly cacheControl?: string
   /** The time, in epoch milliseconds, until which a client may use its cached copy. */
   readonly expiresAt?: number
@@ -52,7 +55,7 @@ export interface Answer {
   readonly warnings?: readonly string[]
 }
 
-/** Returns undefined when it has taken over the response. */
+/** Handles a request for a resource. Resolves to undefined if the handler has written the response itself. */
 export type Handler = (request: ApiRequest) => Promise<Answer | undefined>
 
 export const JSON_TYPE = 'application/json'
@@ -65,8 +68,9 @@ export function jsonAnswer(status: number, value: unknown): Answer {
 export type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions' | 'DeleteOptions'
 
 /**
- * Reads `fieldValidation`. By default, the server warns about fields that it drops.
- * @throws ApiError 422
+ * Returns a collector for unknown and duplicate fields, in the mode that the query parameter `fieldValidation` selects.
+ * By default, the server warns about fields that it drops.
+ * @throws ApiError 422 if the mode is unknown.
  */
 export function findingsOf(query: URLSearchParams, options: OptionsKind, isOnePass = false): FieldFindings {
   const mode = query.get('fieldValidation') || 'Warn'
@@ -76,7 +80,7 @@ export function findingsOf(query: URLSearchParams, options: OptionsKind, isOnePa
   return new FieldFindings(mode satisfies FieldValidation, isOnePass)
 }
 
-/** @throws ApiError 422 */
+/** @throws ApiError 422 if the query parameter `dryRun` has a value other than `All`. */
 export function isDryRun(query: URLSearchParams, options: OptionsKind): boolean {
   return isDryRunList(
     query.getAll('dryRun').filter((value) => value !== ''),
@@ -84,7 +88,7 @@ export function isDryRun(query: URLSearchParams, options: OptionsKind): boolean 
   )
 }
 
-/** @throws ApiError 422 */
+/** @throws ApiError 422 if the list has a value other than `All`. */
 export function isDryRunList(values: readonly unknown[], options: OptionsKind): boolean {
   if (values.some((value) => value !== 'All')) {
     throw invalidOptions(options, [notSupportedError('dryRun', values, ['All'])])
@@ -92,12 +96,15 @@ export function isDryRunList(values: readonly unknown[], options: OptionsKind): 
   return values.length > 0
 }
 
-/** A boolean query parameter. Python clients send `True`. */
+/** Parses a boolean query parameter. Case is ignored, because Python clients send `True` and `False`. */
 export function isTrue(value: string | null): boolean {
   return value !== null && value !== '0' && value.toLowerCase() !== 'false'
 }
 
-/** @throws ApiError 400 */
+/**
+ * Returns the value of a numeric query parameter, or undefined if it is absent or empty.
+ * @throws ApiError 400 if it is not a whole number.
+ */
 export function wholeNumber(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name)
   if (text === null || text === '') return undefined
@@ -105,7 +112,10 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   return Number(text)
 }
 
-/** @throws ApiError 404; 500 when it is damaged */
+/**
+ * Returns the stored object that the request names.
+ * @throws ApiError 404 if it does not exist, and 500 if it is corrupt in the store.
+ */
 export function currentEntry(request: ApiRequest): Entry {
   const { core, definition, namespace, name = '' } = request
   const resource = storageName(definition)

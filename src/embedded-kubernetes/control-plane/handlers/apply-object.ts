@@ -1,4 +1,4 @@
-/** Server-side apply: `PATCH` with `application/apply-patch+yaml`. Creates the object if it does not exist. */
+/** Handles server-side apply, which is a `PATCH` with `application/apply-patch+yaml`. It creates the object if it does not exist. */
 
 import { type Steps, step } from '../../../base/steps.ts'
 import { conflictError } from '../apply/conflict-error.ts'
@@ -46,7 +46,10 @@ export async function handleApply(request: ApiRequest, run: RunWrite): Promise<A
   return { ...answer, warnings: options.findings.warnings() }
 }
 
-/** @throws ApiError 422 */
+/**
+ * Reads the options of an apply from the query.
+ * @throws ApiError 422 if `fieldManager` is missing or an option is invalid.
+ */
 export function applyOptionsOf({ query }: ApiRequest): ApplyOptions {
   const manager = query.get('fieldManager') ?? ''
   const missing = manager === '' ? [requiredError('fieldManager', 'is required for apply patch')] : []
@@ -62,7 +65,7 @@ function isForced(text: string | null): boolean {
 
 /**
  * Parses the body as YAML, which includes JSON.
- * @throws ApiError 400, 413
+ * @throws ApiError 400 if it is malformed or not an object, and 413 if it is too large.
  */
 export async function readApplied({ http }: ApiRequest, findings: FieldFindings): Promise<JsonObject> {
   const text = (await readBody(http)).toString('utf8')
@@ -97,7 +100,10 @@ function* writeApplied(request: ApiRequest, apply: Apply): Steps<Written> {
   return yield* updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, object)
 }
 
-/** An apply that changes nothing gets no defaults of its version `[k8s]`. Parts that are shared with the live object are not defaulted. */
+/**
+ * Keeps an apply that changes nothing from adding the defaults of the request's API version `[k8s]`. In that case the
+ * result reuses the parts of the live object, because defaulting skips parts that are shared with it.
+ */
 function withoutNewDefaults(definition: ResourceDefinition, current: Entry, applied: JsonObject): JsonObject {
   if (definition.storageSchema === undefined) return applied
   const { object } = viewOf(definition, current)
@@ -105,8 +111,9 @@ function withoutNewDefaults(definition: ResourceDefinition, current: Entry, appl
 }
 
 /**
- * Returns the object to create.
- * @throws ApiError 400 (name mismatch), 409 (the caller expects an object that is gone)
+ * Returns the object to create for an apply to a name that does not exist.
+ * @throws ApiError 400 if its name differs from the URL's, and 409 if it has a UID, which means that the client expects
+ * an object that is gone.
  */
 function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): JsonObject {
   // A resourceVersion precondition is ignored when the object does not exist.
@@ -121,8 +128,8 @@ function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): J
 }
 
 /**
- * Rejects invalid nulls in a custom resource. Built-in kinds treat null as absent.
- * @throws ApiError 422
+ * Rejects the nulls in a custom resource that its schema forbids. Built-in kinds treat null as absent.
+ * @throws ApiError 422 if there is such a null.
  */
 function* refuseNulls(request: ApiRequest, applied: JsonObject, old: StoredObject | undefined): Steps {
   const { definition, name = '' } = request
@@ -133,7 +140,7 @@ function* refuseNulls(request: ApiRequest, applied: JsonObject, old: StoredObjec
     ? nullErrors(schema.properties?.['status'] ?? {}, applied['status'], 'status')
     : nullErrors(schema, applied)
   if (found.length === 0) return
-  // An applied object has its type and metadata.
+  // The cast is safe because the result of an apply has `apiVersion`, `kind` and `metadata`.
   const object = cloneJson(applied) as StoredObject
   fillDefaults(definition, object)
   throw invalid(definition, name, yield* validateObject(definition, object, { old, isStatus, found }))

@@ -1,6 +1,6 @@
 /**
- * Server-side apply through `/scale`: ownership and conflicts work as if the manager had applied only that one field of
- * the parent object.
+ * Handles server-side apply through `/scale`. Ownership and conflicts work as if the manager had applied only the
+ * replicas field of the parent object.
  */
 
 import { type Steps, step } from '../../../base/steps.ts'
@@ -50,7 +50,7 @@ function* writeApplied(request: ApiRequest, applied: JsonObject, { manager, forc
   return yield* writeReplicas(request, { current, owners, scale: { ...applied, spec: { replicas } } })
 }
 
-/** The parent object's configuration implied by the applied `Scale`. */
+/** Translates an applied `Scale` into the equivalent apply to the parent object, which sets only its replicas. */
 function wantedOf({ definition, name = '' }: ApiRequest, scale: JsonObject): JsonObject {
   const { group, version, kind } = definition
   const wanted = { apiVersion: apiVersionOf(group, version), kind, metadata: { name } }
@@ -61,7 +61,7 @@ function wantedOf({ definition, name = '' }: ApiRequest, scale: JsonObject): Jso
   return wanted
 }
 
-/** Conflicts are reported with the field path in `Scale`, wherever the kind stores its replicas. */
+/** Rewrites a conflict so that it names `.spec.replicas` of the `Scale`, wherever the parent kind stores its replicas. */
 const inScale = ({ manager }: Conflict): Conflict => ({
   manager: {
     manager: manager.manager,

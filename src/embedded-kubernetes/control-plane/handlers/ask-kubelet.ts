@@ -1,13 +1,16 @@
 /**
- * Pod requests that need a kubelet: logs, exec, attach and port forwarding. A server without one fails as a real
- * one does when the node is missing or unreachable.
+ * Handles the pod requests that need a kubelet: logs, exec, attach and port forwarding. If there is no kubelet, they
+ * fail as they do in Kubernetes when the node is missing or unreachable.
  */
 import { badRequest, internalError, notFound } from '../errors.ts'
 import { isObject } from '../schema/json.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { currentEntry, isTrue } from './api-request.ts'
 
-/** @throws ApiError 404 (no such pod or node), 400 (unscheduled, or on a simulated node), 500 (kubelet unreachable) */
+/**
+ * @throws ApiError 404 if the pod or its node does not exist, and 500 if the node has no kubelet. Requests other than
+ * for logs fail with 400 if the pod is unscheduled or simulated.
+ */
 export async function askKubelet(request: ApiRequest): Promise<Answer | undefined> {
   const { core, definition, name = '', subresource = '' } = request
   const pod = currentEntry(request).object
@@ -15,7 +18,7 @@ export async function askKubelet(request: ApiRequest): Promise<Answer | undefine
   const node = isObject(spec) ? spec['nodeName'] : undefined
   if (typeof node !== 'string' || node === '') return withoutNode(name, subresource)
   const entry = core.store.get('nodes', node)
-  // The real server names the resource that was asked for.
+  // As in kube-apiserver, the error has the node's name but the requested resource, `pods`.
   if (entry === undefined) throw notFound(definition, node)
   if (core.containers !== undefined)
     return await (await import('../containers/kubelet.ts')).relayToKubelet(request, pod, core.containers.kubelet)
@@ -31,8 +34,9 @@ function hasSimulatedRuntime(status: unknown): boolean {
 }
 
 /**
- * Log requests succeed, so that log collectors continue. Other requests fail, because nothing ran.
- * @throws ApiError 400
+ * Answers for a pod on a simulated node. A log request succeeds with one line of explanation, so that log collectors
+ * continue.
+ * @throws ApiError 400 for exec, attach and port forwarding, because no container runs.
  */
 function simulated({ name, subresource, query }: ApiRequest, node: string, createdAt = ''): Answer {
   const fact = `pod ${name} is simulated: no container runs on node ${node}`
@@ -42,7 +46,10 @@ function simulated({ name, subresource, query }: ApiRequest, node: string, creat
   throw badRequest(`${fact}, so ${subresource} is not possible; use a cluster with real nodes`)
 }
 
-/** A pod that never ran has logged nothing. @throws ApiError 400 */
+/**
+ * Answers for a pod that is not scheduled. A log request gets an empty response, because the pod never ran.
+ * @throws ApiError 400 for exec, attach and port forwarding.
+ */
 function withoutNode(name: string, subresource: string): Answer {
   if (subresource === 'log') return { status: 204, contentType: '', body: '' }
   throw badRequest(`pod ${name} does not have a host assigned`)

@@ -1,4 +1,4 @@
-/** `POST pods/NAME/binding`: assigns a pod to a node. */
+/** Handles `POST pods/NAME/binding`, which assigns a pod to a node. */
 
 import { at } from '../builtin/fields.ts'
 import { ApiError, badRequest, conflict, MODIFIED } from '../errors.ts'
@@ -22,7 +22,7 @@ export async function handleBinding(request: ApiRequest): Promise<Answer> {
   const spec = isObject(pod['spec']) ? pod['spec'] : {}
   requireUnbound(definition, pod, spec['nodeName'])
   pod['spec'] = { ...spec, nodeName: node }
-  // Schedulers for devices pass their choice to the node's plug-in this way.
+  // The Binding's annotations are copied to the pod. Device schedulers use them to pass their choice to the node's device plugin.
   const annotations = annotationsOf(binding)
   if (annotations.length > 0)
     pod.metadata.annotations = { ...pod.metadata.annotations, ...Object.fromEntries(annotations) }
@@ -31,7 +31,11 @@ export async function handleBinding(request: ApiRequest): Promise<Answer> {
   return jsonAnswer(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
 }
 
-/** @throws ApiError 400, 500 as the real server does for a missing target */
+/**
+ * Returns the name of the node that a Binding targets.
+ * @throws ApiError 400 if the Binding names another pod, and 500, as in kube-apiserver, if the target is missing or not
+ * a Node.
+ */
 function targetNode(body: unknown, podName: string): string {
   const { metadata, target } = isObject(body) ? body : {}
   if (!isObject(metadata) || metadata['name'] !== podName) {
@@ -44,7 +48,7 @@ function targetNode(body: unknown, podName: string): string {
   return node
 }
 
-/** @throws ApiError 400 */
+/** @throws ApiError 400 if the value of an annotation is not a string. */
 function annotationsOf(binding: unknown): [string, string][] {
   const annotations = at(binding, 'metadata.annotations')
   return Object.entries(isObject(annotations) ? annotations : {}).map(([key, value]) => {
@@ -53,7 +57,11 @@ function annotationsOf(binding: unknown): [string, string][] {
   })
 }
 
-/** A scheduler names the pod that it placed, which may have been replaced or changed since. @throws ApiError 409 */
+/**
+ * Checks the Binding's UID and resourceVersion against the pod, which may have been replaced or changed since the
+ * scheduler placed it.
+ * @throws ApiError 409 if they differ.
+ */
 function requireSamePod(definition: ResourceDefinition, current: Entry, binding: unknown): void {
   const { metadata } = current.object
   const uid = at(binding, 'metadata.uid')
@@ -63,7 +71,7 @@ function requireSamePod(definition: ResourceDefinition, current: Entry, binding:
     throw conflict(definition, metadata.name, MODIFIED)
 }
 
-/** @throws ApiError 409 */
+/** @throws ApiError 409 if the pod is being deleted or already has a node. */
 function requireUnbound(definition: ResourceDefinition, { metadata }: StoredObject, node: unknown): void {
   const { name, deletionTimestamp } = metadata
   const binding = { group: definition.group, plural: `${definition.plural}/binding` }

@@ -1,4 +1,4 @@
-/** What admission is told about the client of a request. */
+/** Describes the client of a request to admission: its user, its options and how to send it a warning. */
 import type { Caller } from '../admission/chain.ts'
 import type { JsonObject } from '../schema/json.ts'
 import { warningHeaders } from '../server/warning-headers.ts'
@@ -28,7 +28,7 @@ function writeOptions(query: URLSearchParams): JsonObject {
   return options
 }
 
-/** Sets the header at once, so that a refusal carries it too. */
+/** Adds a `Warning` header to the response immediately, so that an error response carries it too. */
 export function warn(response: ApiRequest['response'], text: string): void {
   if (text === '' || response.headersSent) return
   const known = response.getHeader('Warning')

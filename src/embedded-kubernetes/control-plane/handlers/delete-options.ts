@@ -1,4 +1,4 @@
-/** `DeleteOptions` from the body or the query of a DELETE. */
+/** Reads `DeleteOptions` from the body or the query of a DELETE request. */
 import { badRequest, invalidOptions } from '../errors.ts'
 import type { DeleteOptions, PropagationPolicy } from '../registry/delete-object.ts'
 import { invalidError, notSupportedError } from '../schema/field-error.ts'
@@ -8,7 +8,12 @@ import { readObject } from './read-body.ts'
 
 const POLICIES: readonly PropagationPolicy[] = ['Background', 'Foreground', 'Orphan']
 
-/** The body wins over the query, as in the real server. @throws ApiError 400, 413, 415 */
+/**
+ * Returns the options of a DELETE. As in kube-apiserver, a body takes precedence over the query. Only `dryRun` is
+ * honored in both.
+ * @throws ApiError 400 if the options are malformed, 413 if the body is too large, 415 if its media type is
+ * unsupported, and 422 if an option is invalid.
+ */
 export async function readDeleteOptions(request: ApiRequest): Promise<DeleteOptions> {
   const { http, query } = request
   const hasBody = Number(http.headers['content-length'] ?? 0) > 0 || http.headers['transfer-encoding'] !== undefined
@@ -51,8 +56,8 @@ export function deleteOptionsOf(body: Readonly<Record<string, unknown>>): Delete
 }
 
 /**
- * `orphanDependents` and its replacement `propagationPolicy` are mutually exclusive.
- * @throws ApiError 422
+ * Checks that `orphanDependents` and its replacement `propagationPolicy` are not both set.
+ * @throws ApiError 422 if they are.
  */
 function refuseBoth(policy: unknown, orphan: unknown): void {
   if (typeof policy !== 'string' || typeof orphan !== 'boolean') return

@@ -1,4 +1,4 @@
-/** `DELETE` of one object and of a selection. */
+/** Handles `DELETE` of one object and of a collection. */
 
 import type { Steps } from '../../../base/steps.ts'
 import {
@@ -40,7 +40,8 @@ export const handleDelete = writeInTurns(async (request, run) => {
 })
 
 function* deleteNamed(request: ApiRequest, current: Entry, options: DeleteOptions): Steps<Deletion> {
-  // An object that cannot be converted to this version cannot be deleted through it either.
+  // The object is converted first, because one that cannot be converted to the request's API version must not be
+  // deleted through that version.
   yield* prepareViews(request.core, request.definition, [current])
   return yield* deleteEntry(request, current, options)
 }
@@ -63,13 +64,16 @@ function deleted(definition: ResourceDefinition, object: { readonly name: string
   })
 }
 
-/** Discards a damaged object and returns true. Never does so for a dry run, or with a precondition, which cannot be checked. */
+/**
+ * If the named object is corrupt in the store, discards it and returns true. It does not do so for a dry run, or if
+ * there is a precondition, which cannot be checked against a corrupt object.
+ */
 function isGivenUp({ core, definition, namespace, name = '' }: ApiRequest, options: DeleteOptions): boolean {
   if (options.uid !== undefined || options.resourceVersion !== undefined || options.dryRun === true) return false
   return core.store.damaged.giveUp(storageName(definition), keyOf(namespace, name))
 }
 
-/** Responds with the objects as they were before the deletion. */
+/** Deletes all objects that match the request's selectors, and responds with them as they were before the deletion. */
 export async function handleDeleteCollection(request: ApiRequest): Promise<Answer> {
   const { core, definition, namespace, query } = request
   const options = await readDeleteOptions(request)
@@ -83,7 +87,7 @@ export async function handleDeleteCollection(request: ApiRequest): Promise<Answe
   }
   function* deleteListed(listed: Entry): Steps {
     yield
-    // It may have been deleted, replaced or relabelled since it was listed.
+    // The object is read again, because it may have been deleted, replaced or relabelled since it was listed.
     const current = collection.get(listed.key)
     if (current?.object.metadata.uid !== listed.object.metadata.uid) return
     if (current !== listed) yield* prepareViews(core, definition, [current])

@@ -19,13 +19,16 @@ export interface ListMeta {
   readonly remainingItemCount?: number
 }
 
-/** Returns the entry in the version of the request. @throws ApiError 500 */
+/**
+ * Returns the entry converted to the API version of the request.
+ * @throws ApiError 500 if the conversion fails.
+ */
 export async function viewFor({ core, definition }: ApiRequest, entry: Entry): Promise<Entry> {
   await inTurns(prepareViews(core, definition, [entry]))
   return viewOf(definition, entry)
 }
 
-/** One object of a kind. `entry` may be one that was never stored (dry run). */
+/** Encodes one object as a response in the negotiated format. For a dry run, `entry` was never stored. */
 export async function answerObject(request: ApiRequest, status: number, entry: Entry): Promise<Answer> {
   const { definition, media } = request
   const view = needsWebhook(definition, entry) ? await viewFor(request, entry) : viewOf(definition, entry)
@@ -33,7 +36,10 @@ export async function answerObject(request: ApiRequest, status: number, entry: E
   return encodeAnswer(media, status, media.form === 'metadata' ? metadataText(view, media) : view.text)
 }
 
-/** Larger lists are encoded while they are sent, so that a connection never holds more than a part. */
+/**
+ * The approximate length of one chunk of a list response. A longer list is encoded chunk by chunk while it is sent, so
+ * that a connection never keeps the whole text in memory.
+ */
 const PART_LENGTH = 128 * 1024
 
 /** The envelope of a list, and how to encode its items. */
@@ -141,7 +147,10 @@ export function metadataText(view: Entry, media: MediaChoice): string {
 
 type IncludeObject = 'None' | 'Metadata' | 'Object'
 
-/** @throws ApiError 400 */
+/**
+ * Returns the `includeObject` parameter of a Table request, which defaults to `Metadata`.
+ * @throws ApiError 400 if its value is unknown.
+ */
 export function includeObjectOf(query: URLSearchParams): IncludeObject {
   const value = query.get('includeObject')
   if (value === null || value === '' || value === 'Metadata') return 'Metadata'
@@ -155,7 +164,7 @@ export async function tableText(request: ApiRequest, view: Entry): Promise<strin
   return [...jsonParts(form, [view])].join('')
 }
 
-/** @param text JSON */
+/** Builds a response from a JSON text, converting it to YAML if the client asked for that. */
 export async function encodeAnswer(media: MediaChoice, status: number, text: string): Promise<Answer> {
   if (media.encoding === 'json') return { status, contentType: JSON_TYPE, body: text }
   return { status, contentType: YAML_TYPE, body: await convertYaml('fromJson', text) }

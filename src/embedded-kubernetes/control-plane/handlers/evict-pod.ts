@@ -1,6 +1,7 @@
 /**
- * `POST pods/NAME/eviction`: a deletion that PodDisruptionBudgets may refuse. A budget is honoured as its status says;
- * granting an eviction counts it down at once, so that two callers cannot use the same allowance.
+ * Handles `POST pods/NAME/eviction`, a deletion that a PodDisruptionBudget may refuse. The decision is based on the
+ * budget's status. A granted eviction decrements `disruptionsAllowed` at once, so that two callers cannot use the same
+ * allowed disruption.
  */
 
 import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
@@ -33,7 +34,7 @@ export async function handleEviction(request: ApiRequest): Promise<Answer> {
   return jsonAnswer(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
 }
 
-/** Tells the pod's watchers why it is being removed. */
+/** Adds the `DisruptionTarget` condition to the pod, which tells its watchers why it is being removed. */
 function markEvicted({ core, definition }: ApiRequest, current: Entry): Entry {
   const pod = current.copy()
   if (pod.metadata.deletionTimestamp !== undefined) return current
@@ -52,14 +53,20 @@ function markEvicted({ core, definition }: ApiRequest, current: Entry): Entry {
   return core.store.put(storageName(definition), current.key, pod, current)
 }
 
-/** Evicting a pod that is not running, or is already terminating, is not a disruption `[k8s eviction]`. */
+/**
+ * Returns true if evicting the pod counts against a PodDisruptionBudget. Evicting a pod that is not running, or is
+ * already terminating, is not a disruption `[k8s eviction]`.
+ */
 function needsBudget(pod: StoredObject): boolean {
   const phase = isObject(pod['status']) ? pod['status']['phase'] : undefined
   const idle = phase === 'Succeeded' || phase === 'Failed' || phase === 'Pending' || phase === undefined
   return !idle && pod.metadata.deletionTimestamp === undefined
 }
 
-/** @throws ApiError 429 (no disruption allowed now), 500 (more than one budget) */
+/**
+ * Uses up one allowed disruption of the PodDisruptionBudget that covers the pod, if there is one.
+ * @throws ApiError 429 if the budget allows no disruption now, and 500 if more than one budget covers the pod.
+ */
 function spendBudget({ core, namespace = '', name = '' }: ApiRequest, pod: Entry, dryRun: boolean): void {
   const budgets = [...core.store.collection(BUDGETS).entries(`${namespace}/`)].filter((budget) =>
     covers(budget.object, pod.object),
@@ -89,7 +96,10 @@ function spendBudget({ core, namespace = '', name = '' }: ApiRequest, pod: Entry
   core.store.put(BUDGETS, budget.key, object, budget)
 }
 
-/** An unready pod uses no budget if the budget is healthy without it, or with `AlwaysAllow` `[k8s unhealthyPodEvictionPolicy]`. */
+/**
+ * Returns true if an unready pod may be evicted without using up a disruption: the budget has enough healthy pods, or
+ * its policy is `AlwaysAllow` `[k8s unhealthyPodEvictionPolicy]`.
+ */
 function sparesUnready(budget: StoredObject, status: JsonObject): boolean {
   const policy = isObject(budget['spec']) ? budget['spec']['unhealthyPodEvictionPolicy'] : undefined
   if (policy === 'AlwaysAllow') return true
@@ -132,7 +142,10 @@ function budgetExhausted(budget: StoredObject, status: JsonObject): ApiError {
   })
 }
 
-/** The message has the numbers only if the budget has no healthy pod to spare. */
+/**
+ * Returns the end of the message that explains why a budget refuses an eviction. It gives the pod counts only if the
+ * budget has no healthy pod to spare.
+ */
 function refusal(status: JsonObject, behind: boolean): string {
   if (behind) return 'is still being processed by the server.'
   const needed = Number(status['desiredHealthy'] ?? 0)

@@ -8,13 +8,13 @@ import { invalidError, tooLongError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { ApiRequest, OptionsKind } from './api-request.ts'
 
-/** In UTF-8 bytes `[k8s FieldManagerMaxLength]`. */
+/** The maximum length of a field manager's name, in UTF-8 bytes `[k8s FieldManagerMaxLength]`. */
 const MAX_BYTES = 128
 const UNPRINTABLE = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u
 
 /**
  * Returns the `fieldManager` parameter, or else the User-Agent up to the first slash.
- * @throws ApiError 422
+ * @throws ApiError 422 if the parameter is too long or has unprintable characters.
  */
 export function fieldManagerOf({ query, http }: ApiRequest, options: OptionsKind): string {
   const stated = query.get('fieldManager') ?? ''
@@ -51,7 +51,11 @@ async function load(): Promise<UpdateOwnership> {
   return updateOwnership
 }
 
-/** The owners after a create, a PUT or a patch. `subresource` is empty for the object itself. @throws ApiError 422 */
+/**
+ * Returns a function that computes the `managedFields` after this request's create, PUT or patch. `subresource` is
+ * empty for the object itself.
+ * @throws ApiError 422 if the `fieldManager` parameter is invalid.
+ */
 export async function ownersOf(
   request: ApiRequest,
   options: OptionsKind,

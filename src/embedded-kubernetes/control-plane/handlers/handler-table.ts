@@ -46,7 +46,7 @@ const TOKEN_REQUEST = { group: 'authentication.k8s.io', version: 'v1', kind: 'To
 const BINDING = { group: '', version: 'v1', kind: 'Binding' }
 const EVICTION = { group: 'policy', version: 'v1', kind: 'Eviction' }
 
-/** Subresources of single kinds, as `resource/subresource`. */
+/** The handlers of the subresources that only one kind has, keyed by `resource/subresource` and then by verb. */
 const OTHERS: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
   'namespaces/finalize': { update: handleUpdate },
   'serviceaccounts/token': {
@@ -75,13 +75,13 @@ const OTHERS: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
 }
 
 interface Wanted {
-  /** Empty for the main resource. */
+  /** The name of the subresource, or an empty string for the main resource. */
   readonly subresource: string
   readonly verb: string
   readonly name?: string
 }
 
-/** @throws ApiError 404 (no such subresource), 405 (no such verb) */
+/** @throws ApiError 404 if the subresource does not exist, and 405 if it does not support the verb. */
 export function handlerFor(definition: ResourceDefinition, { subresource, verb, name }: Wanted): Handler {
   const table = subresource === '' ? mainTable(definition) : subresourceTable(definition, subresource, name)
   const handler = table[verb]

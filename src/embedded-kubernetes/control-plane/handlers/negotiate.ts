@@ -8,7 +8,10 @@ export interface MediaChoice {
   readonly encoding: 'json' | 'yaml'
   /** Whether the client asked for the metadata of an object or of a list. A watch accepts either. */
   readonly of?: 'object' | 'list'
-  /** Set for a list of metadata if the client prefers protobuf, in which items have no `kind` and `apiVersion`. */
+  /**
+   * Set if the client asks for a PartialObjectMetadataList and prefers protobuf. The JSON items then omit `kind` and
+   * `apiVersion`, as protobuf items do.
+   */
   readonly hasBareItems?: true
 }
 
@@ -21,7 +24,11 @@ interface Clause {
   readonly params: ReadonlyMap<string, string>
 }
 
-/** @throws ApiError 406 when no clause can be met */
+/**
+ * Chooses the response format from an `Accept` header. `offersTransforms` says whether a Table or a metadata-only
+ * response is possible.
+ * @throws ApiError 406 if none of the accepted media types can be served.
+ */
 export function negotiate(accept: string | undefined, offersTransforms: boolean, isBuiltin = false): MediaChoice {
   if (accept === undefined || accept === 'application/json' || accept.trim() === '') return PLAIN
   const clauses = parseAccept(accept)
@@ -30,7 +37,8 @@ export function negotiate(accept: string | undefined, offersTransforms: boolean,
     if (choice?.of === 'list' && clauses[0]?.type === PROTOBUF) return { ...choice, hasBareItems: true }
     if (choice !== undefined) return choice
   }
-  // kube-apiserver would answer in protobuf. client-go decodes a response by its content type, whatever it has asked for.
+  // A client that accepts only protobuf gets JSON, although kube-apiserver would answer in protobuf. This works because
+  // client-go decodes a response by its content type, whatever it asked for.
   if (isBuiltin && clauses.some(({ type, params }) => type === PROTOBUF && !params.has('as'))) return PLAIN
   throw notAcceptable(['application/json', 'application/yaml'])
 }

@@ -1,4 +1,4 @@
-/** `PATCH` with a JSON patch, merge patch or strategic merge patch. Server-side apply is delegated. */
+/** Handles `PATCH` with a JSON patch, merge patch or strategic merge patch. Server-side apply is passed on to `apply-object.ts`. */
 
 import { type Steps, step } from '../../../base/steps.ts'
 import { ApiError, badRequest, invalidOptions, unsupportedMediaType } from '../errors.ts'
@@ -21,7 +21,7 @@ interface ApplyPatch {
   (document: object): unknown
   /** Formats the patch for validation errors. By default, they show the patched object. */
   readonly print?: () => string
-  /** The document is not modified, and the result shares its untouched parts. */
+  /** Set if the function does not modify the document, and returns a result that shares the document's unchanged parts. */
   readonly shares?: true
 }
 
@@ -44,7 +44,10 @@ async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> 
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 
-/** This is not a closure, because V8 makes a new prototype for each generator function, which slows down all code that runs steps. */
+/**
+ * Applies the patch to the stored object and writes the result. This generator is not nested in its caller, because V8
+ * would create a new prototype for it on every request, which slows down all code that iterates over such generators.
+ */
 function* patchSteps(
   request: ApiRequest,
   apply: ApplyPatch,
@@ -62,7 +65,10 @@ function* patchSteps(
   return yield* updateObject(core, apply.print === undefined ? write : { ...write, printPatch: apply.print }, body)
 }
 
-/** Reports whether in-place decoding would leave the stored parts of an object unchanged. */
+/**
+ * Returns true if decoding, which works in place, would not change the stored parts of an object. The stored object can
+ * then be patched without being copied first.
+ */
 function isAlreadyNormal({ origin, version, storageVersion }: ResourceDefinition): boolean {
   return origin === 'custom' && version === storageVersion
 }
@@ -71,16 +77,16 @@ export function isApply({ http }: ApiRequest): boolean {
   return contentTypeOf(http) === APPLY_PATCH
 }
 
-/**
- * Only server-side apply accepts `force`.
- * @throws ApiError 422
- */
+/** @throws ApiError 422 if the query has `force`, which only server-side apply accepts. */
 function refuseForce(query: URLSearchParams): void {
   if (!query.has('force')) return
   throw invalidOptions('PatchOptions', [forbiddenError('force', 'may not be specified for non-apply patch')])
 }
 
-/** The patch of the request as a function. @throws ApiError 400, 413, 415 */
+/**
+ * Reads the request's patch and returns a function that applies it to a document.
+ * @throws ApiError 400 if the patch is malformed, 413 if it is too large, and 415 if its type is unsupported.
+ */
 export async function readPatch(
   { http }: ApiRequest,
   definition: ResourceDefinition,
@@ -137,7 +143,10 @@ function wrongPatch(patch: unknown, expected: string, type = ''): ApiError {
   return badRequest(`${said}json: cannot unmarshal ${found} into Go value of type ${expected}`)
 }
 
-/** @throws ApiError 400, 413, 422 */
+/**
+ * Returns the document with the patch applied.
+ * @throws ApiError 400 if the patch is malformed, 413 if it exceeds a limit, and 422 if it cannot be applied.
+ */
 export function patched(apply: ApplyPatch, document: object): unknown {
   try {
     return apply(document)
@@ -152,7 +161,7 @@ interface PatchFailure {
   readonly message: string
 }
 
-/** Checks the shape instead of the class, so that the error's module need not be loaded before the first patch. */
+/** Recognizes a PatchError by its shape instead of its class, so that the error's module need not be loaded before the first patch. */
 function isPatchError(error: unknown): error is PatchFailure & Error {
   return error instanceof Error && error.name === 'PatchError' && 'status' in error && 'code' in error
 }
@@ -163,7 +172,7 @@ function patchRefused(error: PatchFailure): ApiError {
     413: 'RequestEntityTooLarge',
     422: 'Invalid',
   }
-  // kube-apiserver does not report which operation failed `[k8s jsonPatcher]`.
+  // The message is generic because kube-apiserver does not report which operation of a JSON patch failed `[k8s jsonPatcher]`.
   if (error.status === 422) {
     return new ApiError(422, 'Invalid', 'the server rejected our request due to an error in our request', {
       details: {},

@@ -12,7 +12,7 @@ import { convertYaml } from '../yaml/convert-yaml.ts'
 import { scanJson } from './scan-json.ts'
 import { notAnObject, unrecognised } from './unrecognised.ts'
 
-/** The limit of kube-apiserver `[k8s MaxRequestBodyBytes]`. */
+/** The maximum size of a request body, which is the same as in kube-apiserver `[k8s MaxRequestBodyBytes]`. */
 export const BODY_LIMIT_BYTES = 3 * 1024 * 1024
 /** An oversized body is drained up to this multiple of the limit, because a client that is still sending would miss the response. */
 const DRAIN_FACTOR = 4
@@ -22,7 +22,10 @@ const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.k
 /** Bodies are cached, because a write that restarts reads its body again. */
 const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
 
-/** @throws ApiError 413, 400 (the client went away) */
+/**
+ * Reads the whole request body.
+ * @throws ApiError 413 if it exceeds `limit`, and 400 if the client disconnects before it is complete.
+ */
 export function readBody(http: IncomingMessage, limit = BODY_LIMIT_BYTES): Promise<Buffer> {
   const body = bodies.get(http) ?? receive(http, limit)
   bodies.set(http, body)
@@ -50,22 +53,22 @@ function receive(http: IncomingMessage, limit: number): Promise<Buffer> {
   })
 }
 
-/** `Content-Type` without its parameters, in lower case. */
+/** Returns the `Content-Type` without its parameters, in lower case. */
 export function contentTypeOf(http: IncomingMessage): string {
   return (http.headers['content-type'] ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
 }
 
 const replaced = new WeakMap<IncomingMessage, unknown>()
 
-/** Makes `readObject` return what admission made of the body. */
+/** Makes later calls of `readObject` for this request return `object`, the body as admission mutated it. */
 export function replaceObject(http: IncomingMessage, object: unknown): void {
   replaced.set(http, object)
 }
 
 /**
  * Returns the body as plain data.
- * @param kind the expected kind; if omitted, any kind is accepted
- * @throws ApiError 400, 413, 415
+ * @param kind the expected kind, for error messages. If it is given, the body must be an object.
+ * @throws ApiError 400 if the body is malformed, 413 if it is too large, and 415 if its media type is unsupported.
  */
 export async function readObject(http: IncomingMessage, findings?: FieldFindings, kind = ''): Promise<unknown> {
   const contentType = contentTypeOf(http)
@@ -94,7 +97,7 @@ async function parseBody(contentType: string, body: Buffer, findings?: FieldFind
   }
 }
 
-/** @throws ApiError 400 */
+/** @throws ApiError 400 if the text is not valid JSON or is nested too deeply. */
 export function parseJson(text: string, findings?: FieldFindings): Promise<unknown> {
   return inTurns(jsonSteps(text, findings))
 }
@@ -110,12 +113,12 @@ export function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknow
   }
 }
 
-/** @throws ApiError 400 */
+/** @throws ApiError 400 if the text is not valid YAML, and 413 if it expands to too much JSON. */
 export async function parseYaml(text: string): Promise<unknown> {
   const json = await convertYaml('toJson', text).catch((error: unknown) => {
     throw new SyntaxProblem('YAML', errorMessage(error), `yaml: ${errorMessage(error)}`, error)
   })
-  // Aliases and quotes make the JSON longer than the text that was sent.
+  // The limit is doubled, because expanded YAML aliases and added quotes make the JSON longer than the text that was sent.
   if (json.length > 2 * BODY_LIMIT_BYTES) throw tooLarge(BODY_LIMIT_BYTES)
   return await parseJson(json)
 }
@@ -130,7 +133,7 @@ async function parseProtobuf(body: Buffer): Promise<unknown> {
   }
 }
 
-/** A body that cannot be parsed. `why` is the wording of kube-apiserver. */
+/** The error for a request body that cannot be parsed. `why` describes the problem in the words of kube-apiserver. */
 export class SyntaxProblem extends ApiError {
   readonly problem: string
   readonly why: string

@@ -1,4 +1,4 @@
-/** `GET` of one object, and of lists, page by page. */
+/** Handles `GET` of one object and of lists, including pagination. */
 
 import { badRequest, expired, invalidOptions } from '../errors.ts'
 import type { Core } from '../registry/core.ts'
@@ -26,7 +26,10 @@ const TOO_OLD =
   'Continuing with the provided token results in an inconsistent list - objects that were created, modified, or ' +
   'deleted between the time the first chunk was returned and now may show up in the list.'
 
-/** etcd forgets a revision after five to ten minutes, so a client that pages more slowly fails in any other cluster. */
+/**
+ * How long a client may keep paging through one list. This imitates etcd, which compacts a revision after five to ten
+ * minutes, so that a client that is too slow for a real cluster fails here too.
+ */
 const TOKEN_LIFE_MS = 5 * 60_000
 
 export async function listObjects(request: ApiRequest): Promise<Answer> {
@@ -46,8 +49,9 @@ export async function listObjects(request: ApiRequest): Promise<Answer> {
 }
 
 /**
- * Returns 0 for no limit. With `resourceVersion=0` the limit is ignored, as in kube-apiserver's cache.
- * @throws ApiError 400
+ * Returns the `limit` parameter of a list, or 0 for no limit. With `resourceVersion=0` the limit is ignored, as in
+ * kube-apiserver's cache.
+ * @throws ApiError 400 if it is not an integer.
  */
 function limitOf(query: URLSearchParams): number {
   const text = query.get('limit') ?? ''

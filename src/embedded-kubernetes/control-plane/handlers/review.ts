@@ -9,7 +9,10 @@ import { reviewAccess } from './access-review.ts'
 import { type Answer, type ApiRequest, jsonAnswer } from './api-request.ts'
 import { readObject } from './read-body.ts'
 
-/** @throws ApiError 400, 422 */
+/**
+ * Answers a TokenReview, a SelfSubjectReview, a rules review or an access review. Reviews are never stored.
+ * @throws ApiError 400 if the body is malformed, and 422 if an access review is invalid.
+ */
 export async function handleReview(request: ApiRequest): Promise<Answer> {
   const body = await readObject(request.http)
   if (!isObject(body)) throw badRequest('the body is not an object')

@@ -1,18 +1,18 @@
-/** `resourceVersion` and `resourceVersionMatch` of a list or watch `[k8s docs: resource versions]`. */
+/** Parses the `resourceVersion` and `resourceVersionMatch` parameters of a get, list or watch `[k8s docs: resource versions]`. */
 import { ApiError, badRequest, invalid, revisionTooLarge } from '../errors.ts'
 import type { Core } from '../registry/core.ts'
 import { forbiddenError, notSupportedError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 
 export interface RevisionParameter {
-  /** Undefined if the parameter is not set, which means the most recent state. */
+  /** The requested resourceVersion. It is undefined if the parameter is not set, which asks for the most recent state. */
   readonly revision: number | undefined
   readonly match: 'Exact' | 'NotOlderThan' | undefined
 }
 
 /**
- * An invalid revision is a 400 for a list, and a 500 for a get or watch `[k8s]`.
- * @throws ApiError 400, 422, 500
+ * @throws ApiError 422 if `resourceVersionMatch` is not allowed with the other parameters. A resourceVersion that is
+ * not a number is a 400 for a list, and a 500 for a get or watch `[k8s]`.
  */
 export function revisionParameter(query: URLSearchParams, reader: 'list' | 'get' | 'watch'): RevisionParameter {
   const text = query.get('resourceVersion') ?? ''

@@ -1,4 +1,4 @@
-/** The `scale` subresource: replicas of any kind as `autoscaling/v1 Scale`. */
+/** Serves the `scale` subresource, which presents the replicas of any scalable kind as an `autoscaling/v1` Scale. */
 
 import type { Steps } from '../../../base/steps.ts'
 import { badRequest, conflict, internalError, invalid, MODIFIED, noSuchPath } from '../errors.ts'
@@ -68,7 +68,11 @@ interface ScaleWrite {
   readonly scale: unknown
 }
 
-/** @throws ApiError 400, 409, 422 */
+/**
+ * Writes the replicas of a `Scale` to its parent object, and responds with the resulting `Scale`.
+ * @throws ApiError 400 if the Scale is malformed, 409 if its resourceVersion is outdated, and 422 if the replicas are
+ * invalid.
+ */
 export function* writeReplicas(request: ApiRequest, { current, owners, scale }: ScaleWrite): Steps<Answer> {
   const { core, definition, namespace, query } = request
   const dryRun = isDryRun(query, 'UpdateOptions')
@@ -81,7 +85,7 @@ export function* writeReplicas(request: ApiRequest, { current, owners, scale }: 
 
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale' }
 
-/** Admission sees the Scale, not its parent. Returns the admitted replicas. */
+/** Runs admission on the `Scale`, not on its parent object, and returns the admitted number of replicas. */
 function* admitScale(request: ApiRequest, parent: StoredObject, sent: unknown): Steps<number> {
   const { definition, admission } = request
   if (!isObject(sent)) throw badRequest('the body is not a Scale')
@@ -135,7 +139,10 @@ function scaleOf(definition: ResourceDefinition, object: StoredObject): JsonObje
   }
 }
 
-/** Built-in kinds hold their selector in the spec; custom kinds name a text field. */
+/**
+ * Returns the label selector for a Scale's status. A built-in kind's is formatted from `spec.selector`, and a custom
+ * resource's is read from the string field at `labelSelectorPath`.
+ */
 function selectorText(definition: ResourceDefinition, object: StoredObject, paths: ScalePaths): string {
   if (definition.origin === 'custom') {
     const text = paths.labelSelectorPath === undefined ? undefined : getAt(object, paths.labelSelectorPath)

@@ -1,6 +1,7 @@
 /**
- * Follows the structure of a JSON text before it is parsed, in steps. `JSON.parse` cannot pause, is slow on deep nesting, and
- * silently keeps the last of two fields with one name. The text need not be valid.
+ * Scans a JSON text before it is parsed, to find duplicate fields and excessive nesting. `JSON.parse` cannot pause, is
+ * slow on deep nesting, and silently keeps the last of two fields with the same name. The scan can pause, and the text
+ * need not be valid.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -8,14 +9,17 @@ import { badRequest } from '../errors.ts'
 import { MAX_DEPTH } from '../schema/json.ts'
 
 export interface ScannedJson {
-  /** By path, as in `spec.containers[0].name`, in the order of the text. Each tells whether another field comes before it. */
+  /**
+   * The duplicate fields in the order of the text, keyed by a path such as `spec.containers[0].name`. Each value is a
+   * function that reports whether the field at another path comes before the duplicate.
+   */
   readonly duplicates: ReadonlyMap<string, (path: string) => boolean>
-  /** The text ends inside a string, an object or an array, or holds nothing. */
+  /** True if the text is empty, or ends inside a string, an object or an array. */
   readonly truncated: boolean
 }
 
 interface Level {
-  /** The names so far, each with the position where it was first seen; absent for an array. */
+  /** The field names seen so far in this object, each with its first position in the text. It is absent for an array. */
   readonly names?: Map<string, number>
   /** The name or the index of the value that is being read. */
   at: string | number
@@ -30,10 +34,10 @@ const OPEN_ARRAY = 0x5b
 const CLOSE_ARRAY = 0x5d
 
 const CHARACTERS_PER_STEP = 32 * 1024
-/** No more than this many are reported to the client. */
+/** The maximum number of duplicate fields that are reported to the client. */
 const MAX_DUPLICATES = 100
 
-/** @throws ApiError 400 when the text nests too deep */
+/** @throws ApiError 400 if the text is nested too deeply. */
 export function scanJson(text: string): Steps<ScannedJson> {
   return new Scan(text).run()
 }
@@ -44,7 +48,7 @@ class Scan {
   readonly #repeated = new Set<number>()
   readonly #stack: Level[] = []
   #at = 0
-  /** The next string in an object is a field's name. */
+  /** True if the next string is a field's name and not a value. */
   #expectName = false
 
   constructor(text: string) {
@@ -57,7 +61,7 @@ class Scan {
       this.#scanUpTo(Math.min(length, this.#at + CHARACTERS_PER_STEP))
       yield
     }
-    // A string without an end moves the position past the text.
+    // An unterminated string leaves the position beyond the end of the text.
     const truncated = this.#at > length || this.#stack.length > 0 || this.#text.trim() === ''
     return { duplicates: this.#duplicates, truncated }
   }
@@ -116,7 +120,10 @@ class Scan {
 
 const partOf = ({ at }: Level): string => (typeof at === 'number' ? `[${at}]` : `.${at}`)
 
-/** Follows the path until it parts from the levels that were open at the position. */
+/**
+ * Returns true if the field at `path` comes before `position` in the text. `levels` are the objects and arrays that
+ * were open at that position, and the first one where the path differs decides.
+ */
 function isBefore(path: string, levels: readonly Level[], position: number): boolean {
   let rest = path
   for (const level of levels) {
@@ -135,7 +142,10 @@ function isEscaped(text: string, at: number): boolean {
   return (at - start) % 2 === 1
 }
 
-/** `"a"` and `"\u0061"` are one name. The parser reports an invalid escape later. */
+/**
+ * Decodes the escapes in a field name, so that `"a"` and `"\u0061"` count as the same name. An invalid escape is left
+ * for the parser to report.
+ */
 function nameOf(raw: string): string {
   if (!raw.includes('\\')) return raw
   try {

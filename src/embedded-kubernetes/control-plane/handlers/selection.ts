@@ -15,8 +15,8 @@ import type { Entry } from '../store/entry.ts'
 export type Matches = (object: StoredObject) => boolean
 
 /**
- * Returns undefined if every object is selected.
- * @throws ApiError 400
+ * Returns a predicate for the `labelSelector` and `fieldSelector` of a query, or undefined if there is neither.
+ * @throws ApiError 400 if a selector is malformed or names a field that cannot be selected.
  */
 export function selectionOf(definition: ResourceDefinition, query: URLSearchParams): Matches | undefined {
   const labelText = query.get('labelSelector') ?? ''
@@ -31,7 +31,10 @@ export function selectionOf(definition: ResourceDefinition, query: URLSearchPara
     (labels === undefined || labels.matches(object.metadata.labels ?? {})) && fieldSelectorMatches(fields, object, read)
 }
 
-/** The filter throws for an entry that this version cannot show, so that a list fails before any of it is sent or deleted. */
+/**
+ * Returns a filter that applies the selectors to a stored entry. It throws if the entry cannot be converted to the
+ * request's API version, so that a list fails before any of its objects is sent or deleted.
+ */
 export function entryFilter(definition: ResourceDefinition, matches: Matches | undefined): (entry: Entry) => boolean {
   return (entry) => {
     const view = viewOf(definition, entry)
@@ -44,7 +47,10 @@ interface Listing extends Omit<PageRequest, 'matches'> {
   readonly matches: Matches | undefined
 }
 
-/** Returns a page of the selected entries, which `viewOf` can then show. */
+/**
+ * Returns one page of the entries that match the selectors. Any conversion webhook has been called by then, so `viewOf`
+ * can return them in the request's API version.
+ */
 export function* selectPage(
   core: WriteCore,
   definition: ResourceDefinition,
@@ -52,10 +58,11 @@ export function* selectPage(
   listing: Listing,
 ): Steps<Page> {
   const { revision, matches, ...range } = listing
-  // The state is captured here, because the collection may forget this revision while the webhook is asked.
+  // The collection's state is captured before the conversion webhook is called, because this revision may be compacted during the call.
   const selecting = collection.pageAt(revision, { ...range, matches: entryFilter(definition, matches) })
   if (definition.conversionWebhook !== undefined) {
-    // The filter also looks at the entry after the page.
+    // One more entry than the limit is converted, because the filter also reads the first entry after the page. With a
+    // selector, all entries are converted.
     const limit = matches === undefined && range.limit > 0 ? range.limit + 1 : 0
     yield* prepareViews(core, definition, (yield* collection.pageAt(revision, { ...range, limit })).entries)
   }

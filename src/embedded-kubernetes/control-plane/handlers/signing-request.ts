@@ -1,6 +1,6 @@
 /**
- * CertificateSigningRequests: the server records the requester, and approvers write conditions through a separate
- * subresource that changes nothing else `[k8s certificates strategy]`.
+ * Handles the creation and approval of CertificateSigningRequests. The server records the requester, and approvers
+ * write conditions through the `approval` subresource, which changes nothing else `[k8s certificates strategy]`.
  */
 
 import { describeUser, type UserInfo } from '../auth/user.ts'
@@ -81,7 +81,7 @@ function onlyConditions(body: unknown, old: StoredObject, now: string): unknown 
   return { ...body, status: { ...kept, conditions: dated } }
 }
 
-/** A condition that keeps its status keeps the time of its last transition. */
+/** Fills in the timestamps that a condition lacks. If its status is unchanged, it keeps its previous `lastTransitionTime`. */
 function withTimes(condition: JsonObject, known: readonly JsonObject[], now: string): JsonObject {
   const same = known.find(({ type, status }) => type === condition['type'] && status === condition['status'])
   return {

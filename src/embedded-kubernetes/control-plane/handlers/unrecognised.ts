@@ -1,4 +1,4 @@
-/** Errors for bodies that are not objects, with the wording of kube-apiserver `[k8s transformDecodeError]`. */
+/** Builds the errors for request bodies that are not objects, in the words of kube-apiserver `[k8s transformDecodeError]`. */
 import { type ApiError, badRequest } from '../errors.ts'
 
 const EXCERPT_BYTES = 30
@@ -8,7 +8,7 @@ export function unrecognised(kind: string, why: string, body: Buffer, cause?: un
   return badRequest(`the object provided is unrecognized (must be of type ${kind}): ${why} (${excerpt(body)})`, cause)
 }
 
-/** JSON is quoted, anything else shown in hexadecimal. */
+/** Returns the start of a body for an error message: as text if it looks like JSON, and otherwise in hexadecimal. */
 function excerpt(body: Buffer): string {
   if (body.length === 0) return '<empty>'
   const encoding = body[0] === 0x7b ? 'utf8' : 'hex'

@@ -9,7 +9,7 @@ import { includeObjectOf, metadataText } from './encode.ts'
 
 export type WatchEventType = StoreEventType | 'BOOKMARK'
 
-/** One line, with its line feed. */
+/** Encodes one watch event as a line, including the trailing line feed. */
 export type WatchEncoder = (type: WatchEventType, view: Entry) => Buffer
 
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end'
@@ -40,7 +40,7 @@ function objectLine(type: WatchEventType, view: Entry): Buffer {
   return bytes
 }
 
-/** Every event is a Table of one row; only the first names the columns. */
+/** Returns an encoder that sends each event as a Table with one row. Only the first event includes the column definitions. */
 async function tableEncoder({ definition, core, query, media }: ApiRequest): Promise<WatchEncoder> {
   const { renderTable } = await import('../table/table.ts')
   const includeObject = includeObjectOf(query)
@@ -54,7 +54,10 @@ async function tableEncoder({ definition, core, query, media }: ApiRequest): Pro
   }
 }
 
-/** An object that carries nothing but a revision. */
+/**
+ * Returns the object of a BOOKMARK event, which carries only the current resourceVersion and, if `endsInitial`, the
+ * annotation that ends the initial events.
+ */
 export function bookmarkEntry({ definition, core }: ApiRequest, endsInitial: boolean): Entry {
   const metadata = {
     resourceVersion: String(core.store.revision),
@@ -69,7 +72,10 @@ export function errorLine(status: Record<string, unknown>): Buffer {
   return line('ERROR', JSON.stringify(status))
 }
 
-/** Returns the previous state with the revision of the event that removed it from the selection. */
+/**
+ * Returns a copy of an entry with another resourceVersion. When an object stops matching a watch's selector, the
+ * DELETED event carries its previous state with the revision of that change.
+ */
 export function withRevision(view: Entry, revision: number): Entry {
   const object: StoredObject = view.copy()
   object.metadata.resourceVersion = String(revision)

@@ -1,4 +1,4 @@
-/** `?watch=true`: streams the changes to a collection after a revision. */
+/** Handles `?watch=true`, which streams the changes to a collection after a given resourceVersion. */
 
 import { randomInt } from 'node:crypto'
 import { ApiError, expired, invalid, notAcceptable } from '../errors.ts'
@@ -17,7 +17,7 @@ import { type Line, type Lines, openWatchOutput, WatchStream } from './watch-str
 
 /** By default, a watch ends after a random 30 to 60 minutes, so that clients do not all reconnect at once. */
 const MIN_TIMEOUT_SECONDS = 1800
-/** The timeout is capped because a timer cannot exceed 24 days. */
+/** The longest timeout that a client may request. A cap is needed because a Node.js timer cannot exceed 24 days. */
 const MAX_TIMEOUT_SECONDS = 86_400
 const ONE_NAME = /^metadata\.name==?([^,]+)$/
 
@@ -53,7 +53,10 @@ export async function watchObjects(request: ApiRequest): Promise<undefined> {
   return undefined
 }
 
-/** An object that cannot be converted to this version ends the watch with an error, because skipping it would go unnoticed. */
+/**
+ * Runs `show`. If it throws an ApiError because an object cannot be converted to the watch's API version, the watch
+ * ends with that error, since a client would not notice a skipped event.
+ */
 function shown<T>(stream: WatchStream, show: () => T): T | undefined {
   try {
     return show()
@@ -87,7 +90,7 @@ function start(stream: WatchStream, scope: Scope, from: number | undefined, send
 function* linesOf(stream: WatchStream, scope: Scope, events: Iterable<StoreEvent>): Lines {
   const { core, definition } = scope.request
   const isConverted = definition.conversionWebhook !== undefined
-  // One call converts them all, instead of one call for each.
+  // With a conversion webhook, the events are collected first, so that one call converts all of their objects.
   const all = isConverted ? [...events] : events
   const entries = isConverted ? [...all].flatMap(scope.unconverted) : []
   const fail = (error: unknown) => stream.fail(errorLine(toApiError(error).error.toStatus()))
@@ -95,7 +98,7 @@ function* linesOf(stream: WatchStream, scope: Scope, events: Iterable<StoreEvent
   for (const event of all) yield shown(stream, () => scope.see(event))
 }
 
-/** A snapshot of the state now, selected and converted while it is sent. */
+/** Returns an ADDED event for each object that exists now. The objects are filtered and converted while they are sent. */
 function initialLines(stream: WatchStream, scope: Scope, watchList: boolean): Lines {
   const { request, storage: resource } = scope
   const { core, namespace, query } = request
@@ -130,7 +133,10 @@ function scopeOf(request: ApiRequest): Scope {
   }
 }
 
-/** An object that starts to match is sent as ADDED, and one that stops matching as DELETED. */
+/**
+ * Translates a store event for a watch with a selector. An object that starts to match is sent as ADDED, and one that
+ * stops matching as DELETED.
+ */
 function seenAs({ definition }: ApiRequest, event: StoreEvent, selects: (entry: Entry) => boolean): Line | undefined {
   const { type, entry, previous } = event
   const was = previous !== undefined && selects(previous)
@@ -141,7 +147,10 @@ function seenAs({ definition }: ApiRequest, event: StoreEvent, selects: (entry: 
   return { type: 'DELETED', view: withRevision(viewOf(definition, previous), entry.revision) }
 }
 
-/** @throws ApiError 422 */
+/**
+ * Returns the `sendInitialEvents` parameter, or undefined if it is not set.
+ * @throws ApiError 422 if it is set without `resourceVersionMatch=NotOlderThan`.
+ */
 function sendInitialEvents(query: URLSearchParams, { match }: RevisionParameter): boolean | undefined {
   const text = query.get('sendInitialEvents')
   if (text === null || text === '') return undefined

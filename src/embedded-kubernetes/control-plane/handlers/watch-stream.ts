@@ -1,6 +1,6 @@
 /**
- * An open watch. Events are queued by reference and written as the connection accepts them. A client that falls too far behind is
- * disconnected to bound memory, and resumes from the last revision that it saw.
+ * Sends the events of an open watch. Events are queued by reference and written as the connection accepts them. A
+ * client that falls too far behind is disconnected to bound memory, and resumes from the last revision that it saw.
  */
 
 import type { Writable } from 'node:stream'
@@ -18,7 +18,10 @@ export interface Line {
   readonly view: Entry
 }
 
-/** Undefined stands for an unselected object. The stream waits for a promise, which must not reject, before it takes the next item. */
+/**
+ * A lazy sequence of watch events. An undefined item is an event that the client's selector does not match. If an item
+ * is a promise, which must not reject, the stream waits for it before it takes the next item.
+ */
 export type Lines = Iterable<Line | Promise<void> | undefined>
 
 interface WatchStreamOptions {
@@ -27,23 +30,26 @@ interface WatchStreamOptions {
   readonly response: WatchOutput
   readonly encode: WatchEncoder
   readonly timeoutMs: number
-  /** Undefined if the client did not request bookmarks. */
+  /** Creates the object of a BOOKMARK event. It is undefined if the client did not request bookmarks. */
   readonly makeBookmark: (() => Entry) | undefined
 }
 
 const MAX_QUEUED = 4096
-/** The limit on queued events, in characters. A single event may be longer. */
+/** The maximum total length of the queued events, in characters. A single event may be longer. */
 const MAX_QUEUED_LENGTH = 16 * 1024 * 1024
 /** The timeout for ending a response, which a client that stops reading would otherwise block forever. */
 const END_MS = 10_000
-/** Shorter watches get no final bookmark, because kube-apiserver sends it this long before the timeout. */
+/**
+ * A watch gets a final bookmark only if its timeout is longer than this, because kube-apiserver sends that bookmark
+ * this long before the timeout.
+ */
 const BOOKMARKED_FROM_MS = 2000
 
 export class WatchStream implements OpenWatch {
   readonly scope: WatchScope
   readonly #options: WatchStreamOptions
   readonly #timer: NodeJS.Timeout
-  /** Lines that are made while they are sent. They come before the queue. */
+  /** The lazy sequence of events that is being sent. It is finished before anything in the queue. */
   #current: Iterator<Line | Promise<void> | undefined> | undefined
   #queue: Array<Line | Lines> = []
   #waiting = false
@@ -181,7 +187,7 @@ export class WatchStream implements OpenWatch {
     promise.then(resume, resume)
   }
 
-  /** Batches the events of one task into one packet. */
+  /** Buffers writes until the next tick, so that events that are produced together are sent in one packet. */
   #cork(): void {
     if (this.#corked) return
     this.#corked = true
@@ -194,7 +200,8 @@ export class WatchStream implements OpenWatch {
     this.#corked = false
     const { response } = this.#options
     const { socket } = response
-    // The response releases its socket before it writes, which would send the length of the chunk in a packet of its own.
+    // The socket is corked too, because the response uncorks it before writing, which would send the chunk's length in
+    // a packet of its own.
     socket?.cork()
     response.uncork()
     socket?.uncork()
@@ -204,7 +211,10 @@ export class WatchStream implements OpenWatch {
 /** Where the events of a watch are written: a chunked response, or a WebSocket with one message for each event. */
 export type WatchOutput = Writable & { readonly socket?: Writable | null }
 
-/** Undefined when the client is gone, or its handshake was refused. */
+/**
+ * Starts the response of a watch and returns the stream for its events. Returns undefined if the client has
+ * disconnected or its WebSocket handshake was refused.
+ */
 export async function openWatchOutput({ http, response }: ApiRequest): Promise<WatchOutput | undefined> {
   if (http.socket.destroyed) return undefined
   if (isWebSocketRequest(http)) return await acceptWebSocket(http)

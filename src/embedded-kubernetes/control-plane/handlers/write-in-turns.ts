@@ -1,7 +1,8 @@
 /**
- * A write pauses between its steps if it is slow, and while it waits for a webhook, so that other clients are served. If one of them
- * changes something that the write has read, it starts again from its body. Later attempts pause only to wait, so a write that calls no
- * webhook always ends.
+ * Runs a write so that it does not block other requests: it pauses between its steps if it is slow, and while it waits
+ * for a webhook. If another request meanwhile changes something that the write has read, the write starts again from
+ * its request body. After the first `PAUSING_ATTEMPTS` attempts it pauses only for webhooks, so a write that calls no
+ * webhook always finishes.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -14,10 +15,14 @@ import { inTurns, startTurn } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 
 const PAUSING_ATTEMPTS = 2
-/** No attempt starts later than this after the first conflict `[k8s requestTimeoutUpperBound]`. */
+/** How long after its first conflict a write is still retried `[k8s requestTimeoutUpperBound]`. */
 const RETRY_MS = 34_000
 
-/** IMPORTANT: nothing may be awaited between a read of the store and this call, and the steps may not yield after writing. */
+/**
+ * Runs the steps of a write, and restarts the write if the objects that it depends on change during a pause.
+ * IMPORTANT: nothing may be awaited between a read of the store and this call, and the steps may not yield after
+ * writing.
+ */
 export type RunWrite = <T>(steps: Steps<T>) => Promise<T>
 
 const endlessTurn = () => (): boolean => false
@@ -46,7 +51,11 @@ function timedOut(): ApiError {
   })
 }
 
-/** A client that gave up takes its write to have failed, so it must not be stored later. @throws ApiError */
+/**
+ * Stops a write whose client has disconnected. That client assumes that the write failed, so it must not be stored
+ * later.
+ * @throws ApiError 400 if the connection is closed.
+ */
 export function requireClient({ http }: ApiRequest): void {
   if (http.socket.destroyed) throw badRequest('the connection was closed before the request was admitted')
 }
@@ -56,7 +65,8 @@ function guardInputs(request: ApiRequest): (hasWaited: boolean) => void {
   return (hasWaited) => {
     if (hasWaited) requireClient(request)
     const now = inputsOf(request)
-    // A write that has waited checks its siblings again itself. Otherwise, concurrent creates would each call their webhooks many times.
+    // `siblings` tracks changes to other Services. After waiting for a webhook, a write checks those again itself, so
+    // such a change does not restart it. Otherwise, concurrent creates would each call their webhooks many times.
     if (hasWaited) before.siblings = now.siblings
     const isSame = now.object === before.object && now.crd === before.crd && now.siblings === before.siblings
     if (!isSame || !isSameNamespace(now.namespace, before.namespace))

@@ -1,4 +1,4 @@
-/** `POST` and `PUT`. */
+/** Handles `POST` (create) and `PUT` (update) of an object. */
 
 import { createObject } from '../registry/create-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
@@ -52,10 +52,10 @@ export function targetOf({ definition, subresource = '' }: ApiRequest): UpdateRe
     : (definition.strategy?.parts?.[subresource] ?? 'object')
 }
 
-/** A dry-run object is encoded like a stored one. */
+/** Responds with the written object. The result of a dry run is encoded like a stored object. */
 export async function answerWritten(request: ApiRequest, status: number, written: Written): Promise<Answer> {
   const { object, entry } = written
-  // Storing a large object is the longest step of its write; sending it back should not add to that turn.
+  // Storing a large object has already blocked the event loop for a while, so other requests may run before the response is encoded.
   if (entry !== undefined && entry.text.length > LARGE_LENGTH) await nextTurn()
   return await answerObject(
     request,

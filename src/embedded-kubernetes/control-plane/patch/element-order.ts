@@ -1,13 +1,14 @@
 /**
- * `$setElementOrder/field` gives the wanted order of a merged list: the items it names in that order, the server's own
- * items between them where they were. The list itself may or may not be part of the patch.
+ * Implements the directive `$setElementOrder/field`, which gives the desired order of a merged list. The items that it
+ * names get that order, and items that only the server has keep their positions between them. The patch need not
+ * contain the list itself.
  */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { BAD_ORDER_LIST, directiveField, mergeFailure, PATCH, SET_ORDER } from './directives.ts'
 import { interleave, mergeKeyReader, positions, sortBy } from './list-merge.ts'
 import type { PatchMetadata } from './patch-metadata.ts'
 
-/** Applies, and removes from `patch`, every such directive together with the list it is about. */
+/** Applies every `$setElementOrder` directive together with the list that it orders, and removes both from `patch`. */
 export function applyElementOrder(
   original: JsonObject,
   patch: JsonObject,

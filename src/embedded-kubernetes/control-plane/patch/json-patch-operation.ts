@@ -9,12 +9,12 @@ export interface Operation {
   readonly value: unknown
 }
 
-/** The real server's limit. */
+/** The maximum number of operations in a JSON patch, which is the same as in kube-apiserver. */
 const MAX_OPERATIONS = 10_000
 
 const KINDS: readonly Operation['op'][] = ['add', 'remove', 'replace', 'move', 'copy', 'test']
 
-/** Decodes lazily, so that a failing operation is reported before a later malformed one. */
+/** Decodes the operations one at a time, so that an operation that fails is reported before a later one that is malformed. */
 export function* decodeOperations(ops: unknown): Generator<Operation> {
   if (!Array.isArray(ops)) throw new PatchError('BadRequest', 'a JSON patch must be an array of operations')
   if (!ops.every(isObject)) throw new PatchError('BadRequest', 'each operation of a JSON patch must be an object')
@@ -44,7 +44,10 @@ function decodePointer(operation: JsonObject, op: string, name: 'path' | 'from')
   throw new PatchError('Invalid', `${op} operation failed to decode ${name}: missing value`)
 }
 
-/** `/a~1b/0` gives `a/b` and `0`; the root pointer (or text without a slash) gives nothing. */
+/**
+ * Splits a JSON pointer into its unescaped tokens: `/a~1b/0` gives `a/b` and `0`. The root pointer, or a text without a
+ * slash, gives an empty list.
+ */
 export function splitPointer(pointer: string): string[] {
   return pointer
     .split('/')

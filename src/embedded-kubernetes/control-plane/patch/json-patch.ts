@@ -1,16 +1,19 @@
 /**
- * JSON patch (RFC 6902) as the real API server applies it. Where its library departs from the RFC, so does this:
- * `replace` of an absent object field adds it, negative array indices count from the end, a missing `value` is null,
- * and `test` of an absent field against null holds.
+ * Applies a JSON patch (RFC 6902) as kube-apiserver does, including its departures from the RFC: `replace` of an absent
+ * object field adds it, negative array indices count from the end, a missing `value` is null, and `test` of an absent
+ * field against null succeeds.
  */
 import { cloneJson, equalJson, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, setOwn } from '../schema/json.ts'
 import { decodeOperations, type Operation, splitPointer } from './json-patch-operation.ts'
 import { PatchError } from './patch-error.ts'
 
-/** Copied values may add up to this many bytes, so that copies of copies cannot grow without bound. */
+/** The maximum total size of the values that one patch's `copy` operations may copy, so that copies of copies cannot grow without bound. */
 const MAX_COPIED_BYTES = 3 * 1024 * 1024
 
-/** Returns the patched copy; `doc` is left alone. Throws `PatchError`. `ops` is the parsed body of the request. */
+/**
+ * Returns a patched copy of `doc`, which is not modified. `ops` is the parsed body of the request.
+ * @throws PatchError if the patch is malformed or cannot be applied.
+ */
 export function applyJsonPatch(doc: unknown, ops: unknown): unknown {
   const state: State = { root: cloneJson(doc), copiedBytes: 0 }
   for (const operation of decodeOperations(ops)) APPLY[operation.op](state, operation)
@@ -68,7 +71,7 @@ function readTested(state: State, path: string): unknown {
   return read(target, `error in test for path: '${path}'`)
 }
 
-/** The container that a pointer's last token refers into. */
+/** The location that a JSON pointer refers to: the enclosing object or array, and the key or index in it. */
 interface Target {
   readonly container: JsonObject | unknown[]
   readonly key: string

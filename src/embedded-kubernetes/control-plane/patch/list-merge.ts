@@ -1,8 +1,11 @@
-/** Merging of lists that have patch strategy `merge`, and the order of the result. All steps are linear. */
+/**
+ * Merges the lists that have the patch strategy `merge`, and orders the result. Items are matched through maps, so that
+ * long lists do not take quadratic time.
+ */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { cleanObject, mergeFailure, PATCH, unknownPatchType } from './directives.ts'
 
-/** Merges a patch into the object with the same merge key. */
+/** Merges an item of the patch into the original item with the same merge key. */
 type MergeItem = (original: JsonObject, patch: JsonObject) => JsonObject
 
 /** `mergeKey` is undefined for a list of scalars. */
@@ -18,7 +21,10 @@ export function mergeList(
   return mergeObjects(original.filter(isObject), patch.filter(isObject), mergeKey, mergeItem)
 }
 
-/** Lists of scalars or of objects, never both, never lists. */
+/**
+ * Returns true if the lists contain objects, and false if they contain scalars.
+ * @throws PatchError if their items are lists or have different types.
+ */
 function isListOfObjects(...lists: ReadonlyArray<readonly unknown[]>): boolean {
   const kinds = new Set(lists.flat().map(kindOf))
   if (kinds.has('list')) throw mergeFailure('lists of lists are not supported')
@@ -81,7 +87,10 @@ function mergeObjects(
   )
 }
 
-/** `$patch: delete` removes the item with that key; `$patch: replace` drops every item that the patch does not give. */
+/**
+ * Applies the `$patch` directives among a list's items. `$patch: delete` removes the item with that key, and `$patch:
+ * replace` drops every item that the patch does not give.
+ */
 function applyItemDirectives(
   original: readonly JsonObject[],
   patch: readonly JsonObject[],
@@ -110,14 +119,14 @@ export function mergeKeyReader(mergeKey: string): (item: JsonObject) => unknown 
   }
 }
 
-/** Where each key first occurs. */
+/** Returns the index at which each key first occurs. */
 export function positions(keys: readonly unknown[]): ReadonlyMap<unknown, number> {
   const result = new Map<unknown, number>()
   for (const [index, key] of keys.entries()) if (!result.has(key)) result.set(key, index)
   return result
 }
 
-/** Stable; items whose key has no position come last. */
+/** Returns the items sorted by the position of their keys in `order`. The sort is stable, and items whose key has no position come last. */
 export function sortBy<T>(items: readonly T[], order: ReadonlyMap<unknown, number>, keyOf: (item: T) => unknown): T[] {
   const rank = (item: T): number => order.get(keyOf(item)) ?? Number.MAX_SAFE_INTEGER
   return [...items].sort((left, right) => rank(left) - rank(right))

@@ -1,6 +1,6 @@
 /**
- * JSON merge patch (RFC 7396). Keys such as `__proto__` are data like any other. As in the real server, null fields are
- * also dropped from objects inside lists, where the RFC would keep them.
+ * Applies a JSON merge patch (RFC 7396). Keys such as `__proto__` are data like any other. As in kube-apiserver, null
+ * fields are also dropped from objects inside lists, where the RFC would keep them.
  */
 import { fieldIn, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, setOwn } from '../schema/json.ts'
 import { PatchError } from './patch-error.ts'

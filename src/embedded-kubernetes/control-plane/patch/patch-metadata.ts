@@ -1,18 +1,24 @@
-/** Per-field merge metadata from a kind's schema. */
+/** Reads from a kind's schema how a strategic merge patch merges each field. */
 import { own } from '../schema/json.ts'
 import { resolveSchema } from '../schema/resolve-schema.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'
 
 export interface PatchMetadata {
-  /** Schema of the field, or of its items when the field is a list; undefined where the schema says nothing. */
+  /**
+   * The schema of the field, or of its items if the field is a list. It is undefined if the parent's schema does not
+   * describe the field.
+   */
   readonly schema: Schema | undefined
-  /** `merge`, `replace`, or undefined: maps merge, lists are replaced. (`retainKeys` acts through its directive.) */
+  /**
+   * The field's patch strategy, `merge` or `replace`. If it is undefined, maps are merged and lists are replaced.
+   * `retainKeys` is left out, because it takes effect only through the `$retainKeys` directive.
+   */
   readonly strategy: string | undefined
-  /** Which field identifies an item of a merged list of objects. */
+  /** The name of the field that identifies an item in a merged list of objects. */
   readonly mergeKey: string | undefined
 }
 
-/** Looks up fields of the objects that `schema` describes. */
+/** Returns the patch metadata for one field of the objects that `schema` describes. */
 export function patchMetadata(schema: Schema | undefined, field: string, resolve: ResolveRef): PatchMetadata {
   const property = propertyOf(schema, field, resolve)
   if (property === undefined) return { schema: undefined, strategy: undefined, mergeKey: undefined }

@@ -1,7 +1,7 @@
 /**
- * Strategic merge patch: a merge patch that knows, from the kind's schema, which lists are merged by key.
- * Order of one object's merge: `$patch`, then `$retainKeys`, then lists with `$setElementOrder`, then the other fields.
- * [doc: Update API Objects in Place Using kubectl patch; k8s strategic-merge-patch design]
+ * Applies a strategic merge patch, which is a merge patch that learns from the kind's schema which lists are merged by
+ * key. Within each object it handles `$patch` first, then `$retainKeys`, then the lists with `$setElementOrder`, and
+ * then the other fields `[k8s docs: Update API Objects in Place Using kubectl patch]`.
  */
 import { cloneJson, isDeeperThan, isObject, type JsonObject, MAX_DEPTH, setOwn } from '../schema/json.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'
@@ -22,7 +22,10 @@ import { mergeList } from './list-merge.ts'
 import { PatchError } from './patch-error.ts'
 import { patchMetadata } from './patch-metadata.ts'
 
-/** Returns the patched copy; `doc` and `patch` are left alone. Throws `PatchError`. */
+/**
+ * Returns a patched copy of `doc`. Neither `doc` nor `patch` is modified.
+ * @throws PatchError if the patch is malformed or does not fit the document.
+ */
 export function applyStrategicMergePatch(doc: unknown, patch: unknown, schema: Schema, resolve: ResolveRef): unknown {
   if (!isObject(patch)) throw new PatchError('BadRequest', 'a strategic merge patch must be an object')
   if (isDeeperThan(patch, MAX_DEPTH)) {
@@ -57,7 +60,7 @@ function applyPatchDirective(patch: JsonObject): JsonObject {
   return cleanObject(patch)
 }
 
-/** Drops every field of the original that the directive does not list; the patch may set listed fields only. */
+/** Applies `$retainKeys`, which drops every field of the original that it does not list. The patch may set only the listed fields. */
 function applyRetainKeys(original: JsonObject, patch: JsonObject): void {
   if (!Object.hasOwn(patch, RETAIN_KEYS)) return
   const list = patch[RETAIN_KEYS]
@@ -82,7 +85,7 @@ function deleteFromList(original: JsonObject, key: string, value: unknown): void
 interface FieldPatch {
   readonly key: string
   readonly value: unknown
-  /** Schema of the object that has the field. */
+  /** The schema of the object that contains the field. */
   readonly schema: Schema | undefined
   readonly resolve: ResolveRef
 }
@@ -115,7 +118,7 @@ function mergeListField(current: unknown[], value: unknown[], { key, schema, res
   )
 }
 
-/** As Go prints a map: `map[spec:map[replicas:<nil>]]`. */
+/** Formats a value as Go prints a map, for example `map[spec:map[replicas:<nil>]]`. */
 export function printMap(value: unknown): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(printMap).join(' ')}]`

@@ -1,9 +1,9 @@
 /**
- * Decodes the protobuf bodies that kubectl, helm and client-go send for built-in kinds into what they would have sent as
- * JSON. Frame: `k8s\0`, then runtime.Unknown with apiVersion, kind and the bytes of the kind's own message.
- *
- * Zero values: Go writes every scalar that is not a pointer, so `0`, `""` and `false` mean absent unless the field is a
- * pointer or one that JSON always writes (the table says which).
+ * Decodes the protobuf bodies that kubectl, Helm and client-go send for built-in kinds into what they would have sent
+ * as JSON. A body consists of the prefix `k8s\0` and a runtime.Unknown message, which contains the apiVersion, the kind
+ * and the bytes of the kind's own message.
+ * Go encodes every scalar that is not a pointer, even if it is unset. So `0`, `""` and `false` count as absent, unless
+ * the message table marks the field as a pointer or as one that JSON always includes.
  */
 
 import { resourceTable } from '../builtin/tables.ts'
@@ -14,12 +14,15 @@ import { specialMessages } from './special-messages.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, WireReader } from './wire.ts'
 
 const MAGIC = Buffer.from('k8s\0')
-/** Real objects nest fewer than 20 messages; CRD schemas nest somewhat deeper. */
+/** The maximum nesting of messages. Real objects nest fewer than 20 levels, and CRD schemas somewhat deeper. */
 const MAX_DEPTH = 100
 
 type Json = Record<string, unknown>
 
-/** A JSON object with apiVersion and kind. Throws ProtobufError for anything that is not such a body, or of an unknown kind. */
+/**
+ * Decodes a protobuf request body into a JSON object with `apiVersion` and `kind`.
+ * @throws ProtobufError if the body is not Kubernetes protobuf, or its kind is unknown.
+ */
 export function decodeProtobuf(body: Buffer): Json {
   if (!body.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw new ProtobufError('the body is not Kubernetes protobuf: it does not begin with "k8s" and a zero byte')
@@ -130,7 +133,7 @@ function readElement(message: Json, { name, type }: Field, place: Place): void {
     list.push(readValue(type, place) ?? null)
     return
   }
-  // Numbers may come packed into one field.
+  // A repeated numeric field may be packed, with all of its values in one length-delimited field.
   const packed = place.reader.message()
   while (!packed.done) list.push(readValue(type, { ...place, reader: packed, wire: WIRE_VARINT }))
 }

@@ -1,26 +1,26 @@
-/** The generated table of messages, arranged for reading: fields by number, flags as booleans. */
+/** Loads the generated table of protobuf messages, with each message's fields indexed by number and their flags turned into booleans. */
 import { generated, splitName } from '../builtin/tables.ts'
 import { ProtobufError } from './wire.ts'
 
 export interface Field {
-  /** Name in JSON. */
+  /** The field's name in JSON. */
   readonly name: string
   /** The protobuf name of a scalar, the full name of a message, or the value type of a map. */
   readonly type: string
   readonly repeated: boolean
-  /** The message's fields are inlined in the parent. */
+  /** True if, in JSON, the fields of this nested message appear directly in its parent. */
   readonly inline: boolean
-  /** A zero on the wire is a value: the field is a pointer, or always written. */
+  /** True if a zero on the wire is a real value and not an unset field, because the field is a Go pointer or is always written to JSON. */
   readonly keepsZero: boolean
   readonly map: boolean
-  /** The field appears in JSON even when it is zero or empty. */
+  /** True if the field appears in JSON even when it is zero or empty. */
   readonly alwaysWritten: boolean
 }
 
 type FieldRow = readonly [name: string, type: string, flags: number]
 type MessageRow = Readonly<Record<string, FieldRow>>
 
-/** The bit flags that the generator writes. */
+/** The bits of a field's flags in the generated table. */
 const REPEATED = 1
 const INLINE = 2
 const KEEPS_ZERO = 4
@@ -29,7 +29,10 @@ const ALWAYS_WRITTEN = 16
 
 const messages = new Map<string, ReadonlyMap<number, Field>>()
 
-/** Throws ProtobufError for a message that is not in the table. */
+/**
+ * Returns the fields of a message by their numbers.
+ * @throws ProtobufError if the message is not in the table.
+ */
 export function messageFields(name: string): ReadonlyMap<number, Field> {
   const known = messages.get(name)
   if (known !== undefined) return known
@@ -55,7 +58,10 @@ function toField([name, type, flags]: FieldRow): Field {
 
 const byJsonName = new Map<string, ReadonlyMap<string, Field>>()
 
-/** The fields that the message's JSON has, by their names there. @throws ProtobufError for a message that is not in the table */
+/**
+ * Returns the fields of a message by their JSON names, including those of inlined messages.
+ * @throws ProtobufError if the message is not in the table.
+ */
 export function jsonFields(name: string): ReadonlyMap<string, Field> {
   const known = byJsonName.get(name)
   if (known !== undefined) return known

@@ -1,4 +1,4 @@
-/** Messages whose JSON form is not an object of their fields: times, quantities, embedded JSON, unions. */
+/** Decodes the protobuf messages whose JSON form is not an object of their fields: times, quantities, embedded JSON and unions. */
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, type WireReader } from './wire.ts'
 
@@ -50,11 +50,11 @@ function repeatedText(reader: WireReader): string[] {
   return texts
 }
 
-/** Years 1 to 9999. */
+/** The range of valid times in Unix seconds, from the year 1 to the year 9999. */
 const FIRST_SECOND = -62_135_596_800
 const LAST_SECOND = 253_402_300_799
 
-/** An empty message is the zero time, which JSON writes as null: absent. */
+/** Decodes a Time or MicroTime into RFC 3339. Returns undefined for an empty message or Go's zero time, which JSON writes as null. */
 function time(reader: WireReader, micro: boolean): string | undefined {
   if (reader.isEmpty) return undefined
   const { numbers } = scalars(reader)
@@ -80,7 +80,10 @@ function embeddedJson(reader: WireReader): unknown {
   }
 }
 
-/** Decodes a union of a schema and `other`. The schema is field 1, except in the boolean union, where it is field 2. */
+/**
+ * Decodes a value in a CRD that is either a schema or the alternative that `other` names. The schema is field 1, except
+ * in the union with a boolean, where it is field 2.
+ */
 function schemaOr(
   reader: WireReader,
   decode: (type: string, reader: WireReader) => unknown,
@@ -92,7 +95,7 @@ function schemaOr(
     const { field, wire } = reader.tag()
     const value = unionMember(reader, wire, other === 'texts' && field === 2, decode)
     if (field === 2 && other !== 'boolean') list.push(value)
-    // A boolean comes first and is followed by the schema, if there is one.
+    // In the union with a boolean, the boolean comes first, and a schema that follows it replaces it.
     else single = value ?? single
   }
   return single ?? (other === 'boolean' ? false : list)

@@ -1,9 +1,9 @@
 /**
- * The protobuf wire format: tags, varints and lengths. Every length is checked against the remaining bytes, so no input can cause an
- * overread or an allocation.
+ * Reads the protobuf wire format: tags, varints and lengths. Every length is checked against the remaining bytes, so no
+ * input can cause a read past the end or a large allocation.
  */
 
-/** Thrown for a body that is no valid message. */
+/** Thrown for a body that is not a valid protobuf message. */
 export class ProtobufError extends Error {
   readonly code = 'ProtobufInvalid'
 }
@@ -41,7 +41,7 @@ export class WireReader {
     return { field, wire: tag % 8 }
   }
 
-  /** As a signed 64-bit number; beyond 2^53 rounded to the nearest double. */
+  /** Reads a varint as a signed 64-bit number. A value beyond 2^53 is rounded to the nearest double. */
   varint(): number {
     return Number(this.exactVarint())
   }
@@ -73,13 +73,13 @@ export class WireReader {
     return byte
   }
 
-  /** The next length-delimited bytes, not copied. */
+  /** Reads the next length-delimited field, without copying its bytes. */
   bytes(): Buffer {
     const length = this.varint()
     return this.#take(length)
   }
 
-  /** A reader of the next length-delimited message. */
+  /** Returns a reader for the next length-delimited message, and moves past that message. */
   message(): WireReader {
     const length = this.varint()
     const start = this.#position

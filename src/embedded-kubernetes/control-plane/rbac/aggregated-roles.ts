@@ -1,4 +1,4 @@
-/** ClusterRoles with an aggregationRule: their rules are those of the ClusterRoles that the rule selects. */
+/** Keeps the rules of each ClusterRole with an `aggregationRule` equal to the combined rules of the ClusterRoles that it selects. */
 
 import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -25,8 +25,9 @@ export class AggregatedRoles {
   }
 
   /**
-   * An aggregated role may select another, so several passes may be needed. Roles that select each other in a cycle may never converge, so
-   * the passes are limited to the number of aggregated roles.
+   * Updates the aggregated roles until none changes. One aggregated role may select another, so several passes may be
+   * needed. Roles that select each other in a cycle may never converge, so the passes are limited to one more than the
+   * number of aggregated roles.
    */
   #settle(): void {
     this.#busy = true

@@ -1,6 +1,6 @@
 /**
- * Indexes role bindings by namespace and subject. A namespace is indexed on first use and invalidated when one of its
- * bindings changes. Roles are read from the store each time; an entry is parsed at most once.
+ * Indexes role bindings by namespace and subject. A namespace is indexed on first use, and its index is dropped when
+ * one of its bindings changes. Roles are not indexed, because the store parses each object at most once.
  */
 import { memoize } from '../../../base/memoize.ts'
 import { serviceAccountUser, type UserInfo } from '../auth/user.ts'
@@ -22,14 +22,14 @@ export interface RoleRef {
 export interface Binding {
   readonly kind: 'ClusterRoleBinding' | 'RoleBinding'
   readonly name: string
-  /** Empty for a cluster-wide binding. */
+  /** The namespace of a RoleBinding, or an empty string for a ClusterRoleBinding. */
   readonly namespace: string
   readonly roleRef: RoleRef
   readonly subjects: readonly Subject[]
 }
 
 interface Subject {
-  /** The same for all subjects that name the same user or group. */
+  /** The index key, which is the same for all subjects that name the same user or group. */
   readonly key: string
   readonly text: string
 }
@@ -127,10 +127,13 @@ function groupKey(name: string): string {
   return `group ${name}`
 }
 
-/** The keys are cached by user object, which most users keep across requests. */
+/**
+ * Returns the index keys of a user and its groups. They are cached by user object, because most users keep the same
+ * object across requests.
+ */
 const subjectKeys = memoize((user: UserInfo): readonly string[] => [userKey(user.name), ...user.groups.map(groupKey)])
 
-/** Such as `ClusterRoleBinding "x" of ClusterRole "y" to User "z"`. */
+/** Describes the binding that grants a user access, for example `ClusterRoleBinding "x" of ClusterRole "y" to User "z"`. */
 export function describeBinding({ kind, name, namespace, roleRef, subjects }: Binding, user: UserInfo): string {
   const keys = new Set(subjectKeys(user))
   const subject = subjects.find(({ key }) => keys.has(key))

@@ -1,7 +1,10 @@
-/** Whether rules that someone holds cover rules that they want to grant `[k8s component-helpers/auth/rbac/validation]`. */
+/**
+ * Checks whether the RBAC rules that a user has cover the rules that the user wants to grant `[k8s
+ * component-helpers/auth/rbac/validation]`.
+ */
 import { type PolicyRule, urlCovers } from './policy-rule.ts'
 
-/** One verb on one resource (of one name) or on one URL. */
+/** The smallest unit of permission: one verb on one resource, optionally limited to one name, or on one non-resource URL. */
 interface Grain {
   readonly verb: string
   readonly apiGroup?: string
@@ -10,7 +13,7 @@ interface Grain {
   readonly url?: string
 }
 
-/** The parts of `wanted` that none of `held` covers. */
+/** Returns the permissions in `wanted` that no rule in `held` covers. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): Grain[] {
   return wanted.flatMap(grainsOf).filter((grain) => !held.some((rule) => ruleCovers(rule, grain)))
 }
@@ -44,7 +47,10 @@ function resourceCovered(resources: readonly string[], resource: string): boolea
   return slash >= 0 && resources.includes(`*${resource.slice(slash)}`)
 }
 
-/** Sorted lines such as `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`: one per resource and name, or URL. */
+/**
+ * Formats permissions as sorted lines such as `{APIGroups:[""], Resources:["pods"], Verbs:["get" "list"]}`. There is
+ * one line for each resource and name, and one for each URL and verb.
+ */
 export function describeGrains(grains: readonly Grain[]): string[] {
   const lines = new Map<string, { grain: Grain; verbs: string[] }>()
   for (const grain of grains) {
@@ -69,7 +75,7 @@ function describe({ apiGroup, resource, url, resourceName }: Grain, verbs: reado
   return `{${parts.filter((part) => part !== false).join(', ')}}`
 }
 
-/** As Go prints a slice of quoted strings. */
+/** Formats strings as Go prints a slice of quoted strings, for example `["get" "list"]`. */
 export function list(texts: readonly string[]): string {
   return `[${texts.map((text) => JSON.stringify(text)).join(' ')}]`
 }

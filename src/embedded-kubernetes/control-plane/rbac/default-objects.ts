@@ -1,4 +1,4 @@
-/** The roles and bindings that every cluster has. */
+/** Creates the default RBAC roles and bindings that every cluster has. */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { formatTime, type WriteCore } from '../registry/core.ts'
@@ -21,7 +21,7 @@ const KINDS = {
 
 type Plural = keyof typeof KINDS
 
-/** Creates the missing defaults and leaves existing ones unchanged. */
+/** Creates the default roles and bindings that are missing, and leaves existing ones unchanged. */
 export function createDefaults({ store, now }: WriteCore): void {
   const file = new URL('../generated/rbac-defaults.json', import.meta.url)
   const defaults = JSON.parse(readFileSync(file, 'utf8')) as Record<Plural, readonly DefaultObject[]>

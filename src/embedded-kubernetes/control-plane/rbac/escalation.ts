@@ -1,6 +1,7 @@
 /**
- * Prevents privilege escalation: a user who writes a role or binding must hold the permissions that it grants, unless they may `escalate`
- * roles or `bind` this one `[k8s registry/rbac policybased storage]`.
+ * Prevents privilege escalation. A user who writes a role or binding must already have the permissions that it grants,
+ * unless the user has the verb `escalate` on the role that is written or `bind` on the role that is bound `[k8s
+ * registry/rbac policybased storage]`.
  */
 import type { Attributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
@@ -21,7 +22,7 @@ interface RoleWriter {
   readonly attributes: Attributes
 }
 
-/** @throws ApiError 403; 404: the role that is bound does not exist */
+/** @throws ApiError 403 if the write grants permissions that the user lacks, and 404 if a binding refers to a role that does not exist. */
 export function checkEscalation(
   writer: RoleWriter,
   definition: ResourceDefinition,
@@ -36,7 +37,10 @@ export function checkEscalation(
   }
 }
 
-/** Changes to the fields that the garbage collector writes grant no permissions. */
+/**
+ * Returns true if an update changes only `ownerReferences`, `finalizers` or `managedFields`, as the garbage collector
+ * does. Such an update grants no permissions.
+ */
 function onlyCollectionFieldsChanged(object: StoredObject, old: StoredObject): boolean {
   return equalJson(withoutCollectionFields(object), withoutCollectionFields(old))
 }
@@ -62,7 +66,7 @@ function checkRole(
   }
 }
 
-/** An aggregated role may gain any permission. */
+/** The rules that allow everything. A user needs them to write an aggregated role, because such a role may gain any permission. */
 const EVERYTHING: readonly PolicyRule[] = [
   { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
   { verbs: ['*'], nonResourceURLs: ['*'] },

@@ -1,4 +1,4 @@
-/** Role based access control: what the bindings of a user, and of the groups it is in, allow. */
+/** Evaluates RBAC: decides what the role bindings of a user and of the user's groups allow. */
 import type { Attributes, Decision } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
 import type { WriteCore } from '../registry/core.ts'
@@ -48,7 +48,7 @@ export class Evaluator {
     return { rules, missing }
   }
 
-  /** Returns undefined if the role does not exist. */
+  /** Returns the rules of the role that a binding refers to, or undefined if the role does not exist. */
   rulesOfRole({ kind, name }: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     const clusterWide = kind === 'ClusterRole'
     const entry = this.#store.get(clusterWide ? CLUSTER_ROLES : ROLES, clusterWide ? name : keyOf(namespace, name))

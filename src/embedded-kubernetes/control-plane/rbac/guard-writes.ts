@@ -6,7 +6,10 @@ import type { Rbac } from './rbac.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
 
-/** @throws (from the write) ApiError 403 */
+/**
+ * Returns the definition with a strategy that makes a write fail with 403 if it escalates RBAC privileges, or if it
+ * creates an object without the `create` permission.
+ */
 export function guardWrites(rbac: Rbac, definition: ResourceDefinition, attributes: Attributes): ResourceDefinition {
   const { verb } = attributes
   const grants = definition.group === GROUP

@@ -1,4 +1,4 @@
-/** One rule of a Role or ClusterRole, and what it allows `[k8s pkg/apis/rbac/v1/evaluation_helpers]`. */
+/** Decides what one rule of a Role or ClusterRole allows `[k8s pkg/apis/rbac/v1/evaluation_helpers]`. */
 
 import type * as k8s from '../../../api/builtin/generated/types.ts'
 import { memoize } from '../../../base/memoize.ts'
@@ -7,7 +7,7 @@ import { isObject } from '../schema/json.ts'
 
 export type PolicyRule = k8s.PolicyRule
 
-/** The rules of a role that was validated, or is about to be. */
+/** Returns the rules of a role. Malformed rules are skipped, because the role may not have been validated yet. */
 export function readRules(role: { readonly [field: string]: unknown }): readonly PolicyRule[] {
   return Array.isArray(role['rules']) ? role['rules'].filter(isPolicyRule) : []
 }
@@ -43,7 +43,10 @@ function urlAllowed({ nonResourceURLs = [] }: PolicyRule, path: string): boolean
   return nonResourceURLs.some((pattern) => urlCovers(pattern, path))
 }
 
-/** A trailing `*` matches any suffix, including an empty one. Elsewhere, `*` is literal. */
+/**
+ * Returns true if a `nonResourceURLs` pattern matches the path. A trailing `*` matches any suffix, including an empty
+ * one. Elsewhere, `*` is literal.
+ */
 export function urlCovers(pattern: string, path: string): boolean {
   if (pattern === path || pattern === '*') return true
   return pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, ''))

@@ -1,7 +1,7 @@
 /**
- * RBAC authorization. `system:masters` may do everything; other users are checked against roles and bindings. The
- * evaluator is loaded and the default roles are created on first use, so a server with only `system:masters` clients
- * pays for neither.
+ * Authorizes requests with RBAC. Members of `system:masters` may do everything, and other users are checked against
+ * roles and bindings. The evaluator is loaded and the default roles are created on first use, so a server that has only
+ * `system:masters` clients spends no time on either.
  */
 import type { Authorizer, Decision } from '../auth/authorize.ts'
 import type { Impersonation } from '../auth/impersonate.ts'
@@ -21,7 +21,10 @@ export class Rbac {
     this.#core = core
   }
 
-  /** @throws StoreError when the default roles cannot be stored; the next call tries again */
+  /**
+   * Loads the evaluator, which creates the default roles and bindings.
+   * @throws StoreError if they cannot be stored. The next call then tries again.
+   */
   load(): Promise<Evaluator> {
     this.#loading ??= this.#load()
     return this.#loading
@@ -31,7 +34,7 @@ export class Rbac {
   readonly authorize: Authorizer = (attributes) =>
     attributes.user.groups.includes(MASTERS_GROUP) ? MASTERS : this.evaluator.decide(attributes)
 
-  /** @throws Error when it was not loaded */
+  /** @throws Error if `load` has not finished yet. */
   get evaluator(): Evaluator {
     if (this.#evaluator === undefined) throw new Error('roles and bindings are not loaded')
     return this.#evaluator

@@ -1,6 +1,6 @@
 /**
- * Maintains an APIService for each served group version, and the condition `Available` of every APIService. The work begins with the
- * first request about APIServices, so a cluster in which nobody asks stores none.
+ * Maintains an APIService for each served group version, and the condition `Available` of every APIService. The work
+ * begins with the first request for APIServices, so a cluster that never gets such a request stores none.
  */
 import { randomUUID } from 'node:crypto'
 import { at } from '../builtin/fields.ts'
@@ -16,7 +16,10 @@ const MANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged'
 
 const maintained = new WeakSet<Core>()
 
-/** A failure, as on a full disk, does not fail the request. The next request tries again. */
+/**
+ * Brings the APIServices up to date before a request, and keeps them so from then on. A failure, as on a full disk,
+ * does not fail the request, and the next request tries again.
+ */
 export function maintainApiServices(core: Core): void {
   try {
     reconcile(core)
@@ -30,7 +33,10 @@ export function maintainApiServices(core: Core): void {
   })
 }
 
-/** Each write can call this function again through its event, so every step reads the store anew. */
+/**
+ * Creates, updates and removes APIServices to match the served group versions. Each write can re-enter this function
+ * through its store event, so every iteration reads the store again.
+ */
 function reconcile(core: Core): void {
   const { store } = core
   const served = servedVersions(core)
@@ -97,7 +103,10 @@ function withCondition({ now }: Core, apiService: StoredObject, availability: Av
 
 const LOCAL: Availability = { status: 'True', reason: 'Local', message: 'Local APIServices are always available' }
 
-/** Where pods really run, the aggregator checks the APIServices that they serve. */
+/**
+ * Sets the `Available` condition of an APIService. One that is backed by a Service is left to the aggregator if pods
+ * run in real containers, and is otherwise marked unavailable.
+ */
 function updateCondition(core: Core, entry: Entry): void {
   const service = at(entry.object, 'spec.service')
   if (!isObject(service)) setAvailability(core, entry, LOCAL)

@@ -1,4 +1,7 @@
-/** Shared dependencies of a control plane: those needed to write objects, and the full set. */
+/**
+ * Defines the dependencies that the parts of a control plane share. `WriteCore` has those that are needed to write
+ * objects, and `Core` has all of them.
+ */
 
 import type { WebhookAccess } from '../admission/webhook/access.ts'
 import type { ServiceRange } from '../builtin/service-addresses.ts'
@@ -10,15 +13,15 @@ import type { WatchHub } from './watch-hub.ts'
 export interface WriteCore {
   readonly store: Store
   readonly registry: Registry
-  /** Epoch milliseconds. */
+  /** Returns the current time in epoch milliseconds. */
   readonly now: () => number
-  /** False if the work of a controller manager is left undone. */
+  /** False if the server does none of a controller manager's work, such as filling in aggregated ClusterRoles. */
   readonly controllers?: boolean | undefined
-  /** Replaces the default issuer of ServiceAccount tokens. */
+  /** The issuer of ServiceAccount tokens, if it is not the default one. */
   readonly issuer?: string | undefined
-  /** If unset, no webhook can be reached. */
+  /** The settings for calling webhooks. If they are unset, no webhook can be reached. */
   readonly webhooks?: WebhookAccess
-  /** Sends a warning to the client. Set for the requests that may need a conversion webhook. */
+  /** Sends a warning to the client. It is set for the requests that may need a conversion webhook. */
   readonly warn?: (text: string) => void
 }
 
@@ -26,13 +29,13 @@ export interface Core extends WriteCore {
   readonly watches: WatchHub
   readonly admissionPlugins?: AdmissionSwitches
   readonly serviceRange?: ServiceRange | undefined
-  /** Set if pods really run. */
+  /** The settings for reaching pods. They are set only if pods run in real containers. */
   readonly containers?: ContainerOptions | undefined
-  /** For failures that no request can report. */
+  /** Reports an error that cannot be returned to any client, such as one from background work. */
   readonly onError: (error: unknown, context: string) => void
 }
 
-/** RFC 3339 in UTC with whole seconds: how the API writes times. */
+/** Formats a time as the Kubernetes API does: RFC 3339 in UTC, with whole seconds. */
 export function formatTime(epochMs: number): string {
   const second = Math.floor(epochMs / 1000)
   if (second !== last.second) last = { second, text: `${new Date(epochMs).toISOString().slice(0, 19)}Z` }

@@ -2,7 +2,7 @@
 import type { StoredObject } from './resource-definition.ts'
 
 export const CRD_RESOURCE = 'customresourcedefinitions.apiextensions.k8s.io'
-/** Holds a deleted CRD until its instances are gone. */
+/** The finalizer that keeps a deleted CRD until its custom resources are gone. */
 export const CRD_CLEANUP = 'customresourcecleanup.apiextensions.k8s.io'
 
 export interface CrdCondition {

@@ -1,8 +1,9 @@
 /**
- * The lifecycle of a CRD: accepts or rejects its names, serves it immediately, and stops serving it once it is deleted.
- *
- * Deletion: `deletionTimestamp` is set and the cleanup finalizer added (delete-object.ts); here the instances are
- * deleted; when the last one is gone the finalizer goes, and the CRD with it. Every step follows an event of the store.
+ * Manages the lifecycle of CRDs: accepts or rejects their names, serves their resources immediately, and stops serving
+ * them once the CRD is deleted.
+ * When a CRD is deleted, `delete-object.ts` sets its `deletionTimestamp` and adds the cleanup finalizer. This class
+ * then deletes its custom resources, and removes the finalizer and the CRD when the last one is gone. Every step is
+ * triggered by an event of the store.
  */
 
 import { type Steps, step } from '../../../base/steps.ts'
@@ -24,7 +25,7 @@ export class CrdLifecycle {
   /** The serialized spec that is being served, by CRD name. */
   readonly #served = new Map<string, string>()
 
-  /** Must resolve before a CRD is written. */
+  /** Loads the code that validates and serves CRDs. It must have resolved before a CRD is written. */
   async load(): Promise<void> {
     this.#loading ??= loadCrdModules()
     this.#modules = await this.#loading
@@ -60,7 +61,7 @@ export class CrdLifecycle {
     }
   }
 
-  /** Reconciles the stored CRD, which may be newer than the event. */
+  /** Reconciles a CRD. It is read from the store, because it may have changed since the event that caused this call. */
   #sync(core: Core, name: string): void {
     const entry = core.store.get(CRD_RESOURCE, name)
     if (entry === undefined) return
@@ -94,7 +95,7 @@ export class CrdLifecycle {
   }
 
   *#deleteInstances(core: Core, name: string): Steps {
-    // It may be gone, and even created again, since it was queued.
+    // Since this task was queued, the CRD may have been removed, or even created again.
     if (core.store.get(CRD_RESOURCE, name)?.object.metadata.deletionTimestamp === undefined) return
     const definition = core.registry.findStored(name)
     // These deletions do not pass admission `[k8s CRD finalizer]`.
@@ -121,7 +122,7 @@ export class CrdLifecycle {
   }
 }
 
-/** Sets the conditions and `acceptedNames` in place; returns whether the resource may be served. */
+/** Sets a CRD's conditions and `acceptedNames` in place. Returns true if its resource may be served. */
 function acceptNames(core: Core, crd: StoredObject): boolean {
   const spec = isObject(crd['spec']) ? crd['spec'] : {}
   const names = isObject(spec['names']) ? spec['names'] : {}
@@ -164,7 +165,10 @@ interface Clash {
   readonly reason: string
 }
 
-/** Within a group, resource names (plural, singular, short) must be unique, and so must kinds (kind, list kind). */
+/**
+ * Returns the first name of a CRD that another resource in its group already uses. Resource names (plural, singular and
+ * short) must be unique within a group, and so must kinds and list kinds.
+ */
 function findClash(core: Core, crdName: string, group: string, names: JsonObject): Clash | undefined {
   const others = core.registry.all().filter((other) => other.group === group && storageName(other) !== crdName)
   const resources = new Set(others.flatMap((other) => [other.plural, other.singular, ...other.shortNames]))

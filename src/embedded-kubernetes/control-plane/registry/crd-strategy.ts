@@ -1,4 +1,4 @@
-/** Write-time behaviour of a CustomResourceDefinition beyond its schema. */
+/** Defaults, prepares and validates a CustomResourceDefinition when it is written, beyond what its schema does. */
 import { ensureFields, fieldsAt } from '../builtin/fields.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
@@ -60,14 +60,17 @@ function storageVersions(crd: StoredObject): string[] {
   )
 }
 
-/** A version stays in `storedVersions` until a user has migrated its objects and removed it. */
+/**
+ * Adds the current storage version to `status.storedVersions`. Earlier versions stay there until a user has migrated
+ * their objects and removed them.
+ */
 function keepStoredVersions(crd: StoredObject): void {
   const status = isObject(crd['status']) ? crd['status'] : {}
   const before = Array.isArray(status['storedVersions']) ? (status['storedVersions'] as string[]) : []
   crd['status'] = { ...status, storedVersions: [...new Set([...before, ...storageVersions(crd)])] }
 }
 
-/** The code that turns CRDs into definitions: loaded with the first CRD, not at every start. */
+/** The functions that validate CRDs and turn them into resource definitions. They are loaded with the first CRD, to keep the start fast. */
 export interface CrdModules {
   readonly validateCrd: (crd: StoredObject, old?: StoredObject) => FieldError[]
   readonly definitionsOfCrd: (crd: StoredObject) => ResourceDefinition[]

@@ -1,5 +1,6 @@
 /**
- * Creates an object: decode, set the namespace, default, mutate, validate, admit, store. Errors are found in the same order as in kube-apiserver.
+ * Creates an object in these steps: decode, set the namespace, default, run mutating admission, validate, run
+ * validating admission, and store. Errors are found in the same order as in kube-apiserver.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -33,7 +34,11 @@ import { admitValid, changeOf, orderMeta, placeInNamespace, type WriteRequest, t
 
 const NAME_ATTEMPTS = 8
 
-/** @throws ApiError 400, 403, 404, 405, 409, 422; StoreError */
+/**
+ * @throws ApiError if the request is refused, for example with 400 for a malformed body, 409 for a name that is taken
+ * or 422 for an invalid object.
+ * @throws StoreError if the object cannot be stored.
+ */
 export function* createObject(core: WriteCore, request: WriteRequest, body: unknown): Steps<Written> {
   const { definition, findings } = request
   const sent = yield* decodeObject(definition, body, findings)
@@ -51,7 +56,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   ]
   if (errors.length > 0)
     throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
-  // In kube-apiserver the storage layer rejects this, so a dry run succeeds.
+  // kube-apiserver rejects a resourceVersion on a new object only in its storage layer, so a dry run with one succeeds.
   if (incoming.meta.resourceVersion !== undefined && !request.dryRun) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
@@ -62,13 +67,16 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   return storeNew(core, request, object, stored)
 }
 
-/** If both the schema and the strategy report the same field, the strategy's message is the better one. */
+/**
+ * Adds the schema errors from decoding to the validation errors. If both report the same field, only the validation
+ * error is kept, because its message is better.
+ */
 export function withDecodingErrors(incoming: DecodedObject, errors: readonly FieldError[]): FieldError[] {
   const named = new Set(errors.map(({ field }) => field))
   return [...incoming.errors.filter(({ field }) => !named.has(field)), ...errors]
 }
 
-/** Instances of a CRD that is being deleted cannot be created any more. */
+/** Refuses to create a custom resource while its CRD is being deleted. */
 function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition, name = ''): void {
   if (definition.origin !== 'custom') return
   const crd = core.store.get(CRD_RESOURCE, storageName(definition))
@@ -99,7 +107,8 @@ function* prepareObject(
   yield
   if (owners !== undefined) setOwners(first, yield* owners({ next: first, sent: sentOwners(body) }))
   const prepared = yield* mutate(core, request, { incoming, object: first })
-  // The client owns defaulted fields; fields that admission or the server adds have no owner.
+  // Field ownership was computed after defaulting and before this point. So the client owns defaulted fields, and
+  // fields that admission or the server adds have no owner.
   if (definition.strategy?.prepareForCreate === undefined) return prepared
   definition.strategy.prepareForCreate(prepared.object)
   fillDefaults(definition, prepared.object)
@@ -140,7 +149,10 @@ function* mutate(core: WriteCore, request: WriteRequest, prepared: Prepared): St
   return { incoming, object }
 }
 
-/** Mutating admission sees the status that was sent, and none of the metadata that the server fills in. */
+/**
+ * Returns the object as mutating admission sees it: with the status that the client sent, and without the metadata that
+ * the server fills in.
+ */
 function asSent({ incoming, object }: Prepared): StoredObject {
   const {
     name: _name,
@@ -189,7 +201,7 @@ interface Validation {
   /** The object that an update replaces. Existing errors in unchanged fields are tolerated. */
   readonly old?: StoredObject | undefined
   readonly isStatus?: boolean
-  /** Errors in fields that defaulting has removed since. */
+  /** Errors that the caller found earlier, in fields that defaulting has since removed. */
   readonly found?: readonly FieldError[]
 }
 
@@ -202,7 +214,10 @@ export function* validateObject(
   return yield* step([...custom, ...errorsOf(definition.strategy?.validate, object)])
 }
 
-/** Built-in kinds were checked against their schema when they were decoded. */
+/**
+ * Validates a custom resource against its CRD's schema and rules. Returns no errors for a built-in kind, which was
+ * checked against its schema when it was decoded.
+ */
 function* validateCustom(
   definition: ResourceDefinition,
   object: StoredObject,

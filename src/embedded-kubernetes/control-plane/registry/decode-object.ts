@@ -17,13 +17,16 @@ import { apiVersionOf } from './resource-definition.ts'
 
 export interface DecodedObject {
   readonly meta: DraftMeta
-  /** Everything but apiVersion, kind and metadata. */
+  /** All top-level fields except `apiVersion`, `kind` and `metadata`. */
   readonly fields: JsonObject
   /** The schema errors of a built-in kind. Custom resources are validated after defaulting. */
   readonly errors: readonly FieldError[]
 }
 
-/** @throws ApiError 400: not an object, another kind, a field of the wrong type; in mode Strict an unknown field. */
+/**
+ * @throws ApiError 400 if the body is not an object, is of another kind, or has a field of the wrong type. Unknown
+ * fields are recorded in `findings`.
+ */
 export function* decodeObject(
   definition: ResourceDefinition,
   body: unknown,
@@ -45,7 +48,8 @@ export function* decodeObject(
   yield
   const meta = yield* step(readMetaOf(definition, metadata, findings))
   if (definition.prune) {
-    // A custom object is pruned when it is read. A built-in one may have fields that the server added.
+    // Parts that are unchanged from the old object can be skipped for a custom resource, which was pruned when it was
+    // read. A built-in object may have fields that the server added, so all of it is pruned.
     const pruned = definition.origin === 'custom' ? old : undefined
     const removed = yield* pruneInSteps(definition.schema(), fields, definition.resolve, pruned)
     for (const path of removed.slice(0, MAX_FINDINGS)) findings.unknown(path)
@@ -59,14 +63,14 @@ function readMetaOf(definition: ResourceDefinition, metadata: unknown, findings:
     return readMeta(metadata, findings)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    // The metadata of a custom resource is decoded separately, so its errors have a shorter path.
+    // kube-apiserver decodes the metadata of a custom resource separately, so the path in its error messages is shorter.
     const why =
       definition.origin === 'custom' ? error.message.replace('ObjectMeta.metadata.', 'ObjectMeta.') : error.message
     throw badRequest(`${cannotBeHandled(definition)}${why}`, error)
   }
 }
 
-/** Returns the prefix of kube-apiserver's message for a 400. */
+/** Returns the prefix of kube-apiserver's message for a body that cannot be decoded. */
 export function cannotBeHandled(definition: ResourceDefinition): string {
   const { kind, version } = definition
   return `${kind} in version "${version}" cannot be handled as a ${kind}: `
@@ -118,7 +122,10 @@ function excerpt(body: JsonObject): string {
   return text.length > 200 ? `${text.slice(0, 200)}...` : text
 }
 
-/** A built-in kind is decoded into fixed types: a wrong type is refused before anything reads it. */
+/**
+ * Defaults the fields of a built-in kind and returns their schema errors. A value of the wrong type is refused with 400
+ * before other code reads it, as it is when kube-apiserver decodes into Go types.
+ */
 function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps<FieldError[]> {
   applyDefaults(definition.schema(), fields, definition.resolve)
   // Defaulting adds an empty `metadata`. The real metadata is read separately.
@@ -134,15 +141,16 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
     )
   }
   const asked = found.filter(({ field }) => field !== 'metadata')
-  // Schemas default an absent status to an empty one. Its writer fills in missing fields; clients need not supply them.
+  // Errors in `status` are dropped. The schema defaults an absent status to an empty one, whose required fields are
+  // filled in by its controller and not by the client.
   return asked.filter(({ field }) => definition.subresources.status !== true || !/^status(\.|$)/.test(field))
 }
 
-/** `old`: the object that an update replaces. */
+/** Fills in an object's default values, in place. `old` is the object that an update replaces. */
 export function fillDefaults(definition: ResourceDefinition, object: StoredObject, old?: StoredObject): void {
   if (definition.origin === 'custom') {
     applyDefaults(definition.schema(), object, definition.resolve, old)
-    // kube-apiserver holds a custom object in Go maps, which are written in the order of their keys.
+    // The keys are sorted because kube-apiserver keeps a custom resource in Go maps, which it serializes in key order.
     for (const name of Object.keys(object))
       if (!RESOURCE_FIELDS.has(name)) setOwn(object, name, sortedKeys(object[name], fieldIn(old, name)))
   }

@@ -13,12 +13,12 @@ interface Place {
   readonly schema: Schema
   /** The innermost Go struct on the path to the value. */
   readonly struct: string
-  /** Names of fields from the root. */
+  /** The names of the fields on the path from the root to the value. */
   readonly fields: readonly string[]
   readonly value: unknown
 }
 
-/** `path` is the invalid field, as written in validation errors. */
+/** Returns the message for a value of the wrong type. `path` is the value's field path, as written in validation errors. */
 export function decodeProblem(definition: ResourceDefinition, path: string, root: unknown): string {
   const { resolve, kind } = definition
   let place: Place = { schema: definition.schema(), struct: kind, fields: [], value: root }
@@ -45,7 +45,7 @@ function enter(place: Place, step: string, resolve: ResolveRef): Place {
   const schema = resolveSchema(place.schema, resolve)
   if (step.startsWith('[')) return enterElement(place, schema, step.slice(1, -1))
   const property = own(schema.properties, step)
-  // A map's entry may be named with a dot too.
+  // A step that the schema does not declare is taken as a map key, because a path may write it as `.key` as well as `[key]`.
   if (property === undefined) return enterElement(place, schema, step)
   const struct = place.schema.$ref === undefined ? place.struct : structName(place.schema.$ref)
   const value = isObject(place.value) ? own(place.value, step) : undefined
@@ -60,7 +60,7 @@ function enterElement(place: Place, schema: Schema, key: string): Place {
   return { ...place, schema: unwrapped(element), value: inner }
 }
 
-/** A reference with siblings is published as `allOf` of one. */
+/** Returns the reference inside an `allOf`. OpenAPI wraps a `$ref` in an `allOf` with one item if the schema has other keywords too. */
 function unwrapped(schema: Schema): Schema {
   const [only] = schema.allOf ?? []
   return schema.$ref === undefined && only?.$ref !== undefined ? only : schema

@@ -41,11 +41,14 @@ interface DeleteRequest {
   readonly definition: ResourceDefinition
   readonly caller: Caller
   readonly options: DeleteOptions
-  /** The deletion of a collection names no object `[k8s]`. */
+  /** True if the object is deleted as part of a collection. Admission then sees an empty name, as in kube-apiserver `[k8s]`. */
   readonly isListed?: boolean
 }
 
-/** @throws ApiError; StaleEntryError if the object changed meanwhile */
+/**
+ * Runs admission for the deletion of an object.
+ * @throws ApiError if the deletion is refused, and StaleEntryError if the object changed during admission.
+ */
 export function* admitDeletion(
   { store }: WriteCore,
   { definition, caller, options, isListed }: DeleteRequest,
@@ -59,7 +62,7 @@ export function* admitDeletion(
     throw new StaleEntryError(`${current.key} has changed`)
 }
 
-/** Returns the options as the API writes them. */
+/** Returns the options in the JSON form of the API's `DeleteOptions`. */
 export function describeOptions({ uid, resourceVersion, dryRun, ...rest }: DeleteOptions): JsonObject {
   const preconditions =
     (uid ?? resourceVersion) === undefined ? undefined : omitUndefined<JsonObject>({ uid, resourceVersion })
@@ -72,8 +75,9 @@ function checkDeletable(definition: ResourceDefinition, current: Entry, options:
 }
 
 /**
- * Does not pass admission: `admitDeletion` comes first.
- * @throws ApiError 409; StoreError
+ * Removes an object, or marks it for deletion if something blocks that. It does not run admission, so a caller that
+ * needs it must run `admitDeletion` first.
+ * @throws ApiError 409 if a precondition fails, 403 for a system namespace, and StoreError if the write fails.
  */
 export function deleteObject(
   core: WriteCore,
@@ -97,7 +101,10 @@ export function deleteObject(
   return { outcome: 'pending', object: core.store.put(storage, current.key, object, current).object }
 }
 
-/** Watchers first see a pod with a grace period of zero, and then its removal `[k8s graceful deletion]`. */
+/**
+ * Removes an object from the store and returns its last state. A pod is first stored with a grace period of zero, so
+ * that watchers see that update before the removal `[k8s graceful deletion]`.
+ */
 function remove(core: WriteCore, definition: ResourceDefinition, current: Entry, object: StoredObject): StoredObject {
   const storage = storageName(definition)
   if (storage !== 'pods') {
@@ -110,9 +117,9 @@ function remove(core: WriteCore, definition: ResourceDefinition, current: Entry,
   return marked.object
 }
 
-/** @throws ApiError 409 */
+/** @throws ApiError 409 if the UID or resourceVersion in the options differs from the object's. */
 export function checkPreconditions(definition: ResourceDefinition, meta: StoredMeta, options: DeleteOptions): void {
-  // The real server names the kind here, not the resource.
+  // kube-apiserver names the kind in these messages, and not the resource.
   const subject = { group: definition.group, plural: definition.kind }
   if (options.uid !== undefined && options.uid !== meta.uid) {
     throw conflict(
@@ -178,7 +185,10 @@ function markDeleted(
   }
 }
 
-/** Namespaces and CRDs are marked for deletion by their own registries, without the generic bookkeeping `[k8s]`. */
+/**
+ * Returns true for namespaces and CRDs. kube-apiserver marks these for deletion without setting
+ * `deletionGracePeriodSeconds` or incrementing `generation` `[k8s]`.
+ */
 function isEndedByController(definition: ResourceDefinition): boolean {
   const storage = storageName(definition)
   return storage === 'namespaces' || storage === CRD_RESOURCE
@@ -190,7 +200,7 @@ function markPhase(core: WriteCore, definition: ResourceDefinition, object: Stor
   if (storage === CRD_RESOURCE) terminateCrd(object, formatTime(core.now()))
 }
 
-/** Only a running pod on a node has a grace period. */
+/** Returns the grace period of a deletion in seconds. It is 0 for everything except a pod that is on a node and has not finished. */
 function graceSeconds(definition: ResourceDefinition, object: StoredObject, options: DeleteOptions): number {
   if (storageName(definition) !== 'pods') return 0
   const spec = asObject(object['spec'])

@@ -1,10 +1,10 @@
 /**
- * Events are one resource in two groups: `v1`, which is stored, and `events.k8s.io/v1`, which renames some fields `[k8s]`. An Event written
- * through either is visible through both.
+ * Converts Events between their two APIs: `v1`, in which they are stored, and `events.k8s.io/v1`, which renames some
+ * fields `[k8s]`. An Event written through either is visible through both.
  */
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 
-/** Name in `v1` -> name in `events.k8s.io/v1`. */
+/** The fields that are named differently, as pairs of the name in `v1` and the name in `events.k8s.io/v1`. */
 export const RENAMED: ReadonlyArray<readonly [string, string]> = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],

@@ -1,25 +1,28 @@
-/** Unknown and duplicate fields of one request body, and what `fieldValidation` says to do about them. */
+/** Collects the unknown and duplicate fields of one request body, and ignores, warns about or rejects them as `fieldValidation` says. */
 import { badRequest } from '../errors.ts'
 
 export type FieldValidation = 'Strict' | 'Warn' | 'Ignore'
 
-/** Findings beyond this limit are not reported `[k8s saveStrictError]`. */
+/** The maximum number of unknown or duplicate fields that are reported for one request `[k8s saveStrictError]`. */
 export const MAX_FINDINGS = 100
 
 export class FieldFindings {
   readonly mode: FieldValidation
   readonly #isOnePass: boolean
   readonly #messages: string[] = []
-  /** By message. */
+  /** For the message of each duplicate field, a function that reports whether the field at another path comes before it in the body. */
   readonly #duplicates = new Map<string, (path: string) => boolean>()
 
-  /** kube-apiserver decodes a whole built-in object in one pass. For other bodies it reports duplicate fields first. */
+  /**
+   * With `isOnePass`, unknown and duplicate fields are reported in the order of the body, as kube-apiserver does for a
+   * built-in object. For other bodies it reports the duplicate fields first.
+   */
   constructor(mode: FieldValidation, isOnePass = false) {
     this.mode = mode
     this.#isOnePass = isOnePass
   }
 
-  /** `follows` tells whether another field comes earlier in the body. */
+  /** Records a duplicate field. `follows` reports whether the field at another path comes before it in the body. */
   duplicate(path: string, follows: (path: string) => boolean): void {
     const message = `duplicate field "${path}"`
     if (this.#isOnePass) this.#duplicates.set(message, follows)
@@ -37,13 +40,13 @@ export class FieldFindings {
     messages.splice(later < 0 ? messages.length : later, 0, message)
   }
 
-  /** @throws ApiError 400 if there is a finding in Strict mode; its message starts with `prefix`, as in kube-apiserver */
+  /** @throws ApiError 400 in Strict mode if an unknown or duplicate field was recorded. The message starts with `prefix`. */
   refuse(prefix = ''): void {
     if (this.mode !== 'Strict' || this.#messages.length === 0) return
     throw badRequest(`${prefix}strict decoding error: ${this.#messages.join(', ')}`)
   }
 
-  /** Texts of the `Warning` headers. */
+  /** Returns the texts for the response's `Warning` headers. There are none unless the mode is `Warn`. */
   warnings(): readonly string[] {
     return this.mode === 'Warn' ? [...this.#messages] : []
   }

@@ -1,11 +1,11 @@
-/** `metadata.managedFields` of an object that is being written. */
+/** Sets `metadata.managedFields` on an object that is being written. */
 
 import type { Steps } from '../../../base/steps.ts'
 import { equalJson, isObject } from '../schema/json.ts'
 import type { StoredObject } from './resource-definition.ts'
 
 interface OwnedChange {
-  /** Absent on create. */
+  /** The stored object before the write. It is absent when the object is created. */
   readonly live?: StoredObject
   /** The new object with its defaults, but without the fields that the server adds, which have no owner. */
   readonly next: StoredObject
@@ -14,8 +14,8 @@ interface OwnedChange {
 }
 
 /**
- * Returns the `managedFields` after a change, or undefined if there are none. The server's own writes do not use this, and leave ownership
- * unchanged.
+ * Computes the `managedFields` after a client's write, or undefined if there are none. The server's own writes have no
+ * such function, and leave field ownership unchanged.
  */
 export type FieldOwners = (change: OwnedChange) => Steps<unknown[] | undefined>
 

@@ -1,17 +1,18 @@
-/** Ways in which built-in kinds differ from each other in the generic handlers `[k8s registry strategies]`. */
+/** Lists the ways in which built-in kinds differ from each other in the generic handlers `[k8s registry strategies]`. */
 import { memoize } from '../../../base/memoize.ts'
 import { isNewEvent } from './event-versions.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
 /**
- * `plural.group`, `plural` in the core group: the name under which all versions of a resource are stored. It is cached, because a
- * write uses it as a key about twenty times, and each newly joined string must be hashed.
+ * Returns the name under which all versions of a resource are stored: `plural.group`, or just `plural` in the core
+ * group. It is cached, because a write uses it as a key about twenty times, and each newly concatenated string must be
+ * hashed.
  */
 export const storageName = memoize((definition: Pick<ResourceDefinition, 'group' | 'plural' | 'origin'>): string =>
   definition.group === '' || isNewEvent(definition) ? definition.plural : `${definition.plural}.${definition.group}`,
 )
 
-/** Built-in kinds that count generations; custom kinds always do. */
+/** The built-in resources whose objects have a `metadata.generation`. Custom resources always have one. */
 const WITH_GENERATION: ReadonlySet<string> = new Set([
   'pods',
   'podtemplates',
@@ -45,7 +46,7 @@ export function countsGenerations(definition: ResourceDefinition): boolean {
   return definition.origin === 'custom' || WITH_GENERATION.has(storageName(definition))
 }
 
-/** PUT to an absent object creates it. */
+/** The resources for which a PUT to an object that does not exist creates it. */
 const CREATED_BY_UPDATE: ReadonlySet<string> = new Set([
   'events',
   'leases.coordination.k8s.io',
@@ -63,7 +64,7 @@ export function isCreatedByUpdate(definition: ResourceDefinition): boolean {
   return CREATED_BY_UPDATE.has(storageName(definition))
 }
 
-/** A PUT must name the resourceVersion it replaces. */
+/** The built-in resources for which a PUT must include the resourceVersion that it replaces. */
 const FENCED_UPDATE: ReadonlySet<string> = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
@@ -113,7 +114,10 @@ export function isAnsweredWhenDeleted(definition: ResourceDefinition): boolean {
   return ANSWERED_WHEN_DELETED.has(storageName(definition))
 }
 
-/** A kubelet registers its Node with the status in it. */
+/**
+ * Returns true if a create keeps the status that the client sent. That is so only for Nodes, because a kubelet
+ * registers its Node with a status.
+ */
 export function keepsStatusOnCreate(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'nodes'
 }
@@ -133,7 +137,10 @@ export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolea
   return definition.origin === 'custom' || STATUS_ALONE.has(storageName(definition))
 }
 
-/** A write is checked against the other objects of its kind: no two Services share an address or a node port. */
+/**
+ * Returns true if a write is checked against the other objects of its kind. That is so only for Services, which must
+ * not share a cluster IP or a node port.
+ */
 export function dependsOnSiblings(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'services'
 }
@@ -148,7 +155,7 @@ const ETCD_PREFIXES: Readonly<Record<string, string>> = {
   customresourcedefinitions: 'apiextensions.k8s.io/customresourcedefinitions',
 }
 
-/** Where kube-apiserver stores the kind, which some of its errors show. */
+/** Returns the etcd key prefix under which kube-apiserver stores the kind. Some of its error messages include the key. */
 export function etcdPrefix({ origin, group, plural }: ResourceDefinition): string {
   return `/registry/${origin === 'custom' ? `${group}/${plural}` : (ETCD_PREFIXES[plural] ?? plural)}`
 }
@@ -159,7 +166,7 @@ export function nameRuleOf(definition: ResourceDefinition): NameRule {
   if (definition.kind === 'IPAddress' && definition.origin === 'builtin') return 'address'
   if (definition.group === 'rbac.authorization.k8s.io' || definition.group === 'policy') return 'path'
   const name = storageName(definition)
-  // The APIService of the core group is named `v1.`.
+  // APIService names need the lenient rule, because that of the core group is `v1.`, which is not a DNS subdomain.
   if (name === 'apiservices.apiregistration.k8s.io') return 'path'
   return name === 'namespaces' || name === 'services' ? 'label' : 'subdomain'
 }

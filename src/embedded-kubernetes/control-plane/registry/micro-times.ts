@@ -1,4 +1,4 @@
-/** The times that Go reads with exactly six decimals. What an earlier release stored in another form may stay. */
+/** The fields of type MicroTime, by kind. Go parses these timestamps only if they have exactly six decimals. */
 import { textAt } from '../builtin/fields.ts'
 import { badRequest } from '../errors.ts'
 import { own } from '../schema/json.ts'
@@ -10,7 +10,11 @@ const MICRO_TIMES: Readonly<Record<string, readonly string[]>> = {
   Lease: ['spec.acquireTime', 'spec.renewTime'],
 }
 
-/** @throws ApiError 400 */
+/**
+ * Checks that the MicroTime fields have six decimals. A value that is unchanged from `old` is accepted, because an
+ * earlier release of Kobe may have stored it.
+ * @throws ApiError 400 if a field has another precision.
+ */
 export function refuseOtherPrecision(definition: ResourceDefinition, fields: object, old?: object): void {
   for (const path of (definition.origin === 'builtin' && own(MICRO_TIMES, definition.kind)) || []) {
     const text = textAt(fields, path)

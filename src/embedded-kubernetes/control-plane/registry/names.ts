@@ -1,4 +1,4 @@
-/** Rules for names, label keys and label values, worded as the real server words them `[k8s apimachinery validation]`. */
+/** Validates names, label keys and label values, with the same messages as kube-apiserver `[k8s apimachinery validation]`. */
 import { randomInt } from 'node:crypto'
 import { isIPv6 } from 'node:net'
 import {
@@ -38,12 +38,12 @@ export function checkName(rule: NameRule, name: string): string[] {
   }
 }
 
-/** Like `checkName` for a name that a suffix will follow: it may end in a dash. */
+/** Validates a `generateName` prefix. Unlike a name, it may end in a dash, because a suffix will follow. */
 export function checkGenerateName(rule: NameRule, prefix: string): string[] {
   return checkName(rule, prefix.endsWith('-') ? `${prefix.slice(0, -1)}a` : prefix)
 }
 
-/** A label key, annotation key or finalizer: `name` or `prefix/name`. */
+/** Returns the validation messages for a label key, annotation key or finalizer, which must have the form `name` or `prefix/name`. */
 export function checkQualifiedName(value: string): string[] {
   const parts = value.split('/')
   if (parts.length > 2) {
@@ -76,7 +76,7 @@ const ALPHABET = 'bcdfghjklmnpqrstvwxz2456789'
 const SUFFIX_LENGTH = 5
 const MAX_BASE = 63 - SUFFIX_LENGTH
 
-/** `generateName` plus five random letters without vowels, at most 63 long. */
+/** Returns the prefix followed by five random consonants and digits. The prefix is shortened so that the name has at most 63 characters. */
 export function generateName(prefix: string): string {
   const letters = Array.from({ length: SUFFIX_LENGTH }, () => ALPHABET[randomInt(ALPHABET.length)])
   return prefix.slice(0, MAX_BASE) + letters.join('')
@@ -85,5 +85,5 @@ export function generateName(prefix: string): string {
 /** The ConfigMap in which each namespace finds the cluster's CA. */
 export const ROOT_CA = 'kube-root-ca.crt'
 
-/** The ConfigMap from which aggregated API servers read whom to trust. */
+/** The ConfigMap from which aggregated API servers read the CAs of the clients that they should trust. */
 export const AUTHORITIES = { namespace: 'kube-system', name: 'extension-apiserver-authentication' }

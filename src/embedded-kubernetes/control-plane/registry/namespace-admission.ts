@@ -1,11 +1,11 @@
-/** A namespaced object needs a namespace that exists and is not terminating. */
+/** Checks that a new object's namespace exists and is not terminating. */
 import { forbidden, notFound } from '../errors.ts'
 import type { WriteCore } from './core.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
 const NAMESPACES = { group: '', plural: 'namespaces' }
 
-/** @throws ApiError 404 or 403 */
+/** @throws ApiError 404 if the namespace does not exist, and 403 if it is terminating. */
 export function admitToNamespace(
   core: WriteCore,
   definition: ResourceDefinition,

@@ -7,12 +7,12 @@ import { timeProblem } from './decode-problem.ts'
 import type { FieldFindings } from './field-findings.ts'
 import type { StoredMeta } from './resource-definition.ts'
 
-/** Metadata as clients send it: nothing is required yet. */
+/** An object's metadata as a client sends it, in which every field is optional. */
 export type DraftMeta = Partial<StoredMeta>
 
 type Reader = (value: unknown) => unknown
 
-/** Returns undefined for a value of the wrong type. */
+/** Each of these readers returns undefined for a value of the wrong type. */
 const readString: Reader = (value) => (typeof value === 'string' ? value : undefined)
 const readInteger: Reader = (value) => (Number.isInteger(rounded(value)) ? Number(value) : undefined)
 const readBoolean: Reader = (value) => (typeof value === 'boolean' ? value : undefined)
@@ -54,7 +54,7 @@ const META_FIELDS: Readonly<Record<string, Reader>> = {
   finalizers: readStringList,
 }
 
-/** Accepted and not kept: `selfLink` is obsolete. */
+/** The metadata fields that are accepted but skipped here. `selfLink` is obsolete, and `managedFields` is read separately. */
 const DROPPED: ReadonlySet<string> = new Set(['selfLink', 'managedFields'])
 
 /** @throws ApiError 400 for a field of the wrong type. */
@@ -67,7 +67,7 @@ export function readMeta(value: unknown, findings: FieldFindings): DraftMeta {
     if (key === 'ownerReferences') readOwners(meta, item, findings)
     else readField(META_FIELDS, meta, { key, item, path: `metadata.${key}` }, findings)
   }
-  // Clients that do not know the generation send 0.
+  // A generation of 0 counts as unset, because clients that do not know the generation send that.
   if (meta['generation'] === 0) delete meta['generation']
   return meta as DraftMeta
 }
@@ -109,7 +109,7 @@ function readOwners(meta: JsonObject, value: unknown, findings: FieldFindings): 
     for (const [key, field] of Object.entries(item)) {
       readField(OWNER_FIELDS, owner, { key, item: field, path: `${path}.${key}` }, findings)
     }
-    // In the order of the Go struct, so that equal references have equal texts.
+    // The fields are put in the order of the Go struct, so that equal references have equal JSON and duplicates can be removed.
     return Object.fromEntries(Object.keys(OWNER_FIELDS).flatMap((key) => (key in owner ? [[key, owner[key]]] : [])))
   })
   if (owners.length > 0)

@@ -1,4 +1,4 @@
-/** The served resources: built-in ones and those of established CRDs. */
+/** Keeps the definitions of the resources that the server serves: the built-in ones and those of established CRDs. */
 import { isNewEvent } from './event-versions.ts'
 import { storageName } from './kind-traits.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
@@ -10,7 +10,7 @@ interface OwnerKind {
 
 export class Registry {
   readonly #builtin: readonly ResourceDefinition[]
-  /** By name of the CRD. */
+  /** The definitions of each CRD's served versions, keyed by the name of the CRD. */
   readonly #custom = new Map<string, readonly ResourceDefinition[]>()
   readonly #byPath = new Map<string, ResourceDefinition>()
   readonly #byKind = new Map<string, ResourceDefinition>()
@@ -23,12 +23,12 @@ export class Registry {
     for (const definition of builtin) this.#index(definition)
   }
 
-  /** Changes whenever the served resources change. Use it as the cache key for anything derived from `all()`. */
+  /** A counter that changes whenever the served resources change. Use it as the cache key for anything derived from `all()`. */
   get epoch(): number {
     return this.#epoch
   }
 
-  /** Every served resource in every served version. */
+  /** Returns a definition for every served version of every resource. */
   all(): readonly ResourceDefinition[] {
     this.#all ??= [...this.#builtin, ...[...this.#custom.values()].flat()]
     return this.#all
@@ -42,12 +42,15 @@ export class Registry {
     return this.#byPath.get(`${group}/${version}/${plural}`)
   }
 
-  /** By an object's own `apiVersion` and `kind`. */
+  /** Returns the definition that matches the `apiVersion` and `kind` of an object or an owner reference. */
   findKind({ apiVersion, kind }: OwnerKind): ResourceDefinition | undefined {
     return this.#byKind.get(`${apiVersion}/${kind}`)
   }
 
-  /** One served version (the storage version when it is served) of a stored resource. */
+  /**
+   * Returns a definition for the resource that is stored under this name, such as `deployments.apps`. It is that of the
+   * storage version if that version is served.
+   */
   findStored(storage: string): ResourceDefinition | undefined {
     return this.#byStorage.get(storage)
   }

@@ -1,4 +1,4 @@
-/** One served resource in one version: what discovery, OpenAPI, storage, validation and printing need to know of it. */
+/** Describes one served resource in one API version, for discovery, OpenAPI, storage, validation and printing. */
 
 import type { ConversionWebhook } from '../admission/webhook/access.ts'
 import type { Field, Rule, UpdateRule } from '../builtin/validation/field.ts'
@@ -14,31 +14,31 @@ export interface ResourceDefinition {
   readonly shortNames: readonly string[]
   readonly categories: readonly string[]
   readonly namespaced: boolean
-  /** create, delete, deletecollection, get, list, patch, update, watch; a review kind has create only. */
+  /** The supported verbs, out of create, delete, deletecollection, get, list, patch, update and watch. A review kind has only create. */
   readonly verbs: readonly string[]
   readonly subresources: Subresources
-  /** Schema of the whole object. Loaded on first use: built-in schemas are large. */
+  /** Returns the schema of the whole object. It is loaded on first use, because built-in schemas are large. */
   schema(): Schema
   readonly resolve: ResolveRef
   readonly columns: readonly PrinterColumn[]
   readonly origin: 'builtin' | 'custom'
-  /** Sent to clients that use this version. */
+  /** The warning that is sent to clients that use this version. */
   readonly deprecationWarning?: string
-  /** The version objects are stored in; the group's other versions convert to it. */
+  /** The API version in which objects are stored. Objects written in other versions are converted to it. */
   readonly storageVersion: string
-  /** Unknown fields are dropped (custom: unless preserved; built-in: always). */
+  /** Whether unknown fields are dropped. That is always so for a built-in kind, and for a custom kind unless its CRD preserves them. */
   readonly prune: boolean
-  /** Field paths that may be selected on, besides metadata.name and metadata.namespace. */
+  /** The field paths that a field selector may use, besides `metadata.name` and `metadata.namespace`. */
   readonly selectableFields: readonly string[]
   /** Returns the function that computes a selectable field, or undefined if the field is read directly from its path. */
   readonly selectableValue?: (path: string) => ((object: unknown) => string) | undefined
-  /** Set for a built-in version whose objects are stored in another form. */
+  /** Converts objects to and from their stored form. It is set for a built-in version whose objects are stored in another form. */
   readonly conversion?: StorageConversion
-  /** The schema of the storage version. Set for the other versions of a custom kind. */
+  /** Returns the schema of the storage version. It is set only for the other versions of a custom kind. */
   readonly storageSchema?: () => Schema
-  /** The versions that the CRD lists but does not serve. Managers may have written in them. */
+  /** The versions that the CRD lists but does not serve. An object's `managedFields` may still refer to them. */
   readonly unservedVersions?: readonly ResourceDefinition[]
-  /** Set if a custom kind converts between its versions with a webhook. */
+  /** The webhook that converts between the versions of a custom kind, if its CRD has one. */
   readonly conversionWebhook?: ConversionWebhook
   /** Other versions of a custom kind that only its webhook can convert from and to this one. */
   readonly webhookVersions?: ReadonlySet<string>
@@ -46,21 +46,30 @@ export interface ResourceDefinition {
   readonly strategy?: Strategy
 }
 
-/** Both functions return a whole object with the other apiVersion, and do not modify their argument. */
+/**
+ * Converts objects between a served version and the storage version. Both functions return a whole object with the
+ * other apiVersion, and do not modify their argument.
+ */
 export interface StorageConversion {
   fromStorage(stored: StoredObject): StoredObject
   toStorage(object: StoredObject): StoredObject
 }
 
 export interface Subresources {
-  /** The main endpoint ignores `status`, `/status` ignores everything else. */
+  /**
+   * Whether the resource has a `/status` subresource. If so, writes to the main resource ignore `status`, and writes to
+   * `/status` ignore the spec.
+   */
   readonly status?: boolean
   readonly scale?: {
     readonly specReplicasPath: string
     readonly statusReplicasPath: string
     readonly labelSelectorPath?: string
   }
-  /** Others by name (`eviction`, `binding`, `token`, `log`, `approval`): kind of the body, verbs. */
+  /**
+   * The other subresources by name, such as `eviction`, `binding`, `token`, `log` or `approval`, each with the kind of
+   * its body and its verbs.
+   */
   readonly other?: Readonly<Record<string, { group: string; version: string; kind: string; verbs: readonly string[] }>>
 }
 
@@ -69,7 +78,7 @@ export interface PrinterColumn {
   readonly type: string
   readonly format?: string
   readonly description?: string
-  /** 0: always shown; greater: only with `-o wide`. */
+  /** A column with priority 0 is always shown, and one with a higher priority only with `-o wide`. */
   readonly priority?: number
   /** The path of the value, for a column of a custom kind. */
   readonly jsonPath?: string
@@ -81,18 +90,24 @@ export interface PrinterColumn {
 export interface Strategy {
   /** Normalizes the fields of a body, except its metadata, to their stored form. Runs before any validation. */
   toKeptForm?(fields: Record<string, unknown>): void
-  /** The part of `prepareForCreate` that mutating admission must see. It runs only if there is such admission. */
+  /**
+   * Does the part of `prepareForCreate` whose result mutating admission must see. It runs only if mutating admission
+   * applies to the request.
+   */
   prepareForAdmission?(object: StoredObject): void
-  /** Fills what the real server fills on create (defaults that depend on other fields, allocated values, status phase). */
+  /** Fills in what kube-apiserver sets on create: defaults that depend on other fields, allocated values and the status phase. */
   prepareForCreate?(object: StoredObject): void
   prepareForUpdate?(object: StoredObject, old: StoredObject): void
-  /** Defaults, applied on create and on update. */
+  /** Fills in default values, on create and on update. */
   defaults?(object: StoredObject): void
-  /** Runs on create, on update, and when the object is loaded from a file. See `Field.onWrite` before adding a rule. */
+  /**
+   * Validates the object on create, on update, and when it is loaded from a file. A new rule must use `Field.onWrite`,
+   * which skips it on load, because files from earlier releases may contain objects that break it.
+   */
   readonly validate?: Rule
   readonly validateUpdate?: UpdateRule
   readonly validateCreate?: Rule
-  /** These three are for writes of the status. */
+  /** This hook, `validateStatus` and `validateStatusUpdate` run for writes to the status. */
   prepareForStatus?(object: StoredObject, old: StoredObject, write: StatusWrite): void
   readonly validateStatus?: Rule
   validateStatusUpdate?(next: Field, old: Field, subresource: string): void
@@ -105,9 +120,12 @@ interface StatusWrite {
   readonly time: string
 }
 
-/** A part of the spec with a subresource of its own, which ignores the rest of what it is sent. */
+/**
+ * A part of the spec that has its own subresource, such as a pod's `ephemeralcontainers`. A write to that subresource
+ * ignores the rest of the body.
+ */
 export interface SpecPart {
-  /** Copies the part from the spec that was sent. */
+  /** Copies this part from the spec that the client `sent` into `spec`. */
   take(spec: Record<string, unknown>, sent: unknown): void
   readonly validateUpdate: UpdateRule
 }
@@ -144,7 +162,7 @@ export interface StoredMeta {
   managedFields?: unknown[]
 }
 
-/** `v1`, `apps/v1`: how an object names its group and version. */
+/** Returns the `apiVersion` for a group and version, such as `v1` or `apps/v1`. */
 export function apiVersionOf(group: string, version: string): string {
   return group === '' ? version : `${group}/${version}`
 }

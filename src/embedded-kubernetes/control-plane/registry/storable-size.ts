@@ -1,4 +1,7 @@
-/** The size limit of etcd. It is applied to the kinds that kube-apiserver stores as JSON; the others are smaller there than here. */
+/**
+ * The size limit of etcd for one object. It is applied only to CRDs and custom resources, which kube-apiserver stores
+ * as JSON. It stores other kinds as protobuf, which is smaller than the JSON here.
+ */
 
 import type { Steps } from '../../../base/steps.ts'
 import { ApiError, tooLarge } from '../errors.ts'
@@ -9,9 +12,10 @@ import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 const MAX_BYTES = 1.5 * 1024 * 1024
 
 /**
- * Runs `prepareText`. As in kube-apiserver, an object that fits only without its managed fields loses them. One that an earlier release
- * stored beyond the limit stays writable.
- * @throws ApiError 500
+ * Serializes an object for the store and enforces etcd's size limit. As in kube-apiserver, an object that fits only
+ * without its `managedFields` loses them. An object that an earlier release of Kobe stored beyond the limit stays
+ * writable.
+ * @throws ApiError 500 if the object is too large.
  */
 export function* prepareToStore(definition: ResourceDefinition, object: StoredObject, current?: Entry): Steps {
   const parts = yield* prepareText(object)
@@ -23,16 +27,26 @@ export function* prepareToStore(definition: ResourceDefinition, object: StoredOb
   yield* prepareText(object)
 }
 
-/** A character takes at most three bytes, so those of most objects need not be counted. */
+/**
+ * Returns true if the texts together are within the size limit. A character takes at most three UTF-8 bytes, so for
+ * most objects the length is enough and the bytes need not be counted.
+ */
 function fits(texts: readonly string[]): boolean {
   const sum = (sizeOf: (text: string) => number) => texts.reduce((total, text) => total + sizeOf(text), 0)
   return sum((text) => 3 * text.length) <= MAX_BYTES || sum((text) => Buffer.byteLength(text)) <= MAX_BYTES
 }
 
-/** Four times what etcd takes by default. Without a limit, patches could grow an object until every write to it is slow. */
+/**
+ * The length beyond which an object may not grow further, four times etcd's default limit. Without it, patches could
+ * grow an object until every write to it is slow.
+ */
 const MAX_OBJECT_LENGTH = 6 * 1024 * 1024
 
-/** An object that is past the limit may still shrink, so that its finalizers can be removed. @throws ApiError 413 */
+/**
+ * Refuses an update that enlarges an object which is already past the limit. Such an object may still shrink, so that
+ * its finalizers can be removed.
+ * @throws ApiError 413 if it would grow.
+ */
 export function refuseGrowth({ text }: Entry, object: StoredObject): void {
   if (text.length > MAX_OBJECT_LENGTH && JSON.stringify(object).length > text.length) throw tooLarge(MAX_OBJECT_LENGTH)
 }

@@ -1,4 +1,4 @@
-/** Lookups of other objects for built-in strategies. */
+/** Lets the write strategies of built-in kinds look up other objects in the store. */
 import { at, listAt } from '../builtin/fields.ts'
 import type { PriorityClasses, PriorityOfClass } from '../builtin/priority-classes.ts'
 import type { AddressLookup, ServiceRange } from '../builtin/service-addresses.ts'
@@ -6,7 +6,7 @@ import { keyOf } from '../store/entry.ts'
 import type { Store } from '../store/store.ts'
 import type { StoredObject } from './resource-definition.ts'
 
-/** Addresses that the stored Services use. */
+/** Returns a lookup of the cluster IPs and node ports that other stored Services already use. */
 export function serviceAddresses(store: Store, range?: ServiceRange): AddressLookup {
   return ({ namespace, name }) => {
     const self = keyOf(namespace, name)

@@ -1,4 +1,4 @@
-/** Replacement of an object or of its status: PUT and the result of a PATCH. */
+/** Replaces an object or its status, for a PUT or with the result of a PATCH. */
 
 import { type Steps, step } from '../../../base/steps.ts'
 import { ApiError, invalid, notFound } from '../errors.ts'
@@ -26,16 +26,22 @@ export interface UpdateRequest extends WriteRequest {
   /** The stored object from which `body` was computed. */
   readonly current: Entry
   readonly target: UpdateTarget
-  /** A patch may omit fields that a PUT requires, and fails with 422 where a PUT fails with 400 or 409. */
+  /**
+   * Whether the body is the result of a patch. A patch may omit fields that a PUT requires, and fails with 422 where a
+   * PUT fails with 400 or 409.
+   */
   readonly isPatch: boolean
   /** Formats the patch for validation errors. By default, they show the patched object. */
   readonly printPatch?: () => string
 }
 
-/** @throws ApiError 400, 409, 422; StoreError */
+/**
+ * @throws ApiError 400 if the body is malformed, 409 if it conflicts with the stored object, and 422 if it is invalid.
+ * @throws StoreError if the object cannot be stored.
+ */
 export function* updateObject(core: WriteCore, request: UpdateRequest, body: unknown): Steps<Written> {
   const { definition, current, owners } = request
-  // A patch has been applied to the view already.
+  // For a patch, the stored object was already converted to the request's version before the patch was applied.
   if (!request.isPatch) yield* prepareViews(core, definition, [current])
   const old = yield* step(liveObject(definition, current))
   const sent = yield* decode(request, body, old)
@@ -57,8 +63,10 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
 }
 
 /**
- * A PUT to an object that does not exist creates it, for some kinds. A UID in the body is still a precondition, and a resourceVersion is not.
- * @throws ApiError 400, 404, 409, and what a create throws
+ * Handles a PUT to an object that does not exist, which creates it for some kinds. A UID in the body is still a
+ * precondition, but a resourceVersion is not.
+ * @throws ApiError 400 if the body is malformed or has another name, 404 if a PUT cannot create this kind, 409 if the
+ * body has a UID, or whatever the create throws.
  */
 export function* updateAbsent(
   core: WriteCore,
@@ -66,7 +74,7 @@ export function* updateAbsent(
   body: unknown,
 ): Steps<Written> {
   const { definition, name, target } = request
-  // Decoding drops unknown fields, which the create must still report.
+  // A copy of the body is decoded, because decoding drops unknown fields, which the create must still report.
   const { meta } = yield* decodeObject(definition, cloneJson(body), new FieldFindings('Ignore'))
   const namespace = placeInNamespace(request, meta)
   checkName(meta.name, name, false)
@@ -77,7 +85,11 @@ export function* updateAbsent(
   return yield* createObject(core, request, { ...asObject(body), metadata })
 }
 
-/** To managers in other versions of a custom kind, a write also seems to change the parts that its endpoint ignores `[k8s]`. */
+/**
+ * Returns the object from which the new field ownership is computed. If a custom resource has field managers in other
+ * API versions, that is everything the client sent, including parts that the endpoint ignores, such as the status.
+ * kube-apiserver does the same `[k8s]`.
+ */
 function asCompared(
   { definition }: UpdateRequest,
   next: StoredObject,
@@ -127,7 +139,10 @@ function withoutSubject(definition: ResourceDefinition, message: string): string
   return message.startsWith(subject) ? message.slice(subject.length) : message
 }
 
-/** @throws ApiError if the incoming object is not a new state of `old` */
+/**
+ * Builds the updated object from the parts of the body that this endpoint may write, and fills in its defaults.
+ * @throws ApiError if the body's name, namespace, UID or resourceVersion does not match `old`.
+ */
 function defaulted(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): StoredObject {
   const { definition } = request
   placeInNamespace(request, incoming.meta)
@@ -152,7 +167,10 @@ function* mutate(request: UpdateRequest, prepared: Prepared, old: StoredObject):
   return { incoming, object }
 }
 
-/** The client owns defaulted fields; fields that admission or the server adds have no owner. */
+/**
+ * Adds the fields that the server sets on an update, including the generation. This runs after field ownership was
+ * computed, so these fields have no owner.
+ */
 function addServerFields({ definition, target }: UpdateRequest, object: StoredObject, old: StoredObject): void {
   if (target === 'object' && definition.strategy?.prepareForUpdate !== undefined) {
     definition.strategy.prepareForUpdate(object, old)
@@ -164,7 +182,10 @@ function addServerFields({ definition, target }: UpdateRequest, object: StoredOb
   }
 }
 
-/** Which part of the object each endpoint may write. */
+/**
+ * Returns the top-level fields of the updated object. The part that the endpoint may write comes from the request, and
+ * the rest from the old object.
+ */
 function fieldsFor(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): Record<string, unknown> {
   const { definition, target } = request
   const { apiVersion: _apiVersion, kind: _kind, metadata: _metadata, ...kept } = old
@@ -208,7 +229,7 @@ function nextMeta(request: UpdateRequest, incoming: DecodedObject, old: StoredMe
   })
 }
 
-/** Set by the server alone, and not on every object. */
+/** The optional metadata fields that an update takes from the stored object, whatever the client sends. */
 const SERVER_OWNED = [
   'namespace',
   'generateName',
@@ -220,7 +241,7 @@ const SERVER_OWNED = [
 
 type ServerOwned = (typeof SERVER_OWNED)[number]
 
-/** The metadata that the status endpoint of a kind ignores `[k8s]`. */
+/** For each of these resources, the metadata field that a write to `/status` cannot change `[k8s]`. */
 const KEPT_BY_STATUS: Readonly<Record<string, keyof StoredMeta>> = {
   'deployments.apps': 'labels',
   pods: 'ownerReferences',
@@ -278,12 +299,18 @@ function* storeChanged(
   return { object: writtenView(definition, entry, object), entry, changed: true }
 }
 
-/** Storage migrations write each object unchanged, so that the webhook can drop the version in which it was stored. */
+/**
+ * Returns true if a kind with a conversion webhook has this object stored in an old version. Even an unchanged write
+ * must then be stored, because storage migration rewrites each object unchanged so that the old version can be dropped.
+ */
 function awaitsMigration({ conversionWebhook, group, storageVersion }: ResourceDefinition, { object }: Entry): boolean {
   return conversionWebhook !== undefined && object.apiVersion !== apiVersionOf(group, storageVersion)
 }
 
-/** Without a webhook, even an unchanged write drops the stored fields that its version does not have. */
+/**
+ * Returns true if an otherwise unchanged write would change the stored object. Without a conversion webhook, a write
+ * drops the stored fields that its API version does not have.
+ */
 function losesFields(definition: ResourceDefinition, current: Entry, object: StoredObject): boolean {
   if (definition.storageSchema === undefined || definition.conversionWebhook !== undefined) return false
   return !equalJson(toStorageVersion(definition, cloneJson(object)), current.object)

@@ -1,4 +1,4 @@
-/** Update validation for each endpoint that can update an object. */
+/** Validates an update, according to whether it writes the object itself or one of its subresources. */
 
 import type { Steps } from '../../../base/steps.ts'
 import { errorsOf } from '../builtin/validation/field.ts'
@@ -32,7 +32,8 @@ export function* validateChange(definition: ResourceDefinition, change: Change):
     ...updated,
     ...(keepsMeta ? [] : newErrors(change, ({ metadata }) => validateMetadata(definition, metadata))),
     ...newErrors(change, validateDeletionFinalizers),
-    // Reported twice, as in kube-apiserver: by the generic validation and again by that of the kind `[k8s]`.
+    // These errors are listed twice on purpose. kube-apiserver reports them in its generic validation and again in that
+    // of the kind `[k8s]`.
     ...updated,
     ...(yield* validateFields(definition, change)),
   ]
@@ -46,7 +47,7 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
     return yield* validateObject(definition, object, { old, isStatus: target === 'status' })
   // A status or finalize write is not rejected for errors in the rest of the object.
   if (target === 'status' || target === 'finalize') return validateStatus(strategy, change)
-  // Nor does it matter what is wrong with a spec that was ignored.
+  // Schema errors in the spec that was sent are dropped if the stored spec stays unchanged, as it does when the endpoint ignores the spec.
   const relevant = incoming.errors.filter(
     ({ field }) => !field.startsWith('spec.') || !equalJson(object['spec'], old['spec']),
   )
@@ -66,7 +67,10 @@ function validateStatus(strategy: Strategy, change: Change): FieldError[] {
   ]
 }
 
-/** Earlier releases checked less. What they stored can still be changed and finalized, as long as no error is added. */
+/**
+ * Returns only the errors that the old object did not already have. Earlier releases of Kobe validated less, and the
+ * objects that they stored must remain possible to change and finalize.
+ */
 function newErrors({ object, old }: Change, validate: (object: StoredObject) => FieldError[]): FieldError[] {
   const errors = validate(object)
   if (errors.length === 0) return errors

@@ -38,7 +38,10 @@ const checkEmbedded = checkWhere(
   },
 )
 
-/** An embedded resource needs no name, and its kind is unknown, so any path segment is accepted as one. */
+/**
+ * Validates the metadata of an embedded resource. It needs no name, and because its kind is unknown, any name that is a
+ * valid path segment is accepted.
+ */
 function checkEmbeddedMeta(metadata: object): FieldError[] {
   try {
     const meta = readMeta(structuredClone(metadata), new FieldFindings('Ignore'))
@@ -63,7 +66,10 @@ function checkCollections(meta: Partial<StoredMeta>, strictFinalizers: boolean):
   ]
 }
 
-/** Collects only one error more than is reported, because checking every item would block other requests. */
+/**
+ * Returns the errors that `check` finds in the items. It stops once there are more than a response can list, because
+ * checking every item could block other requests.
+ */
 function findingsOf<T>(items: readonly T[], check: (item: T, index: number) => FieldError[]): FieldError[] {
   const errors: FieldError[] = []
   for (const [index, item] of items.entries()) {
@@ -147,7 +153,10 @@ function checkFinalizers(finalizers: readonly string[], strict: boolean): FieldE
   })
 }
 
-/** Only for writes, because earlier releases stored such objects. */
+/**
+ * Rejects an object that has both the `orphan` and the `foregroundDeletion` finalizer. This is checked only on writes
+ * and not when a copy is loaded, because earlier releases of Kobe stored such objects.
+ */
 export function validateDeletionFinalizers({ metadata: { finalizers } }: StoredObject): FieldError[] {
   if (!finalizers?.includes('orphan') || !finalizers.includes('foregroundDeletion')) return []
   return [invalidError('metadata.finalizers', finalizers, 'finalizer orphan and foregroundDeletion cannot be both set')]

@@ -1,6 +1,7 @@
 /**
- * Converts a stored entry to a served version. Custom resources may have been written under an earlier schema, so they are pruned and
- * defaulted on read. The result is cached per definition, not computed per request.
+ * Converts a stored entry to a served API version, which is called a view of the entry. Custom resources may have been
+ * written under an earlier schema, so they are pruned and defaulted on read. The result is cached per definition, not
+ * computed per request.
  */
 import { ApiError } from '../errors.ts'
 import { pruneUnknown } from '../schema/prune.ts'
@@ -17,7 +18,10 @@ interface View {
 
 const views = new WeakMap<Entry, View>()
 
-/** @throws ApiError 500 if it needs a conversion webhook, and `prepareViews` has not run */
+/**
+ * Returns the entry in the API version of `definition`.
+ * @throws ApiError 500 if that needs a conversion webhook and `prepareViews` has not called it.
+ */
 export function viewOf(definition: ResourceDefinition, entry: Entry): Entry {
   if (isStoredForm(definition)) return entry
   const answered = definition.conversionWebhook && fromWebhook.get(entry)?.get(definition.version)
@@ -35,26 +39,30 @@ function isStoredForm(definition: ResourceDefinition): boolean {
   return definition.origin === 'builtin' && definition.version === definition.storageVersion && !isNewEvent(definition)
 }
 
-/** Objects that were stored through this definition, and so need no conversion for it. */
+/** Maps a stored object to the definition through which it was written. Reading it through that definition needs no conversion. */
 const written = new WeakMap<StoredObject, ResourceDefinition>()
 
 function isWritten(definition: ResourceDefinition, { held }: Entry): boolean {
   return held !== undefined && written.get(held) === definition
 }
 
-/** Marks an object that is about to be stored through `definition`: it needs no conversion, not even for the first watcher. */
+/**
+ * Records that an object is about to be stored through `definition`, so that it needs no conversion when it is read
+ * that way. Call this before storing, so that it already applies to the first watcher.
+ */
 export function markWritten(definition: ResourceDefinition, object: StoredObject): void {
   if (definition.version === definition.storageVersion) written.set(object, definition)
 }
 
-/** Like `markWritten`, for an object that equals `entry` except for its metadata. */
+/** Records that `object` needs no conversion for `definition` if `entry` needs none. The two must be equal except for their metadata. */
 export function markLike(definition: ResourceDefinition, entry: Entry, object: StoredObject): void {
   if (isWritten(definition, entry)) markWritten(definition, object)
 }
 
 /**
- * Returns the object that an update is compared with. Earlier releases stored built-in objects with redundant zero values. Without
- * normalization, a no-op update would appear to change a template or an immutable field.
+ * Returns the stored object in the form that an update is compared with. A built-in object is normalized first, because
+ * earlier releases of Kobe stored redundant zero values, which would make a no-op update appear to change a template or
+ * an immutable field.
  */
 export function liveObject(definition: ResourceDefinition, entry: Entry): StoredObject {
   const view = viewOf(definition, entry)
@@ -77,14 +85,17 @@ export function toStorageVersion(definition: ResourceDefinition, object: StoredO
   return stored
 }
 
-/** What a conversion webhook last made of each entry, by version. */
+/** The results of the conversion webhook for each entry, keyed by API version. */
 const fromWebhook = new WeakMap<Entry, Map<string, Entry>>()
 
 export function needsWebhook({ conversionWebhook, group, version }: ResourceDefinition, entry: Entry): boolean {
   return conversionWebhook !== undefined && entry.object.apiVersion !== apiVersionOf(group, version)
 }
 
-/** `object` is the entry in the version of `definition`. It is pruned and defaulted in place. */
+/**
+ * Caches what the conversion webhook returned for an entry. `object` is the entry in the version of `definition`, and
+ * is pruned and defaulted in place.
+ */
 export function rememberView(definition: ResourceDefinition, entry: Entry, object: StoredObject): void {
   const known = fromWebhook.get(entry) ?? new Map<string, Entry>()
   fromWebhook.set(entry, known.set(definition.version, converted(entry, normalised(definition, object))))
@@ -97,7 +108,10 @@ export function writtenView(definition: ResourceDefinition, entry: Entry, object
     : viewOf(definition, entry).object
 }
 
-/** Fails if `prepareViews` has not run, so that nothing is read with missing fields. */
+/**
+ * Throws if the object is in a version that only the conversion webhook can convert, which means that `prepareViews`
+ * has not run. Otherwise the object would be served with fields missing.
+ */
 function requireShowable({ group, kind, webhookVersions }: ResourceDefinition, { apiVersion }: StoredObject): void {
   if (webhookVersions?.has(apiVersion.slice(group.length + 1)) !== true) return
   throw new ApiError(
@@ -115,7 +129,7 @@ function convert(definition: ResourceDefinition, entry: Entry): Entry {
   const { storageSchema, group, storageVersion } = definition
   if (storageSchema === undefined || object.apiVersion !== apiVersionOf(group, storageVersion))
     return converted(entry, normalised(definition, object))
-  // The defaults are those of the version in which the object is stored.
+  // The object gets the defaults of the version in which it is stored, and not those of the requested version.
   fillDefaults({ ...definition, schema: storageSchema }, object)
   if (definition.prune) pruneUnknown(definition.schema(), object, definition.resolve)
   return converted(entry, { ...object, apiVersion: apiVersionOf(group, definition.version) })

@@ -3,12 +3,12 @@ import type { WatchScope } from '../../../base/object-view.ts'
 
 export interface OpenWatch {
   readonly scope: WatchScope
-  /** Sends the current revision, if the client requested bookmarks. */
+  /** Sends a BOOKMARK event with the current revision, if the client requested bookmarks. */
   bookmark(): void
   end(): void
 }
 
-/** The same interval as in kube-apiserver `[k8s watch cache]`. */
+/** The interval between BOOKMARK events, which is the same as in kube-apiserver `[k8s watch cache]`. */
 const BOOKMARK_INTERVAL_MS = 60_000
 
 export class WatchHub {
@@ -40,7 +40,7 @@ export class WatchHub {
     this.#timer = undefined
   }
 
-  /** Ends the watches of a resource that is no longer served. */
+  /** Ends the watches of one resource, as when its CRD is changed or deleted. Without an argument, it ends all watches. */
   endAll(storage?: string): void {
     for (const watch of [...this.#open]) {
       if (storage === undefined || watch.scope.resource === storage) watch.end()

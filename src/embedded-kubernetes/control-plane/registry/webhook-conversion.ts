@@ -1,6 +1,7 @@
 /**
- * Conversion between the versions of a custom kind that has a conversion webhook. `viewOf` cannot wait, so whatever reads through such a
- * version calls `prepareViews` first. Each request asks the webhook again, as in kube-apiserver, so a corrected webhook takes effect at once.
+ * Converts between the versions of a custom kind that has a conversion webhook. `viewOf` is synchronous, so code that
+ * reads such a kind calls `prepareViews` first. Each request asks the webhook again, as in kube-apiserver, so a
+ * corrected webhook takes effect at once.
  */
 
 import { awaited, type Steps } from '../../../base/steps.ts'
@@ -11,12 +12,16 @@ import type { Registry } from './registry.ts'
 import { apiVersionOf, type ResourceDefinition, type StoredObject } from './resource-definition.ts'
 import { needsWebhook, rememberView, toStorageVersion } from './view.ts'
 
-/** The objects of one call, in characters. */
+/** The total length of objects, in characters, at which a batch is sent to the conversion webhook. */
 const BATCH_LENGTH = 1024 * 1024
 
 const load = () => import('../admission/webhook/conversion-review.ts')
 
-/** `definition` is the source or the target. @throws ApiError 500 */
+/**
+ * Converts one object to `version` with the conversion webhook. `definition` may be that of the source or of the target
+ * version.
+ * @throws ApiError 500 if the conversion fails.
+ */
 export async function convertOne(
   core: WriteCore,
   definition: ResourceDefinition,
@@ -27,7 +32,11 @@ export async function convertOne(
   return converted
 }
 
-/** Lets `viewOf` show these entries. It waits only if one of them needs the webhook. @throws ApiError 500 */
+/**
+ * Calls the conversion webhook for the entries that need it, so that `viewOf` can then return them in the version of
+ * `definition`.
+ * @throws ApiError 500 if the conversion fails.
+ */
 export function* prepareViews(core: WriteCore, definition: ResourceDefinition, entries: Iterable<Entry>): Steps {
   if (definition.conversionWebhook === undefined) return
   let batch: Entry[] = []
@@ -50,7 +59,10 @@ async function convertBatch(core: WriteCore, definition: ResourceDefinition, ent
   for (const [index, entry] of entries.entries()) rememberView(definition, entry, converted[index] ?? entry.copy())
 }
 
-/** Like `toStorageVersion`, and asks the webhook if there is one. @throws ApiError 500 */
+/**
+ * Converts an object to its storage version, with the conversion webhook if there is one.
+ * @throws ApiError 500 if the conversion fails.
+ */
 export function* toStoredForm(
   core: WriteCore,
   definition: ResourceDefinition,
@@ -66,7 +78,7 @@ interface Versions {
   readonly definition: ResourceDefinition
 }
 
-/** Thrown through work that cannot wait, to ask for a conversion. */
+/** Thrown by synchronous field-ownership code that needs a webhook conversion. The catcher calls the webhook and runs that code again. */
 class ConversionWanted extends Error {
   readonly key: string
   readonly object: StoredObject
@@ -80,13 +92,16 @@ class ConversionWanted extends Error {
   }
 }
 
-/** An apply needs about five conversions for each version that a manager has used. */
+/**
+ * The maximum number of webhook conversions for one write. An apply needs about five for each API version that a field
+ * manager has used.
+ */
 const MAX_CONVERSIONS = 100
 
 /**
- * Runs work on field ownership, which compares objects in the version of each manager. The work must have no side effects: it starts
- * again after each conversion that it needs. Where the webhook cannot be reached, or `isTolerant` is set and it fails, objects keep
- * their fields.
+ * Runs `work`, which computes field ownership and so must convert objects to the API version of each manager. It must
+ * have no side effects, because it is restarted after each webhook conversion that it needs. If the webhook cannot be
+ * reached, or if it fails and `isTolerant` is set, only the object's `apiVersion` is changed.
  */
 export function acrossVersions<T>(
   core: WriteCore,

@@ -1,4 +1,4 @@
-/** The parts shared by create, update and delete requests. */
+/** Defines the types and helpers that creates, updates and deletions share. */
 
 import type { Steps } from '../../../base/steps.ts'
 import type { Caller } from '../admission/chain.ts'
@@ -16,22 +16,22 @@ import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-de
 
 export interface WriteRequest {
   readonly definition: ResourceDefinition
-  /** From the URL; absent for cluster-scoped kinds. */
+  /** The namespace in the URL. It is absent for cluster-scoped kinds. */
   readonly namespace?: string | undefined
   readonly findings: FieldFindings
-  /** Runs every step except the write itself. */
+  /** If true, every step runs except storing the result. */
   readonly dryRun: boolean
-  /** Set for a client's write. If unset, `managedFields` is left unchanged. */
+  /** Computes the new `managedFields` for a client's write. If it is unset, they are left unchanged. */
   readonly owners?: FieldOwners
-  /** If unset, the write does not pass admission. */
+  /** The client, as admission sees it. If it is unset, the write skips admission. */
   readonly caller?: Caller
 }
 
 export interface Written {
   readonly object: StoredObject
-  /** As stored; absent for a dry run. */
+  /** The entry in the store. It is absent after a dry run, and if the write removed the object. */
   readonly entry?: Entry
-  /** False when nothing had to change. */
+  /** False if the write changed nothing and was therefore not stored. */
   readonly changed: boolean
 }
 
@@ -49,8 +49,9 @@ export function changeOf(
 }
 
 /**
- * Runs validating admission. Returns the function to call right before the write.
- * @throws ApiError; from the returned function also StaleEntryError
+ * Runs validating admission, and returns a function that must be called right before the object is stored.
+ * @throws ApiError if admission refuses the object. The returned function can also throw a StaleEntryError, which
+ * restarts the write.
  */
 export function* admitValid(
   { store }: WriteCore,
@@ -62,7 +63,7 @@ export function* admitValid(
   const revision = siblings?.revision
   const commit = caller && (yield* caller.chain.validate(caller, changeOf(definition, caller, object, old)))
   return () => {
-    // Another Service may have taken an address of this one while it waited.
+    // Another Service may have taken this Service's cluster IP or node port while the write waited for admission.
     if (siblings?.revision !== revision && errorsOf(definition.strategy?.validate, object).length > 0)
       throw new StaleEntryError('an address was taken')
     commit?.()
@@ -82,7 +83,7 @@ export function placeInNamespace(request: WriteRequest, meta: DraftMeta): string
   return namespace
 }
 
-/** Metadata in the order in which it is shown, without absent fields. */
+/** Returns the metadata with its fields in the order in which responses show them, and without absent fields. */
 export function orderMeta(meta: StoredMeta): StoredMeta {
   const { name, generateName, namespace, uid, resourceVersion, generation, creationTimestamp, ...rest } = meta
   return {

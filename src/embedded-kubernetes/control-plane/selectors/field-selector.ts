@@ -1,19 +1,23 @@
 /**
- * Field selectors: `metadata.name=a,spec.nodeName!=b`. In values `\,`, `\=` and `\\` stand for the character itself.
- * Which paths a kind supports is the caller's business. [doc: Field Selectors]
+ * Parses and evaluates field selectors such as `metadata.name=a,spec.nodeName!=b`. In values, `\,`, `\=` and `\\` stand
+ * for the character itself. The caller must check which paths a kind supports `[k8s docs: Field Selectors]`.
  */
 import { rounded } from '../schema/exact-integer.ts'
 import { SelectorError } from './selector-error.ts'
 
 export interface FieldRequirement {
-  /** Dotted path such as `spec.nodeName`. */
+  /** The dotted path of the field, such as `spec.nodeName`. */
   readonly path: string
-  /** False for `!=`. */
+  /** True for the operators `=` and `==`, and false for `!=`. */
   readonly equals: boolean
   readonly value: string
 }
 
-/** Throws `SelectorError`. All requirements must hold; terms that name nothing (such as `=`) are skipped. */
+/**
+ * Parses a field selector into requirements, all of which an object must meet. Empty terms, such as a lone `=`, are
+ * skipped.
+ * @throws SelectorError if the selector is malformed.
+ */
 export function parseFieldSelector(text: string): FieldRequirement[] {
   return splitTerms(text)
     .sort()
@@ -58,7 +62,10 @@ function unescapeValue(text: string): string {
   })
 }
 
-/** The field at a dotted path, as selectors see it: scalars as text, everything else (also an absent field) as ''. */
+/**
+ * Returns the field at a dotted path as a selector compares it: a scalar as text, and anything else, including an
+ * absent field, as an empty string.
+ */
 export function fieldValue(object: unknown, path: string): string {
   let value: unknown = object
   for (const name of path.split('.')) {
@@ -70,7 +77,7 @@ export function fieldValue(object: unknown, path: string): string {
     : ''
 }
 
-/** Whether an object meets every requirement. `read` returns the text of a field. */
+/** Returns true if an object meets every requirement. `read` returns the text of a field. */
 export function fieldSelectorMatches<T>(
   requirements: readonly FieldRequirement[],
   object: T,

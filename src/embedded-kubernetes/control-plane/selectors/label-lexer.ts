@@ -1,4 +1,4 @@
-/** Tokens of a label selector. */
+/** Splits a label selector into tokens. */
 
 export type TokenKind =
   | 'identifier'
@@ -27,7 +27,7 @@ const SYMBOLS: ReadonlyMap<string, TokenKind> = new Map(
 
 const TOKEN = /[ \t\r\n]+|[=!(),><]+|[^ \t\r\n=!(),><]+/g
 
-/** All tokens; the last one is always `end`. */
+/** Returns the tokens of a label selector. The last one is always `end`. */
 export function scanLabelSelector(text: string): Token[] {
   const runs = [...text.matchAll(TOKEN)].map(([run]) => run).filter((run) => run.trim() !== '')
   const tokens = runs.flatMap((run) => (/^[=!(),><]/.test(run) ? scanSymbols(run) : [scanWord(run)]))
@@ -39,7 +39,7 @@ function scanWord(run: string): Token {
   return { kind: run === 'in' || run === 'notin' ? run : 'identifier', text: run }
 }
 
-/** A run of symbols, longest match first: `!=`, `==`, `!`, `(`, ... */
+/** Splits a run of symbol characters into tokens. A two-character operator such as `!=` is preferred to a single character. */
 function scanSymbols(run: string): Token[] {
   const tokens: Token[] = []
   for (let position = 0; position < run.length; ) {

@@ -1,6 +1,6 @@
 /**
- * Label selectors: `a=b`, `a==b`, `a!=b`, `a in (x,y)`, `a notin (x)`, `a`, `!a`, `a>1`, `a<1`, joined by commas.
- * `!=` and `notin` also match objects without the key. [doc: Labels and Selectors]
+ * Parses and evaluates label selectors: `a=b`, `a==b`, `a!=b`, `a in (x,y)`, `a notin (x)`, `a`, `!a`, `a>1` and `a<1`,
+ * joined by commas. `!=` and `notin` also match objects without the key `[k8s docs: Labels and Selectors]`.
  */
 import { scanLabelSelector, type Token, type TokenKind } from './label-lexer.ts'
 import { labelKeyProblems, labelValueProblems } from './label-syntax.ts'
@@ -10,7 +10,10 @@ export type Labels = Readonly<Record<string, string>>
 
 export interface LabelSelector {
   matches(labels: Labels | undefined): boolean
-  /** The selector in normal form: requirements sorted by key, values of a set sorted. Parses to an equal selector. */
+  /**
+   * The selector in normal form, with its requirements sorted by key and the values of each set sorted. Parsing it
+   * gives an equal selector.
+   */
   readonly text: string
 }
 
@@ -22,7 +25,10 @@ interface Requirement {
   readonly values: ReadonlySet<string>
 }
 
-/** Throws `SelectorError`. An empty text selects everything. */
+/**
+ * Parses a label selector. An empty text selects everything.
+ * @throws SelectorError if the selector is malformed.
+ */
 export function parseLabelSelector(text: string): LabelSelector {
   const requirements = new Parser(scanLabelSelector(text)).parse()
   requirements.sort((left, right) => compare(left.key, right.key))
@@ -92,7 +98,7 @@ class Parser {
     return new Set([token.text])
   }
 
-  /** `(x,y)`. An omitted value, as in `()` or `(x,)`, is the empty string. */
+  /** Parses a set of values such as `(x,y)`. An omitted value, as in `()` or `(x,)`, is the empty string. */
   #valueSet(): Set<string> {
     const open = this.#take()
     if (open.kind !== '(') throw unparsable(`found '${open.text}' expected: '('`)
@@ -117,7 +123,7 @@ class Parser {
     return token
   }
 
-  /** As a key or a value, `in` and `notin` are ordinary words. */
+  /** Takes the next token as a key or a value, where `in` and `notin` are ordinary identifiers and not operators. */
   #takeWord(): Token {
     const token = this.#take()
     return token.kind === 'in' || token.kind === 'notin' ? { kind: 'identifier', text: token.text } : token
@@ -127,7 +133,10 @@ class Parser {
 const END: Token = { kind: 'end', text: '' }
 const BINARY_OPERATORS = ['in', 'notin', '=', '==', '!=', '>', '<'] as const satisfies readonly Operator[]
 
-/** The value that a token inside parentheses gives: its own text, '' where a value was left out, or none. */
+/**
+ * Returns the value that a token inside parentheses adds to the set. An identifier adds its text. A `,` or `)` adds an
+ * empty string if the value before it was omitted, and otherwise nothing.
+ */
 function valueBefore(token: Token, previous: TokenKind): string | undefined {
   const isExpected = token.kind === ',' || token.kind === ')' || token.kind === 'identifier'
   if (!isExpected || (token.kind === 'identifier' && previous === 'identifier')) {
@@ -215,7 +224,7 @@ function printRequirement({ key, operator, values }: Requirement): string {
   return `${key}${operator}${list}`
 }
 
-/** By code unit, not by locale, so that the order is the same everywhere. */
+/** Compares strings by code unit and not by locale, so that the order is the same on every machine. */
 function compare(left: string, right: string): number {
   if (left === right) return 0
   return left < right ? -1 : 1

@@ -1,10 +1,10 @@
-/** Validates label keys and values, with the error messages of kube-apiserver. An empty result means valid. */
+/** Validates label keys and values, with the error messages of kube-apiserver. Each function returns an empty list for valid input. */
 import { formatProblems, LABEL_VALUE, NAME_PART, SUBDOMAIN } from '../schema/name-formats.ts'
 
 const EMPTY = 'must be non-empty'
 const QUALIFIED_PROBLEM = `${NAME_PART.rule.replace('name part', 'a valid label key')} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`
 
-/** What is wrong with a label key: `name` or `prefix/name`. */
+/** Returns the problems with a label key, which must have the form `name` or `prefix/name`. */
 export function labelKeyProblems(key: string): string[] {
   const parts = key.split('/')
   if (parts.length > 2) return [QUALIFIED_PROBLEM]
@@ -24,7 +24,6 @@ function nameProblems(name: string): string[] {
   return NAME_PART.matches(name) ? problems : [...problems, NAME_PART.rule]
 }
 
-/** What is wrong with a label value. */
 export function labelValueProblems(value: string): string[] {
   return formatProblems(LABEL_VALUE, value)
 }

@@ -1,4 +1,4 @@
-/** A selector that cannot be parsed. The request fails with 400 BadRequest and this message. */
+/** Thrown for a selector that cannot be parsed. The request fails with 400 BadRequest and this message. */
 export class SelectorError extends Error {
   readonly code = 'BadRequest'
 

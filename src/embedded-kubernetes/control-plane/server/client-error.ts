@@ -5,17 +5,24 @@ import type { Duplex } from 'node:stream'
 import { nodeHttp } from '../../../net/node-http.ts'
 import { ApiError } from '../errors.ts'
 
-/** The URL limit of Go's server. Headers get the same amount again. All of it is buffered until the request starts. */
+/**
+ * The maximum length of a URL, which is the same as in Go's HTTP server. The same amount again is allowed for headers.
+ * Both are buffered in memory until the request starts.
+ */
 const MAX_URL_BYTES = 1 << 20
 export const MAX_HEAD_BYTES = 2 * MAX_URL_BYTES
 
-/** @throws ApiError 414 */
+/** @throws ApiError 414 if the URL is too long. */
 export function checkUrl({ url = '' }: IncomingMessage): void {
   if (url.length <= MAX_URL_BYTES) return
   throw new ApiError(414, 'RequestURITooLong', `the URL is too long: limit is ${MAX_URL_BYTES}`)
 }
 
-/** @param open unfinished responses; nothing may be written to a connection whose response has started */
+/**
+ * Makes the server answer malformed HTTP with a Status.
+ * @param open the unfinished responses. A connection that has one is closed instead, because a Status would corrupt
+ * that response.
+ */
 export function answerClientErrors(server: Server, open: ReadonlySet<ServerResponse>): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
     const busy = [...open].some((response) => response.socket === socket)

@@ -37,24 +37,25 @@ interface DispatchDeps {
   readonly rbac: Rbac
   readonly admission: AdmissionChain
   readonly tokens: TokenService
-  /** Set if pods really run. */
+  /** Forwards proxy and aggregated API requests. It is set only if pods run in real containers. */
   readonly forwarder?: Forwarder | undefined
   readonly replaceable?: Replaceable | undefined
   readonly simulationReport?: ((isFinal: boolean) => Promise<object>) | undefined
   readonly clientCa: string
-  /** Reported by `/version`. */
+  /** The Kubernetes version that `/version` reports. */
   readonly version: string
 }
 
 export type Dispatch = (http: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/** Never rejects: whatever fails becomes a Status. */
+/** Returns the function that handles every HTTP request. It turns any failure into an error response instead of rejecting. */
 export function createDispatch(deps: DispatchDeps): Dispatch {
   return async (http, response) => {
     try {
       const answer = await answerTo(deps, http, response)
-      // Watches flush in the next tick. If the answer left first, this write's event would leave just before that of the client's next
-      // write, and two informers could read them in either order.
+      // Wait one tick, in which watches flush, so that a write's watch event is sent before its response. Otherwise
+      // that event could be sent just before the event of the client's next write, and two informers could see the two
+      // in either order.
       await new Promise((resolve) => process.nextTick(resolve))
       if (answer !== undefined) await sendAnswer(http, response, answer)
     } catch (failure) {
@@ -75,7 +76,8 @@ async function sendFailure(
     response.destroy()
     return
   }
-  // An oversized body is not read to its end: what follows on this connection would be taken for a request.
+  // The connection is closed if an oversized body was not read to its end, because the rest of the body would be parsed
+  // as the next request.
   if (error.code === 413 && !http.complete) response.setHeader('Connection', 'close')
   await sendAnswer(http, response, failureAnswer(error))
 }
@@ -108,7 +110,7 @@ async function answerWholeStore(
   http: IncomingMessage,
   { user, path }: Attributes,
 ): Promise<Answer> {
-  // A rule for all non-resource URLs must not give access to every object.
+  // Only `system:masters` may use these paths. An RBAC rule for all non-resource URLs must not give access to every object.
   if (!user.groups.includes(MASTERS_GROUP)) throw new NoSuchPage()
   if (path !== CONTENT_PATH) return await (await import('../copy.ts')).answerCopy(core.store, http)
   if (replaceable === undefined) throw new NoSuchPage()
@@ -116,8 +118,8 @@ async function answerWholeStore(
 }
 
 /**
- * Returns the request's attributes with its effective user, after any impersonation.
- * @throws ApiError 400, 403
+ * Authorizes a request, and returns its attributes with the effective user, after any impersonation.
+ * @throws ApiError 400 if the impersonation headers are invalid, and 403 if the request is not allowed.
  */
 async function admit(
   deps: DispatchDeps,
@@ -242,7 +244,7 @@ async function handle(deps: DispatchDeps, call: ResourceCall, route: Route): Pro
   return await handler(request)
 }
 
-/** Startup work deferred until the resource is first requested. */
+/** Does the startup work for a resource that was deferred until a request for it, such as creating its system objects. */
 async function prepareResource(
   { core, crds, clientCa }: DispatchDeps,
   definition: ResourceDefinition,
@@ -254,7 +256,10 @@ async function prepareResource(
   if (resource === API_SERVICES && hasInitialObjects(core.store)) maintainApiServices(core)
 }
 
-/** Adds further checks to some writes by users without full permissions. */
+/**
+ * Returns the definition to use for a request. For a write by a user outside `system:masters`, it includes further
+ * checks, such as that against RBAC escalation.
+ */
 async function definitionFor(
   rbac: Rbac,
   definition: ResourceDefinition,
@@ -278,7 +283,10 @@ function checkScope(definition: ResourceDefinition, address: ResourcePath, verb:
   if (wrong) throw methodNotAllowed()
 }
 
-/** Only lists and watches may span all namespaces. */
+/**
+ * Checks a request for a namespaced kind whose path has no namespace. Of stored objects, only lists and watches may
+ * span all namespaces.
+ */
 function checkAcrossNamespaces(definition: ResourceDefinition, name: string | undefined, verb: string): void {
   if (name !== undefined) throw noSuchPath()
   // Reviews are not stored, so they may be created without a namespace in the path.

@@ -1,4 +1,7 @@
-/** HTTPS with optional client certificates. HTTP/1.1 with keep-alive: enough for every client, and the cheapest. */
+/**
+ * Serves HTTPS with optional client certificates. It speaks only HTTP/1.1 with keep-alive, which is enough for every
+ * client and costs the least.
+ */
 
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -27,11 +30,11 @@ interface RunningServer {
   close(): Promise<void>
 }
 
-/** Go clients keep idle connections for 90 s, and the server must not close them first. */
+/** How long an idle connection stays open. Go clients keep idle connections for 90 s, and the server must not close them first. */
 const KEEP_ALIVE_MS = 120_000
 const CLOSE_TIMEOUT_MS = 2000
 
-/** @throws the error of `listen` (`EADDRINUSE`, `EACCES`) or of unusable certificates */
+/** @throws the error of `listen`, such as `EADDRINUSE` or `EACCES`, or the TLS error if the certificate or key is unusable. */
 export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Promise<RunningServer> {
   const open = new Set<ServerResponse>()
   const serve: Serve = (request, response) => {
@@ -93,7 +96,11 @@ function oneAtATime(serve: Serve): Serve {
   }
 }
 
-/** Only a watch, or a stream to a container, accepts the upgrade. Any other request, or an error, gets a normal response that closes the connection. */
+/**
+ * Creates a response for a request with an `Upgrade` header, for which Node.js provides none. Only a watch or a stream
+ * to a container accepts the upgrade. Any other request, or an error, gets this ordinary response, which closes the
+ * connection.
+ */
 function responseToUpgrade(request: IncomingMessage): ServerResponse {
   const { socket } = request
   const response = new nodeHttp.ServerResponse(request)

@@ -1,4 +1,4 @@
-/** `/metrics`: the version and the number of stored objects, under the names that kube-apiserver uses. */
+/** Answers `/metrics` with the server's version and the number of stored objects, under the metric names that kube-apiserver uses. */
 import type { Answer } from '../handlers/api-request.ts'
 import type { Core } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'

@@ -1,4 +1,4 @@
-/** Paths that are not about a resource: discovery, OpenAPI, health, version, metrics. */
+/** Serves the paths that do not address a resource: discovery, OpenAPI, OpenID, health, version and metrics. */
 import { type ApiError, NoSuchPage, noSuchPath, notAcceptable } from '../errors.ts'
 import { type Answer, JSON_TYPE, jsonAnswer } from '../handlers/api-request.ts'
 import type { Core } from '../registry/core.ts'
@@ -9,14 +9,14 @@ interface PathRequest {
   readonly path: string
   readonly accept: string
   readonly query: URLSearchParams
-  /** Such as `v1.36.3`. */
+  /** The Kubernetes version that the server reports, such as `v1.36.3`. */
   readonly version: string
   readonly tokens: TokenService
   /** The URL at which the client reached the server. */
   readonly url: string
 }
 
-/** @throws ApiError 404, 406 */
+/** @throws ApiError 404 if nothing is served at the path, and 406 if the requested media type is not available. */
 export async function answerPath(request: PathRequest): Promise<Answer> {
   const root = request.path.split('/')[1] ?? ''
   switch (root) {
@@ -72,7 +72,7 @@ async function openid({ path, tokens, url }: PathRequest): Promise<Answer> {
   throw noSuchPath()
 }
 
-/** Returns a 404: a Status under a built-in group, and plain text elsewhere. */
+/** Returns the 404 for an unknown path under an API group: a Status for a built-in group, and plain text for any other. */
 export function nothingAt(core: Core, group: string): ApiError {
   const isOwn = /^v\d/.test(group) || core.registry.all().some((one) => one.group === group && one.origin === 'builtin')
   return isOwn ? noSuchPath() : new NoSuchPage()
@@ -119,7 +119,10 @@ function versionInfo(gitVersion: string): Record<string, string> {
   }
 }
 
-/** These checks always pass, because the server listens only after its store is loaded and its resources are served. */
+/**
+ * The names of the health checks. They always pass, because the server listens only after its store is loaded and its
+ * resources are served.
+ */
 const CHECKS = ['ping', 'log', 'etcd', 'poststarthook/start-apiextensions-controllers']
 
 function health({ path, query }: PathRequest, root: string): Answer {
@@ -137,7 +140,7 @@ function text(body: string): Answer {
   return { status: 200, contentType: 'text/plain; charset=utf-8', body }
 }
 
-/** Responses about all served resources, cached until those change. */
+/** The cached discovery and OpenAPI responses. They are valid until the registry's `epoch` shows that the served resources have changed. */
 interface Cached {
   readonly epoch: number
   readonly answers: Map<string, Answer>

@@ -1,4 +1,4 @@
-/** The authorization attributes of a request `[k8s requestinfo]`. */
+/** Derives the authorization attributes of a request, such as its verb and resource `[k8s requestinfo]`. */
 
 import type { Attributes, ResourceAttributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
@@ -12,7 +12,7 @@ function verbOf(method: string, { name, watch }: ResourcePath, query: URLSearchP
     case 'GET':
     case 'HEAD':
       if (watch) return 'watch'
-      // A single object is watched through a list with a field selector. `watch` on its own path is ignored.
+      // The `watch` parameter is ignored on the path of a single object. Clients watch one object through a list with a field selector.
       if (name !== undefined) return 'get'
       return isTrue(query.get('watch')) ? 'watch' : 'list'
     case 'POST':
@@ -33,21 +33,21 @@ interface RequestFacts {
   readonly method: string
   readonly path: string
   readonly query: URLSearchParams
-  /** Undefined for a non-resource path. */
+  /** The resource that the path addresses, or undefined for a non-resource path. */
   readonly address: ResourcePath | undefined
 }
 
-/** @throws ApiError 405 */
+/** @throws ApiError 405 if the HTTP method maps to no verb. */
 export function attributesOf({ user, method, path, query, address }: RequestFacts): Attributes {
   if (address === undefined) return { user, verb: method.toLowerCase(), path }
-  // A proxy also passes on OPTIONS. It has no verb, so only a rule with `*` allows it.
+  // A proxy also forwards OPTIONS requests. That method maps to no verb, so only an RBAC rule with the verb `*` allows it.
   const verb = method === 'OPTIONS' && /^proxy(\/|$)/.test(address.subresource) ? '' : verbOf(method, address, query)
   return { user, verb, resource: resourceOf(address, verb, query) }
 }
 
 function resourceOf(address: ResourcePath, verb: string, query: URLSearchParams): ResourceAttributes {
   const { group, version, plural } = address
-  // `pods/NAME/proxy/any/path` is the subresource proxy.
+  // Only the first segment counts, so the subresource of `pods/NAME/proxy/any/path` is `proxy`.
   const subresource = address.subresource.split('/', 1)[0] ?? ''
   const name = address.name ?? selectedName(verb, query)
   const namespace = address.namespace ?? (isNamespace(address) ? address.name : undefined)
@@ -61,12 +61,18 @@ function resourceOf(address: ResourcePath, verb: string, query: URLSearchParams)
   }
 }
 
-/** A Namespace counts as being in itself, so a Role in it can grant read access to it. */
+/**
+ * Returns true if the path addresses Namespaces. For authorization, a Namespace counts as being in itself, so a Role in
+ * it can grant read access to it.
+ */
 function isNamespace({ group, plural }: ResourcePath): boolean {
   return group === '' && plural === 'namespaces'
 }
 
-/** A list that selects one object by name is authorized for that name, so a rule with resourceNames can allow it. */
+/**
+ * Returns the name that a list, watch or deletecollection selects with `metadata.name=`. The request is authorized for
+ * that name, so that a rule with `resourceNames` can allow it.
+ */
 function selectedName(verb: string, query: URLSearchParams): string | undefined {
   if (verb !== 'list' && verb !== 'watch' && verb !== 'deletecollection') return undefined
   const selector = query.get('fieldSelector')

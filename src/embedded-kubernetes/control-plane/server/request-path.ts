@@ -1,4 +1,4 @@
-/** Takes a URL path apart: `/api/v1/namespaces/NS/RESOURCE/NAME/SUBRESOURCE` and its relatives. */
+/** Parses resource paths such as `/api/v1/namespaces/NS/RESOURCE/NAME/SUBRESOURCE`. */
 
 export interface ResourcePath {
   readonly group: string
@@ -6,9 +6,9 @@ export interface ResourcePath {
   readonly plural: string
   readonly namespace?: string
   readonly name?: string
-  /** Empty if there is none. May contain slashes (`proxy/...`). */
+  /** The subresource, or an empty string if there is none. It may contain slashes, as in `proxy/some/path`. */
   readonly subresource: string
-  /** The obsolete `/api/v1/watch/...` form. */
+  /** True if the path has the obsolete form `/api/v1/watch/...`. */
   readonly watch: boolean
 }
 
@@ -35,15 +35,18 @@ function withName(tail: Tail, name: string | undefined): Tail {
   return name === undefined ? tail : { ...tail, name }
 }
 
-/** `namespaces/NS/status` and `namespaces/NS/finalize` are about the namespace itself. */
+/**
+ * Returns true for the rest of `namespaces/NS/status` or `namespaces/NS/finalize`, which address the Namespace itself
+ * and not a resource in it.
+ */
 function isOwnSubresource(rest: readonly string[]): boolean {
   return rest.length === 1 && (rest[0] === 'status' || rest[0] === 'finalize')
 }
 
-/** Undefined for a path with a broken escape. */
+/** Splits a path into its decoded segments. Returns undefined if it has an invalid percent-escape. */
 function splitPath(path: string): string[] | undefined {
   try {
-    // An escaped slash separates like any other, as in the real server.
+    // The path is decoded before it is split, so an escaped slash also separates segments, as in kube-apiserver.
     const plain = path.includes('%') ? decodeURIComponent(path) : path
     return plain.split('/').filter((part) => part !== '')
   } catch {

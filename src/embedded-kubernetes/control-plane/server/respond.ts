@@ -11,10 +11,10 @@ import { StoreError } from '../store/store-error.ts'
 import { nextTurn } from '../turns.ts'
 import { warningHeaders } from './warning-headers.ts'
 
-/** Smaller bodies cost more to compress than to send `[k8s]`. */
+/** The size from which a response is compressed. Smaller bodies cost more to compress than to send `[k8s]`. */
 const GZIP_FROM_BYTES = 128 * 1024
 
-/** A response is aborted if the client reads nothing for this long, because it keeps a snapshot of the list in memory. */
+/** A streamed list is aborted if the client reads nothing for this long, because the response keeps a snapshot of the list in memory. */
 const STALLED_MS = 60_000
 const GZIP_HEADERS = { 'Content-Encoding': 'gzip', Vary: 'Accept-Encoding' }
 

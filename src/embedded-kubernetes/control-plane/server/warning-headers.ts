@@ -1,10 +1,16 @@
 /** Builds `Warning` header values. Their total size stays small enough for any proxy in front of the client. */
 
-/** The total length of all warnings, and the length to which each is truncated beyond that `[k8s warning recorder]`. */
+/**
+ * If the warnings together are longer than `MAX_TOTAL`, each is cut to `MAX_SHORTENED` characters, and those that still
+ * do not fit are dropped `[k8s warning recorder]`.
+ */
 const MAX_TOTAL = 4096
 const MAX_SHORTENED = 256
 
-/** @param known values that are set already */
+/**
+ * Returns the values of the `Warning` header.
+ * @param known the values that the response already has. They come first and count toward the limit.
+ */
 export function warningHeaders(texts: readonly string[], known: readonly string[] = []): string[] {
   const limit = MAX_TOTAL - lengthOf(known)
   const all = texts.map(printable)
@@ -24,7 +30,7 @@ function shortened(texts: readonly string[], limit: number): string[] {
   return told
 }
 
-/** A header holds neither line breaks nor anything beyond Latin-1. */
+/** Replaces every character outside printable ASCII with `?`, because a header cannot contain line breaks or characters beyond Latin-1. */
 function printable(text: string): string {
   return text.replace(/[^\x20-\x7e]/gu, '?')
 }

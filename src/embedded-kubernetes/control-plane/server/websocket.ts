@@ -1,11 +1,14 @@
-/** WebSockets, over which Java clients and browsers watch and read logs. The library is loaded with the first one. */
+/**
+ * Accepts WebSockets, over which Java clients and browsers watch and read logs. The `ws` library is loaded for the
+ * first such connection.
+ */
 import type { EventEmitter } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { type Duplex, Writable } from 'node:stream'
 import { carriesToken, subprotocolToken } from '../../../net/relay-headers.ts'
 
-/** What we use of `ws`, which has no types of its own. */
+/** The part of the `ws` library that this file uses. The package ships no types. */
 interface Library {
   readonly WebSocketServer: new (
     options: object,
@@ -22,14 +25,14 @@ interface Peer extends EventEmitter {
 }
 
 const NORMAL_CLOSURE = 1000
-/** Messages from the client are ignored. */
+/** The maximum size of a message from the client. It can be small, because such messages are ignored. */
 const MAX_RECEIVED_BYTES = 64 * 1024
 
 export function isWebSocketRequest({ method, headers: { upgrade, connection = '' } }: IncomingMessage): boolean {
   return upgrade?.toLowerCase() === 'websocket' && method === 'GET' && /(^|,)\s*upgrade\s*(,|$)/i.test(connection)
 }
 
-/** The other upgrade, SPDY. Only streams to a container use it. */
+/** Returns true for a SPDY upgrade of an exec, attach or port-forward request, the only requests that may use SPDY. */
 export function isTunnelRequest({ url = '', headers: { upgrade = '' } }: IncomingMessage): boolean {
   return (
     /^spdy\//i.test(upgrade) && /^\/api\/v1\/namespaces\/[^/]+\/pods\/[^/]+\/(exec|attach|portforward)(\?|$)/.test(url)
@@ -40,7 +43,10 @@ export function webSocketToken(http: IncomingMessage): string | undefined {
   return isWebSocketRequest(http) ? subprotocolToken(http.headers['sec-websocket-protocol']) : undefined
 }
 
-/** Each write becomes one message. Returns undefined for an invalid handshake, after sending the client the reason. */
+/**
+ * Completes the WebSocket handshake and returns a stream on which each write becomes one message. Returns undefined for
+ * an invalid handshake, after sending the client the reason.
+ */
 export function acceptWebSocket(http: IncomingMessage, binary = false): Promise<Writable | undefined> {
   const { WebSocketServer } = createRequire(import.meta.url)('ws') as Library
   const server = new WebSocketServer({

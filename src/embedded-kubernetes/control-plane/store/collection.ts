@@ -1,31 +1,31 @@
-/** All objects of one resource, in key order, with the recent past that watches and paged lists need. */
+/** Keeps all objects of one resource in key order, with the history of recent events that watches and paginated lists need. */
 import type { Steps } from '../../../base/steps.ts'
 import type { Entry, StoreEvent } from './entry.ts'
 import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 
-/** Limits the history by size too, so that a thousand large objects cannot fill the memory. */
+/** The maximum size of one resource's event history, so that a thousand large objects cannot fill the memory. */
 const HISTORY_BYTES = 8 * 1024 * 1024
 const HISTORY_FLOOR = 16
 /**
- * Without an age, the history of a quiet resource would grow for hours. A continue token is valid for this long, and
- * kube-apiserver keeps this many events of any age.
+ * Events older than `ms` are dropped from the history, which for a quiet resource would otherwise grow for hours. `ms`
+ * is the lifetime of a continue token. As in kube-apiserver, the last `floor` events are kept whatever their age.
  */
 const HISTORY_AGE = { ms: 5 * 60_000, floor: 100 }
 
 export interface Page {
   readonly entries: Entry[]
-  /** The key to continue after. Unset on the last page. */
+  /** The key after which the next page starts. It is unset on the last page. */
   readonly lastKey?: string
-  /** Entries after this page, whether they match or not. */
+  /** The number of entries after this page, whether or not they match the selector. */
   readonly remaining: number
 }
 
 export interface PageRequest {
-  /** `namespace/`, or empty for all. */
+  /** The key prefix to list: `namespace/`, or an empty string for all namespaces. */
   readonly prefix: string
-  /** Only keys after this one. */
+  /** If set, the page starts after this key. */
   readonly after?: string
-  /** 0: no limit. */
+  /** The maximum number of entries on the page, or 0 for no limit. */
   readonly limit: number
   readonly matches?: (entry: Entry) => boolean
 }
@@ -45,7 +45,7 @@ export class Collection {
     this.#compacted = compacted
   }
 
-  /** Events up to and including this revision are forgotten. */
+  /** The revision up to and including which events have been dropped from the history. */
   get compacted(): number {
     return this.#compacted
   }
@@ -63,7 +63,7 @@ export class Collection {
     return this.#entries.get(key)
   }
 
-  /** Adds an entry without an event. */
+  /** Adds or replaces an entry without recording an event in the history. */
   load(entry: Entry): void {
     this.#sorted.set(entry)
     this.#entries.set(entry.key, entry)
@@ -103,22 +103,28 @@ export class Collection {
     return kept > this.#maxEvents || (this.#historyBytes > HISTORY_BYTES && kept > HISTORY_FLOOR)
   }
 
-  /** Events after `revision`, oldest first. Only valid when `revision >= compacted`. */
+  /** Returns the events after `revision`, oldest first. `revision` must be at least `compacted`. */
   eventsAfter(revision: number): StoreEvent[] {
     return this.#history.slice(partitionPoint(this.#history, ({ entry }) => entry.revision <= revision))
   }
 
-  /** The state at the time of the call, whatever is written while it is iterated. */
+  /**
+   * Returns the entries whose keys start with `prefix`, as they are at the time of the call. Writes during the
+   * iteration do not affect it.
+   */
   entries(prefix = ''): Generator<Entry> {
     return this.#sorted.snapshot().range(prefix)
   }
 
-  /** The number of `entries`, without visiting them. */
+  /** Returns the number of entries whose keys start with `prefix`, without visiting them. */
   count(prefix: string): number {
     return this.#sorted.count(prefix, '')
   }
 
-  /** The state at a revision: the present one with later events undone. Only valid when `revision >= compacted`. */
+  /**
+   * Returns a page of the collection as it was at `revision`, by undoing the later events on a snapshot. `revision`
+   * must be at least `compacted`.
+   */
   pageAt(revision: number, request: PageRequest): Steps<Page> {
     const state = this.#sorted.snapshot()
     for (const { entry, previous } of this.eventsAfter(revision).reverse()) {

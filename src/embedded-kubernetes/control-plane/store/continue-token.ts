@@ -1,11 +1,14 @@
-/** The `continue` token of a paged list, which holds the last key and the revision of the list. */
+/** Encodes and decodes the `continue` token of a paginated list, which contains the last key that was sent and the revision of the list. */
 import { parseJson } from '../../../base/parse-json.ts'
 
 export interface ContinueToken {
-  /** -1 continues at the current revision, which may be inconsistent with the earlier pages. */
+  /**
+   * The revision at which the list is read. The value -1 continues at the current revision, which may be inconsistent
+   * with the earlier pages.
+   */
   readonly revision: number
   readonly lastKey: string
-  /** When the list at this revision began, in epoch milliseconds. */
+  /** The time at which the first page at this revision was served, in epoch milliseconds. */
   readonly since?: number | undefined
 }
 

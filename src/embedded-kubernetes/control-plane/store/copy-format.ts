@@ -1,6 +1,7 @@
 /**
- * A copy of a store as text: two lines for each object (its name and revision, then its JSON), and a last line with the
- * format, the store's revision and a checksum of everything before it. A copy that is cut off has no such line.
+ * Writes and reads the text format of a copy of a store. Each object has two lines: its resource, key and revision, and
+ * then its JSON. The last line has the format version, the store's revision and a checksum of everything before it, so
+ * a truncated copy is detected.
  */
 import { crc32 } from 'node:zlib'
 import { isRecord } from '../../../base/is-record.ts'
@@ -26,7 +27,7 @@ export function* formatCopy({ rows, revision }: StoreContent): Generator<string>
   yield part + JSON.stringify({ format: FORMAT, revision, checksum: crc32(String(revision), checksum) })
 }
 
-/** @throws StoreError `Corrupt` */
+/** @throws StoreError `Corrupt` if the copy is damaged, incomplete or of another format version. */
 export function parseCopy(copy: Buffer): StoreContent {
   const { rows, revision } = readCopy(copy)
   return { rows: [...rows], revision }
@@ -35,7 +36,10 @@ export function parseCopy(copy: Buffer): StoreContent {
 const corrupt = () =>
   new StoreError('Corrupt', 'The copy of the store is damaged, incomplete or of another version. Make a new one.')
 
-/** Each row is parsed when it is taken. @throws StoreError `Corrupt` */
+/**
+ * Verifies a copy's checksum and returns its rows, each of which is parsed only when it is iterated.
+ * @throws StoreError `Corrupt` if the copy is damaged, incomplete or of another format version.
+ */
 export function readCopy(copy: Buffer): { readonly rows: Iterable<PersistedRow>; readonly revision: number } {
   const end = copy.lastIndexOf(NEWLINE) + 1
   const last = parseJson(copy.toString('utf8', end, end + PART_LENGTH))

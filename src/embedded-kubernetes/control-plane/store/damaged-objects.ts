@@ -1,6 +1,6 @@
 /**
- * Stored objects that can no longer be read. They are omitted from lists, but a read by name does not report them as
- * missing, because that could cause dependents to be deleted.
+ * Tracks the stored objects that are corrupt and cannot be read. They are omitted from lists, but a read by name does
+ * not report them as missing, because that could cause their dependents to be deleted.
  */
 import type { DamagedObject, Persistence } from './persistence.ts'
 
@@ -22,7 +22,10 @@ export class DamagedObjects {
     return this.#byName.size === 0 ? undefined : this.#byName.get(nameOf(resource, key))
   }
 
-  /** Forgets a damaged object that was recreated or deleted. Returns false if it is not damaged. @throws StoreError `WriteFailed` */
+  /**
+   * Forgets a corrupt object that was recreated or deleted. Returns false if no corrupt object has this key.
+   * @throws StoreError `WriteFailed` if that cannot be saved.
+   */
   giveUp(resource: string, key: string): boolean {
     const object = this.find(resource, key)
     if (object === undefined) return false
@@ -32,12 +35,12 @@ export class DamagedObjects {
     return true
   }
 
-  /** Forgets the damaged objects of a deleted namespace. */
+  /** Forgets the corrupt objects whose keys start with `prefix`, which are those of a deleted namespace. */
   giveUpAll(prefix: string): void {
     for (const { resource, key } of this.list()) if (key.startsWith(prefix)) this.giveUp(resource, key)
   }
 
-  /** Called when a damaged object is forgotten, so that its dependents can be collected. */
+  /** Registers a listener that is called whenever a corrupt object is forgotten, so that its dependents can be garbage collected. */
   onGivenUp(listener: () => void): void {
     this.#listeners.add(listener)
   }

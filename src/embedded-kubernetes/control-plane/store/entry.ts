@@ -1,10 +1,10 @@
-/** One revision of one object, as it is kept and served: JSON text, parsed at most once. */
+/** One revision of one stored object. It is kept as the JSON text that is served, and is parsed on demand for the shared `object`. */
 
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
 
 export class Entry {
-  /** `namespace/name`, or `name`. */
+  /** The object's `namespace/name`, or only its name if it is cluster-scoped. */
   readonly key: string
   readonly revision: number
   readonly text: string
@@ -17,13 +17,13 @@ export class Entry {
     this.#object = object
   }
 
-  /** Shared by all readers: never change it; take a `copy`. */
+  /** The parsed object. It is shared by all readers and must never be changed. Use `copy()` to get one that may be. */
   get object(): StoredObject {
     this.#object ??= parseExactJson(this.text) as StoredObject
     return this.#object
   }
 
-  /** The parsed object, if there is one already. */
+  /** The parsed object, or undefined if the text has not been parsed yet. */
   get held(): StoredObject | undefined {
     return this.#object
   }
@@ -41,10 +41,10 @@ export type StoreEventType = 'ADDED' | 'MODIFIED' | 'DELETED'
 
 export interface StoreEvent {
   readonly type: StoreEventType
-  /** `plural.group`. */
+  /** The name under which the resource is stored, such as `pods` or `deployments.apps`. */
   readonly resource: string
-  /** DELETED: the last state, carrying the revision of the deletion. */
+  /** The object after the write. For DELETED, it is the last state, with the revision of the deletion. */
   readonly entry: Entry
-  /** What the key held before; absent for ADDED. */
+  /** The object before the write. It is absent for ADDED. */
   readonly previous?: Entry
 }

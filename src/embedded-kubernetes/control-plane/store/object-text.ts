@@ -1,9 +1,12 @@
-/** The JSON text under which an object is stored. */
+/** Serializes an object to the JSON text that is stored. */
 
 import { atOnce, type Steps, step } from '../../../base/steps.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 
-/** The two parts that can be large, each as members to append to an object. */
+/**
+ * The two parts of an object's JSON that can be large: `managedFields`, and the fields outside the metadata. Each is a
+ * text such as `,"spec":{}` that can be appended inside a JSON object.
+ */
 interface LargeParts {
   readonly managedFields: string
   readonly fields: string
@@ -12,8 +15,9 @@ interface LargeParts {
 const prepared = new WeakMap<StoredObject, LargeParts>()
 
 /**
- * Does most of the work of the next `objectText` ahead, in steps, because the write itself cannot pause.
- * IMPORTANT: until then, only metadata other than `managedFields` may change.
+ * Serializes the large parts of an object in advance, with pauses, because the write that then calls `objectText`
+ * cannot pause.
+ * IMPORTANT: until that call, only metadata other than `managedFields` may change.
  */
 export function* prepareText(object: StoredObject): Steps<LargeParts> {
   const parts = yield* largeParts(object)

@@ -1,9 +1,9 @@
-/** Durable storage. The store writes here before it changes what it serves. */
+/** Defines the interface to durable storage. The store writes there before it changes what it serves. */
 
 export interface ObjectName {
-  /** `plural.group`. */
+  /** The name under which the resource is stored, such as `pods` or `deployments.apps`. */
   readonly resource: string
-  /** `namespace/name`, or `name` of a cluster-scoped object. */
+  /** The object's `namespace/name`, or only its name if it is cluster-scoped. */
   readonly key: string
 }
 
@@ -14,22 +14,25 @@ export interface PersistedRow extends ObjectName {
 }
 
 export interface StoreContent {
-  /** Ordered by resource and then key. */
+  /** The stored objects, ordered by resource and then key. */
   readonly rows: readonly PersistedRow[]
   readonly revision: number
 }
 
-/** A damaged object. Its content is unknown, so it is treated as neither present nor deleted. */
+/** An object that is corrupt in the storage file. Its content is unknown, so it is treated as neither present nor deleted. */
 export interface DamagedObject extends ObjectName {
-  /** What is wrong with it, as the end of a sentence. */
+  /** What is wrong with the object, as a clause that can end a sentence, such as "its text is not what was written". */
   readonly reason: string
-  /** Folder that holds the damaged file as it was, and what could be read of the object. */
+  /** The folder that contains the damaged storage file as it was found, and what could be read of this object. */
   readonly keptIn: string
 }
 
-/** `put` and `remove` are atomic and throw `StoreError` (`WriteFailed`) with nothing changed. */
+/**
+ * The durable storage behind a store. `put` and `remove` are atomic: if one fails, it throws the StoreError
+ * `WriteFailed` and nothing has changed.
+ */
 export interface Persistence {
-  /** The highest revision ever acknowledged. */
+  /** The highest revision that had been acknowledged to a client when the storage was opened. */
   readonly revision: number
   /** The damaged objects found at this or an earlier start that have not been recreated or deleted since. */
   readonly damaged: readonly DamagedObject[]
@@ -44,7 +47,7 @@ export interface Persistence {
   close(): void
 }
 
-/** Keeps nothing. `load` releases the rows that it starts with. */
+/** Returns a persistence that saves nothing. Its `load` returns the rows of `content` once, and then drops them to free their memory. */
 export function createMemoryPersistence(content?: StoreContent): Persistence {
   const rows = [...(content?.rows ?? [])]
   return {

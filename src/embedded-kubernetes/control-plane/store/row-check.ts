@@ -4,7 +4,7 @@ import type { ObjectName, PersistedRow } from './persistence.ts'
 
 export type Columns = readonly unknown[]
 
-/** Includes the name and revision, so that intact text under the wrong name is detected too. */
+/** Returns the checksum of a row. It covers the name and revision too, so that intact text under the wrong name is detected. */
 export function rowChecksum({ resource, key, revision, text }: PersistedRow): number {
   return crc32(text, crc32(`${resource}\n${key}\n${revision}\n`))
 }
@@ -25,7 +25,7 @@ export function wholeRow(
   return whole ? row : undefined
 }
 
-/** Format 1 had no checksums, so this compares the row with the object's own metadata. */
+/** Checks a row of storage format 1, which had no checksums, by comparing its key and revision with the object's own metadata. */
 function matchesMetadata({ key, revision, text }: PersistedRow): boolean {
   try {
     const { metadata }: { metadata?: Record<string, unknown> } = JSON.parse(text)

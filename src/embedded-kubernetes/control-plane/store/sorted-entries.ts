@@ -1,13 +1,13 @@
 /**
- * Entries in key order, kept in small immutable chunks. A write copies one chunk and a snapshot copies the list of chunks,
- * so both stay cheap with a million entries.
+ * Keeps entries in key order, in small immutable chunks. A write copies one chunk and a snapshot copies the list of
+ * chunks, so both stay cheap with a million entries.
  */
 import type { Entry } from './entry.ts'
 
 const CHUNK_SIZE = 256
 
 export class SortedEntries {
-  /** No chunk is empty. */
+  /** The entries in key order, split into chunks, none of which is empty. */
   readonly #chunks: (readonly Entry[])[]
   readonly #chunkSize: number
 
@@ -16,7 +16,7 @@ export class SortedEntries {
     this.#chunks = chunks
   }
 
-  /** Writes to the copy and to the original do not affect each other. */
+  /** Returns a cheap copy. Later writes to the copy and to the original do not affect each other. */
   snapshot(): SortedEntries {
     return new SortedEntries(this.#chunkSize, this.#chunks.slice())
   }
@@ -36,7 +36,10 @@ export class SortedEntries {
     else this.#chunks[index] = chunk.toSpliced(at, 1)
   }
 
-  /** The entries whose keys have the prefix and come after `after`. Take a snapshot first if writes may happen meanwhile. */
+  /**
+   * Yields the entries whose keys have the prefix and come after `after`. Take a snapshot first if writes may happen
+   * during the iteration.
+   */
   *range(prefix: string, after = ''): Generator<Entry> {
     let { index, at } = this.#locate(firstKey(prefix, after))
     for (; index < this.#chunks.length; index += 1, at = 0) {
@@ -47,7 +50,7 @@ export class SortedEntries {
     }
   }
 
-  /** The length of `range`, without visiting its entries. */
+  /** Returns the number of entries that `range` would yield, without visiting them. */
   count(prefix: string, after: string): number {
     return Math.max(0, this.#rank(`${prefix}\uffff`) - this.#rank(firstKey(prefix, after)))
   }
@@ -57,7 +60,7 @@ export class SortedEntries {
     return this.#chunks.slice(0, index).reduce((sum, chunk) => sum + chunk.length, at)
   }
 
-  /** Where the key is, or would be inserted. */
+  /** Returns the chunk and the position in it where the key is, or would be inserted. */
   #locate(key: string): { index: number; chunk: readonly Entry[]; at: number } {
     const index = Math.max(0, partitionPoint(this.#chunks, ([first]) => first !== undefined && first.key <= key) - 1)
     const chunk = this.#chunks[index] ?? []
@@ -67,7 +70,7 @@ export class SortedEntries {
 
 const firstKey = (prefix: string, after: string): string => (after > prefix ? `${after}\0` : prefix)
 
-/** Binary search for the first item that fails `isBefore`. */
+/** Returns the index of the first item for which `isBefore` is false, by binary search. */
 export function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let low = 0
   let high = items.length

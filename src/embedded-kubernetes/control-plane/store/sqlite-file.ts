@@ -1,12 +1,8 @@
 /**
- * The storage file as SQLite sees it: its tables, how it is opened, what its errors mean.
- *
- * | table | what |
- * |---|---|
- * | `objects` | every object as JSON, with a checksum over its name, revision and text |
- * | `counters` | `revision`: the last one that was given to a deletion |
- * | `set_aside` | names of objects that were found damaged and are in no other table |
- *
+ * Opens the SQLite storage file, creates its tables and interprets SQLite's errors. The tables are:
+ * - `objects`: every object as JSON, with a checksum over its name, revision and text.
+ * - `counters`: the row `revision`, with the revision of the last deletion, which no object records.
+ * - `set_aside`: the names of objects that were found damaged and are in no other table.
  * Format 1 had neither checksums nor `set_aside`.
  */
 
@@ -30,16 +26,19 @@ const SQLITE_LOCKED = 6
 const SQLITE_IOERR = 10
 const SQLITE_CORRUPT = 11
 const SQLITE_NOTADB = 26
-/** Extended codes carry the primary code in their lowest byte. */
+/** The mask for the primary SQLite error code, which is the lowest byte of an extended code. */
 const PRIMARY = 0xff
 
 export interface OpenFile {
   readonly db: DatabaseSync
-  /** 0 for an empty file. */
+  /** The file's format version, or 0 if the file is empty. */
   readonly format: number
 }
 
-/** Opens or creates a storage file and locks it. @throws StoreError; the file is left as it was. */
+/**
+ * Opens or creates a storage file and locks it.
+ * @throws StoreError if the file cannot be used. It is then left as it was.
+ */
 export function openFile(path: string): OpenFile {
   checkHeader(path)
   let db: DatabaseSync | undefined
@@ -52,7 +51,7 @@ export function openFile(path: string): OpenFile {
   }
 }
 
-/** Looks at the first bytes only, so that a foreign file is refused before SQLite touches it. */
+/** Checks that the file starts with SQLite's magic string, so that a file of another type is refused before SQLite touches it. */
 function checkHeader(path: string): void {
   const head = Buffer.alloc(MAGIC.length)
   if (sizeOf(path) === 0) return
@@ -70,12 +69,15 @@ function checkHeader(path: string): void {
   if (length > 0 && head.toString('latin1') !== MAGIC) throw corrupt(path, undefined)
 }
 
-/** Returns 0 for a missing file. */
+/** Returns the size of a file in bytes, or 0 if it does not exist. */
 export function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
 
-/** Takes the lock now, so that a second server fails at its start and not at its first write. */
+/**
+ * Locks the file, checks that it is a storage file and returns its format version. The lock is taken now so that a
+ * second server fails at its start and not at its first write.
+ */
 function lockFile(db: DatabaseSync, path: string): number {
   db.exec('PRAGMA locking_mode = EXCLUSIVE')
   const format = pragma(db, 'user_version')
@@ -94,7 +96,7 @@ function lockFile(db: DatabaseSync, path: string): number {
   return format === 1 ? 1 : FORMAT_VERSION
 }
 
-/** Where its tables are and what is in them. */
+/** Returns the definitions and root pages of a database's tables, as a text for comparison. */
 function schemaOf(db: DatabaseSync): string {
   return JSON.stringify(db.prepare('SELECT name, rootpage, sql FROM sqlite_schema').all())
 }
@@ -129,7 +131,10 @@ export function fillFile(db: DatabaseSync, { rows, setAside, revision }: FileCon
   db.exec('COMMIT')
 }
 
-/** IMPORTANT: the order determines the tables' page numbers, on which `sqlite-header.ts` relies. */
+/**
+ * IMPORTANT: the order of these tables determines their page numbers, on which `sqlite-header.ts` relies to read a file
+ * whose first page is damaged.
+ */
 const TABLES = `
   CREATE TABLE objects (
     resource TEXT NOT NULL, key TEXT NOT NULL, revision INTEGER NOT NULL, body TEXT NOT NULL,
@@ -149,9 +154,9 @@ export function pragma(db: DatabaseSync, name: string): number {
   return Number(db.prepare(`PRAGMA ${name}`).get()?.[name] ?? 0)
 }
 
-/** Whether the error means local damage, so that the rest of the file may still be intact. */
+/** Returns true if the error means that a part of the file is damaged, so that the rest may still be intact. */
 export function isDamage(error: unknown): boolean {
-  // Kobe never writes a number that JavaScript cannot hold, so this is damage.
+  // Kobe never writes a number that is too large for JavaScript, so reading one means that the file is damaged.
   if (error instanceof RangeError && 'code' in error) return error.code === 'ERR_OUT_OF_RANGE'
   return [SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_IOERR].includes(sqliteCode(error))
 }

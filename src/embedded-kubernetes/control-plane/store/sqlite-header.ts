@@ -1,6 +1,6 @@
 /**
- * A storage file whose first page is damaged. That page says only where the tables are, and in files of ours they are
- * always in the same places: with the first page of a new file the rest can be read.
+ * Reads a storage file whose first page is damaged. That page only says where the tables are, and Kobe always creates
+ * them on the same pages, so the rest can be read with the first page of a new file in its place.
  */
 import { closeSync, copyFileSync, existsSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
@@ -8,12 +8,15 @@ import { FORMAT_VERSION, NO_CONTENT, PAGE_BYTES, sizeOf } from './sqlite-file.ts
 import { writeFile } from './sqlite-renew.ts'
 import { type Scan, scanFile } from './sqlite-scan.ts'
 
-/** Bytes 18 and 19 say that there is a log (`-wal`). https://www.sqlite.org/fileformat2.html */
+/** The header bytes 18 and 19, which tell SQLite that the file has a write-ahead log. https://www.sqlite.org/fileformat2.html */
 const LOG_VERSION = { at: 18, bytes: Buffer.from([2, 2]) }
-/** The page count of the header counts only when this number is that of byte 24; else the size of the file does. */
+/**
+ * SQLite trusts the header's page count only if the number at byte 92 equals that at byte 24. This value makes them
+ * differ, so that SQLite uses the size of the file instead.
+ */
 const COUNT_VALID_FOR = { at: 92, bytes: Buffer.from([0xff, 0xff, 0xff, 0xff]) }
 
-/** Works on a copy. Returns undefined if the file holds no readable tables. */
+/** Scans a copy of the file in which the first page is replaced. Returns undefined if no object can be read. */
 export function scanWithoutHeader(path: string): Scan | undefined {
   if (sizeOf(path) <= PAGE_BYTES) return undefined
   const copy = `${path}.reading`

@@ -1,29 +1,33 @@
 /**
- * Finds damage in a write-ahead log. The log is a header and a row of frames, each with one page and a checksum that continues that of
- * the frame before. SQLite takes the first frame that does not match for the end. https://www.sqlite.org/fileformat2.html#walformat
+ * Detects damage in SQLite's write-ahead log. The log is a header and a sequence of frames, each with one page and a
+ * checksum that continues that of the previous frame. SQLite treats the first frame that does not match as the end of
+ * the log. https://www.sqlite.org/fileformat2.html#walformat
  */
 import { endianness } from 'node:os'
 import { PAGE_BYTES } from './sqlite-file.ts'
 
 const HEADER = { bytes: 32, saltAt: 16, checksumAt: 24 }
 const FRAME = { bytes: 24 + PAGE_BYTES, commitAt: 4, saltAt: 8, checksumAt: 16, pageAt: 24 }
-/** A salt that lies further back than this many restarts of the log is taken for damage. */
+/**
+ * A frame's salt counts the restarts of the log. If it is further behind the current salt than this, the frame is
+ * considered damaged and not merely old.
+ */
 const MAX_RESTARTS = 1_000_000
-/** SQLite sums words in the byte order of the machine that began the log. */
+/** SQLite computes the log's checksums in the byte order of the machine that created the log. */
 const IS_LITTLE_ENDIAN = endianness() === 'LE'
 
 type Pair = readonly [number, number]
 
 interface Frame {
-  /** The salt tells in which pass over the file the frame was written. */
+  /** The salt changes whenever SQLite restarts the log from the beginning, so it tells current frames from old ones. */
   readonly salt: Pair
   readonly isCommit: boolean
   readonly matchesChecksum: boolean
 }
 
 /**
- * Returns whether SQLite will drop a write that was acknowledged. A crash can tear only the last write, so the proof is a dropped
- * commit that is followed by an intact one.
+ * Returns true if SQLite will drop an acknowledged write when it reads this log. A crash can tear only the last write,
+ * which was not acknowledged, so this requires a dropped commit that is followed by an intact one.
  */
 export function dropsCommits(log: Buffer): boolean {
   if (log.length < HEADER.bytes) return false
@@ -31,7 +35,8 @@ export function dropsCommits(log: Buffer): boolean {
   const hasHeader = isHeaderIntact(log)
   const salt = hasHeader ? pairAt(log, HEADER.saltAt) : all.find((frame) => frame.matchesChecksum)?.salt
   if (salt === undefined) return false
-  // A copy of a log that is being overwritten can have new frames behind old ones, although nothing is damaged.
+  // The check stops at the first frame from before the log's last restart. A copy of a log that was being overwritten
+  // can have new frames after old ones, although nothing is damaged.
   const firstOld = all.findIndex((frame) => isEarlier(frame.salt, salt))
   const frames = firstOld === -1 ? all : all.slice(0, firstOld)
   const isIntact = (frame: Frame): boolean => frame.matchesChecksum && isSame(frame.salt, salt)
@@ -43,11 +48,14 @@ export function dropsCommits(log: Buffer): boolean {
 
 function isHeaderIntact(log: Buffer): boolean {
   const sum = checksum(log.subarray(0, HEADER.checksumAt), [0, 0])
-  // A header of zeros would match its checksum.
+  // A header of all zeros is rejected explicitly, because it would match its checksum.
   return log.readUInt32BE(0) !== 0 && isSame(sum, pairAt(log, HEADER.checksumAt))
 }
 
-/** Each frame is checked against the stored checksum of the one before, so that damage does not hide the frames behind it. */
+/**
+ * Parses the frames of a log. Each is checked against the checksum that is stored in the previous one, so that one
+ * damaged frame does not make all later ones look damaged.
+ */
 function readFrames(log: Buffer): Frame[] {
   const frames: Frame[] = []
   let previous = pairAt(log, HEADER.checksumAt)
@@ -76,7 +84,10 @@ function checksum(bytes: Buffer, start: Pair): Pair {
   return [first, second]
 }
 
-/** When SQLite restarts the log, it adds one to the first number of the salt and draws the second at random. */
+/**
+ * Returns true if the salt is from before a restart of the log. At each restart, SQLite adds one to the salt's first
+ * number and picks the second at random.
+ */
 function isEarlier(salt: Pair, current: Pair): boolean {
   const restarts = (current[0] - salt[0]) >>> 0
   return restarts > 0 && restarts <= MAX_RESTARTS && salt[1] !== current[1]

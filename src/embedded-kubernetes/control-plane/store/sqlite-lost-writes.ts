@@ -1,18 +1,19 @@
 /**
- * Reports acknowledged writes that a damaged write-ahead log has lost, which SQLite drops without an error. Damage in the middle of the
- * log shows in the log itself (`sqlite-log.ts`). A log that has lost its end looks whole, so a mark beside it says how far it went.
- *
- * | file | exists | holds |
- * |---|---|---|
- * | `<path>-mark` | while the store is open, and after a crash | the last acknowledged revision |
- * | `<path>.damaged-log` | from a loss until the user deletes it | what was left of the log |
+ * Reports acknowledged writes that a damaged write-ahead log has lost, which SQLite drops without an error. Damage in
+ * the middle of the log can be seen in the log itself (`sqlite-log.ts`). A log that has lost its end looks intact, so a
+ * mark file next to it records how far it went. Two files are used:
+ * - `<path>-mark` contains the last acknowledged revision. It exists while the store is open, and after a crash.
+ * - `<path>.damaged-log` contains what was left of the log. It exists from a loss until the user deletes it.
  */
 import { closeSync, openSync, readFileSync, rmSync, statSync, writeFileSync, writeSync } from 'node:fs'
 import { counterChecksum } from './row-check.ts'
 import { openingError, sizeOf } from './sqlite-file.ts'
 import { dropsCommits } from './sqlite-log.ts'
 
-/** Every mark has this length, so that it covers the one before. */
+/**
+ * The length of the mark file, which records the last acknowledged revision. It is fixed, so that each write overwrites
+ * the previous content completely.
+ */
 const MARK_BYTES = 80
 
 const markPath = (path: string): string => `${path}-mark`
@@ -20,11 +21,15 @@ const keptLogPath = (path: string): string => `${path}.damaged-log`
 
 export interface CrashRemains {
   readonly log: Buffer
-  /** The last acknowledged revision, or 0 if no mark belongs to this file. */
+  /** The last acknowledged revision according to the mark file, or 0 if there is none for this storage file. */
   readonly acknowledged: number
 }
 
-/** IMPORTANT: call this before SQLite opens the file, because it overwrites or deletes the log. @throws StoreError `Unreadable` */
+/**
+ * Reads the write-ahead log and the last acknowledged revision that an earlier process left behind.
+ * IMPORTANT: call this before SQLite opens the file, because SQLite overwrites or deletes the log.
+ * @throws StoreError `Unreadable` if the files cannot be read.
+ */
 export function readCrashRemains(path: string): CrashRemains {
   const read = (file: string): Buffer => (sizeOf(path) > 0 && sizeOf(file) > 0 ? readFileSync(file) : Buffer.alloc(0))
   try {
@@ -40,7 +45,7 @@ export function readCrashRemains(path: string): CrashRemains {
 export const hasLostWrites = ({ log, acknowledged }: CrashRemains, recoveredRevision: number): boolean =>
   recoveredRevision < acknowledged || dropsCommits(log)
 
-/** The kept log makes every later start report the loss too, because this start may fail or have nobody watching. */
+/** Saves the damaged log. As long as that file exists, every start reports the lost writes, because this start may fail or go unnoticed. */
 export function recordLostWrites(path: string, { log }: CrashRemains): void {
   writeFileSync(keptLogPath(path), log, { mode: 0o600, flush: true })
 }
@@ -56,13 +61,19 @@ export function describeLostWrites(path: string): string | undefined {
   )
 }
 
-/** The inode and its change time tie a mark to its storage file: a copy or a restored backup may rightly be older than the mark. */
+/**
+ * Returns the content of the mark file for a revision. It includes the storage file's inode and change time, so that it
+ * does not apply to a copy or a restored backup, which may rightly have an older revision.
+ */
 function renderMark(path: string, revision: number): string {
   const { ino, ctimeMs } = statSync(path)
   return `${revision} ${counterChecksum(revision)} ${ino} ${ctimeMs}`.padEnd(MARK_BYTES)
 }
 
-/** The mark is written after each commit and never synced. It can therefore lag behind, but never names a write that did not happen. */
+/**
+ * Records the last acknowledged revision in a file next to the storage file. It is written after each commit and never
+ * synced, so it can lag behind, but never names a write that did not happen.
+ */
 export class RevisionMark {
   readonly #path: string
   #file: number | undefined
@@ -76,7 +87,7 @@ export class RevisionMark {
       this.#file ??= openSync(markPath(this.#path), 'w', 0o600)
       writeSync(this.#file, renderMark(this.#path, revision), 0)
     } catch {
-      // The write is committed, so a full disk must not make it look failed.
+      // The error is ignored. The write is already committed, so a full disk must not make it look failed.
     }
   }
 
@@ -86,7 +97,7 @@ export class RevisionMark {
       closeSync(this.#file)
       rmSync(markPath(this.#path))
     } catch {
-      // A mark that stays raises no alarm, because the storage file has reached its revision.
+      // A mark file that stays behind causes no false report of lost writes, because the storage file has reached its revision.
     }
   }
 }

@@ -1,9 +1,9 @@
 /**
- * One SQLite file in WAL mode. `synchronous=NORMAL`: a commit is in the operating system's hands before it is
- * acknowledged, so it survives the death of the process; a power cut may lose the last moments, never the file.
- * The file is locked exclusively while it is open: two servers on one file would each hide the other's writes.
- *
- * Every row is checked when the file is opened (`sqlite-recovery.ts`), and never read again.
+ * Persists the store in one SQLite file in WAL mode. With the default `synchronous=NORMAL`, a commit is handed to the
+ * operating system before it is acknowledged, so it survives a crash of the process. A power cut may lose the last
+ * writes, but does not corrupt the file. The file is locked exclusively while it is open, because two servers on one
+ * file would not see each other's writes.
+ * Every row is read and checked once, when the file is opened (`sqlite-recovery.ts`).
  */
 import { rmSync } from 'node:fs'
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
@@ -18,21 +18,24 @@ import { StoreError } from './store-error.ts'
 
 interface SqliteOptions {
   readonly path: string
-  /** Upper limit of the file in bytes; a write beyond it fails as on a full disk. Default: none. */
+  /** The maximum size of the file in bytes. A write beyond it fails as on a full disk. By default there is no limit. */
   readonly maxBytes?: number
-  /** Set if the file has held objects, so that a missing or empty file is an error. Defaults to false. */
+  /** Set this if objects were stored before, so that a missing or empty file is an error. Defaults to false. */
   readonly mustExist?: boolean
-  /** Waits for the disk at every commit. Defaults to false. */
+  /** Whether every commit waits until it has reached the disk. Defaults to false. */
   readonly durable?: boolean
-  /** Replaces what the file holds. */
+  /** If given, these objects replace the contents of the file. */
   readonly content?: StoreContent | undefined
 }
 
-/** @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew`, `WriteFailed`; the file is left as it was. */
+/**
+ * @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used. Unless
+ * `content` is given, the file is then left as it was.
+ */
 export function openSqlitePersistence(options: SqliteOptions): Persistence {
   const { path, maxBytes, mustExist = false } = options
   if (options.content !== undefined) {
-    // SQLite would apply a log of the old file to the new one.
+    // The old file's logs are removed first, because SQLite would apply them to the new file.
     for (const log of ['wal', 'shm', 'journal', 'mark']) rmSync(`${path}-${log}`, { force: true })
     writeFile(path, { ...options.content, setAside: [] })
   }

@@ -1,14 +1,12 @@
 /**
- * Opens a storage file and sees to it that what is served is what was written. In this order:
- *
- * 1. missing or empty, though objects were stored in it -> refused
- * 2. of another program, or of a later version         -> refused, untouched
- * 3. whole, in the present format                      -> served as it is
- * 4. nothing of it can be read                         -> refused, untouched
- * 5. objects may be lost that nothing names            -> refused; what can be read is written beside it
- * 6. of an earlier format, or with damage              -> written anew; damaged objects are set aside by name
- *
- * A file that is served may have lost writes with its log. That loss is recorded (`sqlite-lost-writes.ts`).
+ * Opens a storage file and makes sure that what is served is what was written. The first case that applies decides:
+ * 1. The file is missing or empty, although objects were stored in it: it is refused.
+ * 2. It belongs to another program or a later version: it is refused and left untouched.
+ * 3. It is intact and in the current format: it is served as it is.
+ * 4. Nothing in it can be read: it is refused and left untouched.
+ * 5. Objects may be lost whose names are unknown: it is refused, and what can be read is written next to it.
+ * 6. It has an earlier format or is damaged: it is rewritten, and the names of damaged objects are recorded.
+ * A file that is served may still have lost writes through a damaged log. `sqlite-lost-writes.ts` records that.
  */
 import type { DatabaseSync } from 'node:sqlite'
 import { counterChecksum } from './row-check.ts'
@@ -35,7 +33,11 @@ interface WholeFile {
   readonly content: FileContent
 }
 
-/** @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew`, `WriteFailed`; the file is left as it was. */
+/**
+ * Opens a storage file and returns its checked contents, after repairing it if necessary.
+ * @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used. It is
+ * then left as it was.
+ */
 export function openWhole(path: string, mustExist: boolean): WholeFile {
   if (mustExist && sizeOf(path) === 0) throw missing(path)
   const remains = readCrashRemains(path)
@@ -50,11 +52,14 @@ export function openWhole(path: string, mustExist: boolean): WholeFile {
   }
 }
 
-/** Clients have seen the lost revisions, and would take a new write with the same number for one that they know. */
+/**
+ * Moves the revision far ahead after writes were lost. Clients have seen the lost revisions, and would mistake a new
+ * write with the same number for one that they know.
+ */
 function skipLostRevisions({ db, content }: WholeFile): WholeFile {
   const revision = content.revision + REVISIONS_SKIPPED
   db.prepare(SET_REVISION).run(revision, counterChecksum(revision))
-  // The dropped frames would otherwise stay in the log, and count as a new loss after the next crash.
+  // Truncate the log. The frames that SQLite dropped would otherwise stay in it, and be reported as a new loss after the next crash.
   db.exec('PRAGMA wal_checkpoint(TRUNCATE)')
   return { db, content: { ...content, revision } }
 }

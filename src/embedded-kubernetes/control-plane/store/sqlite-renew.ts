@@ -21,12 +21,13 @@ import { type FileContent, fillFile, sizeOf } from './sqlite-file.ts'
 import type { LostObject, Scan } from './sqlite-scan.ts'
 import { StoreError } from './store-error.ts'
 
-/** They are recreated constantly and have no dependents, so a damaged one can be treated as deleted. */
+/** The resources whose damaged objects can be treated as deleted, because they are recreated constantly and have no dependents. */
 const PASSING: ReadonlySet<string> = new Set(['events', 'leases.coordination.k8s.io'])
 
 /**
- * The old file is closed. Returns what is set aside, now and earlier.
- * @throws StoreError `WriteFailed`; the old file is then as it was
+ * Replaces the storage file, which must be closed, with one that has the scan's intact rows. Returns the damaged
+ * objects, found now or earlier.
+ * @throws StoreError `WriteFailed` if that fails. The old file is then unchanged.
  */
 export function renewFile(path: string, scan: Scan): readonly DamagedObject[] {
   const next = `${path}.new`
@@ -54,7 +55,7 @@ function megabytes(path: string): number {
   return Math.ceil((sizeOf(path) * 2) / 1_000_000) + 1
 }
 
-/** Also for a person who decides what to do with it. */
+/** Writes a new storage file with this content, replacing any file at `path`. */
 export function writeFile(path: string, content: FileContent): void {
   rmSync(path, { force: true })
   const db = new DatabaseSync(path)
@@ -75,12 +76,12 @@ function keepDamaged(path: string, folder: string, lost: readonly LostObject[]):
     if (text !== undefined) writeFileSync(join(folder, `${name}.json`), text, { mode: 0o600 })
   }
   linkOrCopy(path, join(folder, basename(path)))
-  // The log exists only if SQLite could not checkpoint it.
+  // A write-ahead log is left only if SQLite could not checkpoint it. It is moved to the folder with the damaged file.
   const log = `${path}-wal`
   if (sizeOf(log) > 0) renameSync(log, join(folder, basename(log)))
 }
 
-/** SQLite would apply a log left by the old file to the new one. */
+/** Throws if the old file still has a write-ahead log, because SQLite would apply that log to the new file. */
 function requireFolded(path: string): void {
   if (sizeOf(`${path}-wal`) > 0) throw new Error(`the log ${path}-wal could not be taken into it`)
 }
@@ -89,7 +90,7 @@ function linkOrCopy(from: string, to: string): void {
   try {
     linkSync(from, to)
   } catch {
-    // Some file systems have no links.
+    // Some file systems do not support hard links.
     copyFileSync(from, to)
   }
 }

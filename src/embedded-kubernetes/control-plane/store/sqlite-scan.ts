@@ -1,8 +1,8 @@
 /**
- * Reads every object of a storage file and finds out what is not as it was written.
- *
- * The names are in the file twice: with the objects, and in the index. So an object that cannot be read is still known by
- * name, and a damaged name is mended by the other one. Only where both cannot be read may something be lost without a name.
+ * Reads every object of a storage file and finds those that are damaged.
+ * Each name is in the file twice: in the table of objects, and in its index. So an object that cannot be read is still
+ * known by name, and a damaged name is repaired from the other copy. Only if both are unreadable can an object be lost
+ * without its name being known.
  */
 import type { DatabaseSync } from 'node:sqlite'
 import type { DamagedObject, ObjectName, PersistedRow } from './persistence.ts'
@@ -20,7 +20,7 @@ export interface Scan {
   /** The intact rows, ordered by resource and then key. */
   readonly rows: readonly PersistedRow[]
   readonly lost: readonly LostObject[]
-  /** Lost at an earlier start. */
+  /** The objects that were found damaged at an earlier start. */
   readonly setAside: readonly DamagedObject[]
   /** The highest revision ever acknowledged. */
   readonly revision: number
@@ -44,7 +44,7 @@ export function scanFile(db: DatabaseSync, format: number): Scan {
   return { rows, lost, setAside, whole, incomplete, revision: whole ? highest : highest + REVISIONS_SKIPPED }
 }
 
-/** Undefined: damaged. */
+/** Returns the stored revision counter, or undefined if it is damaged. */
 function readCounter(db: DatabaseSync, format: number): number | undefined {
   const columns = format === 1 ? 'value' : 'value, checksum'
   const [value, checksum] = readRow(db, `SELECT ${columns} FROM counters WHERE name = 'revision'`) ?? []
@@ -95,7 +95,10 @@ const INDEX = {
   reversed: 'resource DESC, key DESC',
 }
 
-/** `name`: that of the index. */
+/**
+ * Adds a row to the intact or the lost objects. `name` is the row's name in the index, which differs from its name in
+ * the table if one of them is damaged.
+ */
 function place(objects: Sorted, name: ObjectName, row: Columns | undefined, format: number): void {
   const [, resource, key, ...columns] = row ?? []
   const own = { resource: String(resource), key: String(key) }
@@ -110,7 +113,10 @@ function place(objects: Sorted, name: ObjectName, row: Columns | undefined, form
 const UNREADABLE = 'the part of the file that holds it cannot be read'
 const CHANGED = 'its text is not what was written'
 
-/** Handles rows outside the index. If the index is intact, each is a damaged form of a missing row or the remnant of a deleted one. */
+/**
+ * Handles a table row that the index does not list. If the index is intact, such a row is either the misplaced row of
+ * an object that was counted as lost, or the remnant of a deleted one.
+ */
 function placeUnnamed({ rows, lost }: Sorted, row: Columns, format: number, indexWhole: boolean): void {
   const [, resource, key, ...columns] = row
   if (typeof resource !== 'string' || typeof key !== 'string') return
@@ -121,7 +127,10 @@ function placeUnnamed({ rows, lost }: Sorted, row: Columns, format: number, inde
   else lost.push({ ...name, reason: CHANGED, text: String(columns[1]) })
 }
 
-/** An object that a damaged index names may also exist under its correct name. The later revision wins. */
+/**
+ * Removes duplicate rows, keeping the later revision, and drops lost objects that were also found intact. With a
+ * damaged index, one object can be found twice.
+ */
 function withoutDoubles({ rows, lost }: Sorted): Pick<Scan, 'rows' | 'lost'> {
   const byName = new Map<string, PersistedRow>()
   for (const row of rows) {

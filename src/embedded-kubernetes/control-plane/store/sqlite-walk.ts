@@ -7,11 +7,14 @@ interface Query {
   /** The query without its ORDER BY clause. */
   readonly select: string
   readonly order: string
-  /** `order`, backwards. */
+  /** The ORDER BY expression that reverses `order`. */
   readonly reversed: string
 }
 
-/** Returns false if there is damage. Rows between the two ends may then be missing, and a row may be visited twice. */
+/**
+ * Calls `visit` for each readable row. Returns false if it hit damage. Rows between the two ends may then be missing,
+ * and a row may be visited twice.
+ */
 export function walk(db: DatabaseSync, { select, order, reversed }: Query, visit: (row: Columns) => void): boolean {
   if (visitAll(db, `${select} ORDER BY ${order}`, visit)) return true
   visitAll(db, `${select} ORDER BY ${reversed}`, visit)

@@ -3,14 +3,20 @@ import type { Entry, StoreEvent } from './entry.ts'
 import { StoreError } from './store-error.ts'
 
 const MIB = 1 << 20
-/** Controllers update status, scale down and renew their Leases before they let an object go. Such an update adds little. */
+/**
+ * The most that an update may grow an object and still be allowed slightly beyond the storage limit. Controllers must
+ * update status, scale down and renew their Leases before a deletion can finish and free space.
+ */
 const SMALL_GROWTH = 4096
-/** The part of the limit by which small updates may pass it. */
+/** The fraction of the storage limit by which small updates may exceed it. */
 const RESERVE = 0.1
 
 export class StorageLimit {
   readonly #limit: number
-  /** Data that was stored under a higher limit, or none, gets its reserve too. */
+  /**
+   * The limit for small updates. If the store was already above its limit at startup, because the limit was higher
+   * before, the reserve is added to that size instead.
+   */
   readonly #limitWithReserve: number
   #used: number
 
@@ -24,7 +30,7 @@ export class StorageLimit {
     this.#used += (type === 'DELETED' ? 0 : entry.text.length) - (previous?.text.length ?? 0)
   }
 
-  /** @throws StoreError `Full` */
+  /** @throws StoreError `Full` if the write would take the stored objects past the limit. */
   requireRoom(entry: Entry, previous: Entry | undefined): void {
     const growth = entry.text.length - (previous?.text.length ?? 0)
     const isSmallUpdate = previous !== undefined && growth <= SMALL_GROWTH

@@ -2,13 +2,13 @@
 import { CodedError } from '../../../base/error-code.ts'
 
 export type StoreErrorCode =
-  /** Not a database, damaged, or holding something else. */
+  /** The file is not a database, is damaged, or contains something else. */
   | 'Corrupt'
-  /** Missing folder, no permission, or a path that is no file. */
+  /** The file cannot be opened: its folder is missing, permission is denied, or the path is not a file. */
   | 'Unreadable'
   /** Another process has the file open. */
   | 'Locked'
-  /** Written by a later version of this program. */
+  /** The file was written by a later version of Kobe. */
   | 'TooNew'
   /** A write did not reach the disk (disk full, I/O error); nothing was changed. */
   | 'WriteFailed'

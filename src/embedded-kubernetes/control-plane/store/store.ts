@@ -1,8 +1,8 @@
 /**
- * All objects of one control plane under one counter of revisions.
- *
- * A write is: persist, change the index, then tell the listeners. Everything is synchronous, so a caller that reads,
- * decides and writes without awaiting cannot be interleaved; `expected` guards the callers that do await.
+ * Stores all objects of one control plane, with one revision counter for all of them.
+ * A write is persisted, then applied in memory, and then announced to the listeners. All of that is synchronous, so
+ * nothing can interleave with a caller that reads, decides and writes without awaiting. For callers that do await, the
+ * argument `expected` detects a concurrent change.
  */
 
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -13,21 +13,24 @@ import { objectText } from './object-text.ts'
 import type { Persistence } from './persistence.ts'
 import { StorageLimit } from './storage-limit.ts'
 
-/** Each resource bounds its own history, but there can be any number of resources. */
+/**
+ * The maximum size of the event histories of all resources together. Each history has its own limit, but there can be
+ * any number of resources.
+ */
 const ALL_HISTORY_BYTES = 128 * 1024 * 1024
 
 export type StoreListener = (event: StoreEvent) => void
 
 interface StoreOptions {
   readonly persistence: Persistence
-  /** Past events kept per resource. */
+  /** The number of past events that are kept for each resource. */
   readonly watchHistory: number
-  /** For `putWithinLimit`. Default: no limit. */
+  /** The limit on the total size of the stored objects, which `putWithinLimit` enforces. By default there is none. */
   readonly limitBytes?: number | undefined
   readonly onError: (error: unknown, context: string) => void
 }
 
-/** The entry that a write was computed from is no longer current. */
+/** Thrown if the stored object from which a write was computed has changed in the meantime. */
 export class StaleEntryError extends Error {
   override readonly name = 'StaleEntryError'
 }
@@ -82,7 +85,7 @@ export class Store {
     return collection
   }
 
-  /** Resources that hold, or held, objects. */
+  /** Returns the names of the resources that have a collection in the store. A collection may be empty. */
   resources(): Iterable<string> {
     return this.#collections.keys()
   }
@@ -92,9 +95,10 @@ export class Store {
   }
 
   /**
-   * Creates or replaces. Sets `metadata.resourceVersion` of `object`, which the store owns from then on.
-   * @throws StaleEntryError when the key does not hold `expected` (undefined: nothing)
-   * @throws StoreError `WriteFailed`
+   * Creates or replaces an object. It sets `metadata.resourceVersion` on `object`, which the caller must not change
+   * afterwards.
+   * @throws StaleEntryError if the current entry is not `expected`, which is undefined for a create.
+   * @throws StoreError `WriteFailed` if the write cannot be persisted.
    */
   put(resource: string, key: string, object: StoredObject, expected: Entry | undefined): Entry {
     this.#requireCurrent(resource, key, expected)
@@ -102,8 +106,9 @@ export class Store {
   }
 
   /**
-   * `put` for the creates and updates of clients. The server's own writes have no limit, because deletions depend on them.
-   * @throws StoreError `Full`, and what `put` throws
+   * Works like `put`, but enforces the storage limit. It is for the creates and updates of clients. The server's own
+   * writes have no limit, because deletions depend on them.
+   * @throws StoreError `Full` if there is no room, and whatever `put` throws.
    */
   putWithinLimit(resource: string, key: string, object: StoredObject, expected: Entry | undefined): Entry {
     this.#requireCurrent(resource, key, expected)
@@ -125,8 +130,9 @@ export class Store {
   }
 
   /**
-   * Removes; `last` (default: what is stored) is the state that watchers are told.
-   * @throws StaleEntryError, StoreError `WriteFailed`
+   * Removes an object. `last` is the state that watchers get in the DELETED event, by default the stored one.
+   * @throws StaleEntryError if the current entry is not `expected`, and StoreError `WriteFailed` if the removal cannot
+   * be persisted.
    */
   remove(resource: string, expected: Entry, last: StoredObject = expected.copy()): Entry {
     this.#requireCurrent(resource, expected.key, expected)
@@ -136,13 +142,16 @@ export class Store {
     return entry
   }
 
-  /** Called for every event, before any watcher. Returns a function that stops it. */
+  /**
+   * Registers a listener for the events of all resources. It is called before the listeners of `watch`. Returns a
+   * function that unregisters it.
+   */
   onEvent(listener: StoreListener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Called for events of one resource, in order. Returns a function that stops it. */
+  /** Registers a listener for the events of one resource, which it gets in order. Returns a function that unregisters it. */
   watch(resource: string, watcher: StoreListener): () => void {
     let watchers = this.#watchers.get(resource)
     if (watchers === undefined) {
@@ -172,7 +181,7 @@ export class Store {
       this.#changeHistory(largest, (collection) => collection.forgetOldest())
     }
     this.#undelivered.push(event)
-    // A listener may write; its event waits its turn, so that everyone sees events in the order of revisions.
+    // If a listener writes, the new event is only queued, so that all listeners see events in the order of their revisions.
     if (!this.#delivering) this.#deliver()
   }
 

@@ -1,4 +1,4 @@
-/** ServiceAccount token claims `[k8s pkg/serviceaccount/claims, legacy]`. */
+/** Writes and reads the JWT claims of ServiceAccount tokens `[k8s pkg/serviceaccount/claims, legacy]`. */
 import { isObject } from '../schema/json.ts'
 import { ISSUER } from './verdict.ts'
 
@@ -21,7 +21,7 @@ export interface BoundClaims {
   readonly serviceAccount: ObjectRef
   readonly pod: ObjectRef | undefined
   readonly secret: ObjectRef | undefined
-  /** The node of the pod that the token is bound to. Its UID is empty if the Node did not exist. */
+  /** The Node that the token is bound to, or the node of the pod that it is bound to. Its UID is empty if that Node did not exist. */
   readonly node: ObjectRef | undefined
 }
 
@@ -35,7 +35,7 @@ export interface SecretClaims {
 
 export type Claims = BoundClaims | SecretClaims
 
-/** The extended token lifetime. A request for exactly 3607 seconds gets it, for clients that never reload their token. */
+/** The extended token lifetime. A request for a pod's token of exactly 3607 seconds gets it, for clients that never reload their token. */
 export const EXTENDED_SECONDS = 365 * 86_400
 export const EXTENDED_IF_SECONDS = 3607
 

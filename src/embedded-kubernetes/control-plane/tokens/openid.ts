@@ -1,11 +1,11 @@
-/** OpenID Connect discovery and the public keys, which let other services verify ServiceAccount tokens. */
+/** Serves OpenID Connect discovery and the public keys, which let other services verify ServiceAccount tokens. */
 import type { Answer } from '../handlers/api-request.ts'
 import type { SigningKey } from './signing-key.ts'
 
 export const OPENID_CONFIGURATION = '/.well-known/openid-configuration'
 export const KEY_SET = '/openid/v1/jwks'
 
-/** `url`: where this server is reached. */
+/** Returns the OpenID discovery document. `url` is the address at which the client reached this server. */
 export function openidConfiguration({ algorithm }: SigningKey, url: string, issuer: string): Answer {
   return answer('application/json', {
     issuer,

@@ -1,6 +1,6 @@
 /**
- * Secrets of type `kubernetes.io/service-account-token`: each is filled with a token of the ServiceAccount that its
- * annotation names, and removed with it.
+ * Manages Secrets of type `kubernetes.io/service-account-token`. Each is filled with a token of the ServiceAccount that
+ * its annotation names, and is deleted with that ServiceAccount.
  */
 import type { Core } from '../registry/core.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -17,11 +17,11 @@ const ACCOUNT_UID = 'kubernetes.io/service-account.uid'
 export class SecretTokens {
   readonly #core: Core
   readonly #tokens: ServiceAccountTokens
-  /** Base64. */
+  /** The root CA certificate, base64-encoded for a Secret's `ca.crt`. */
   readonly #rootCa: string
   #stopped = false
 
-  /** `rootCa`: PEM of the CA that signed the serving certificate. */
+  /** `rootCa` is the CA that signed the server's certificate, in PEM format. */
   constructor(core: Core, tokens: ServiceAccountTokens, rootCa: string) {
     this.#core = core
     this.#tokens = tokens

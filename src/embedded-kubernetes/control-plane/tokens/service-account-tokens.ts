@@ -8,9 +8,12 @@ import { type BoundClaims, type Claims, type ObjectRef, readClaims, type SecretC
 import { createSigningKeys, type SigningKey } from './signing-key.ts'
 import { NOT_A_TOKEN, type TokenVerdict } from './verdict.ts'
 
-/** A token becomes invalid once its object has been marked for deletion for this long `[k8s jwt.DefaultLeeway]`. */
+/**
+ * The tolerance for a token's start and expiry times. A token also stays valid for this long after the
+ * `deletionTimestamp` of an object that it is bound to `[k8s jwt.DefaultLeeway]`.
+ */
 const LEEWAY_MS = 60_000
-/** How many tokens' signatures are remembered. */
+/** The maximum number of verified tokens that are cached. */
 const REMEMBERED_TOKENS = 1000
 
 const INVALIDATED = refused('service account token has been invalidated')
@@ -26,7 +29,7 @@ export class ServiceAccountTokens {
   readonly #known = new Map<string, Claims>()
   readonly signingKey: () => SigningKey
 
-  /** `key`: PEM of the private key; see `createSigningKeys`. */
+  /** `key` is the private signing key in PEM format. Without it, a key is generated on first use and kept in the store. */
   constructor(core: WriteCore, key: string | undefined) {
     this.#core = core
     this.signingKey = createSigningKeys(core, key)
@@ -39,7 +42,7 @@ export class ServiceAccountTokens {
     return await new CompactSign(payload).setProtectedHeader({ alg: algorithm, kid: id }).sign(privateKey)
   }
 
-  /** Returns synchronously for a cached token. */
+  /** Verifies a token for the given audiences. The result is a promise only if the token is not cached yet. */
   verify(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict> {
     const claims = this.#known.get(token)
     return claims === undefined ? this.#verifyNew(token, audiences) : this.#judge(token, claims, audiences)
@@ -84,7 +87,7 @@ export class ServiceAccountTokens {
     return missing ?? { user: userOf(claims), audiences }
   }
 
-  /** Checks that the objects that the token is bound to still exist with the same UIDs. */
+  /** Checks that the objects that the token is bound to still exist with the same UIDs. Returns the rejection if one does not. */
   #missing({ namespace, serviceAccount, pod, secret, node }: BoundClaims): TokenVerdict | undefined {
     const { name, uid } = serviceAccount
     const account = this.#get('serviceaccounts', keyOf(namespace, name))

@@ -1,16 +1,16 @@
-/** The ServiceAccount token signing key: supplied at startup, or generated and stored by the server. */
+/** Provides the key that signs ServiceAccount tokens. It is either supplied at startup, or generated and stored by the server. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, hash, type KeyObject, randomUUID } from 'node:crypto'
 import { formatTime, type WriteCore } from '../registry/core.ts'
 
 export interface SigningKey {
   readonly algorithm: 'ES256' | 'RS256'
-  /** Names the key in tokens and in the published key set. */
+  /** The key ID (`kid`) in tokens and in the published key set. */
   readonly id: string
   readonly privateKey: KeyObject
   readonly publicKey: KeyObject
 }
 
-/** This resource is not served, and no CRD can use its name. */
+/** The resource name under which the generated key is stored. The API does not serve it, and no CRD can have this name. */
 export const SIGNING_KEYS = 'internal/signing-keys'
 const KEY = 'service-accounts'
 

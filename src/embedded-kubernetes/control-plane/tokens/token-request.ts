@@ -1,4 +1,4 @@
-/** `POST serviceaccounts/NAME/token` `[k8s registry/core/serviceaccount/storage/token]`. */
+/** Handles `POST serviceaccounts/NAME/token`, which issues a ServiceAccount token `[k8s registry/core/serviceaccount/storage/token]`. */
 import { randomUUID } from 'node:crypto'
 import type * as k8s from '../../../api/builtin/generated/types.ts'
 import { badRequest, conflict, invalid, notFound } from '../errors.ts'
@@ -69,7 +69,7 @@ function isOwnAudience({ audiences }: TokenSpec, issuer: string): boolean {
   return audiences.every((audience) => audience === issuer)
 }
 
-/** @throws ApiError 400 */
+/** @throws ApiError 400 if the body is not a TokenRequest. */
 function readRequest(body: unknown): { metadata: JsonObject; spec: JsonObject } {
   if (!isObject(body)) throw badRequest('the body is not an object')
   const { kind = KIND.kind, apiVersion = API_VERSION, metadata, spec } = body
@@ -80,7 +80,10 @@ function readRequest(body: unknown): { metadata: JsonObject; spec: JsonObject } 
   return { metadata: isObject(metadata) ? metadata : {}, spec: isObject(spec) ? spec : {} }
 }
 
-/** @throws ApiError 400, 404, 409, 422 */
+/**
+ * Returns the ServiceAccount in the URL, after checking the TokenRequest's metadata against it.
+ * @throws ApiError 404 if it does not exist, and 400, 422 or 409 if the metadata has another namespace, name or UID.
+ */
 function checkAccount(request: ApiRequest, { name, namespace, uid }: JsonObject): StoredObject {
   if (isStated(namespace) && namespace !== request.namespace) {
     throw badRequest('the namespace of the provided object does not match the namespace sent on the request')
@@ -103,7 +106,7 @@ function isStated(value: unknown): value is string {
   return typeof value === 'string' && value !== ''
 }
 
-/** @throws ApiError 400, 422 */
+/** @throws ApiError 400 if a field has the wrong type, and 422 if `expirationSeconds` is out of range. */
 function readSpec({ audiences, expirationSeconds, boundObjectRef }: JsonObject, issuer: string): TokenSpec {
   const listed = audiences ?? []
   if (!Array.isArray(listed) || !listed.every((audience) => typeof audience === 'string')) {
@@ -144,7 +147,11 @@ interface BoundObjects {
   readonly node: ObjectRef | undefined
 }
 
-/** @throws ApiError 400, 404, 409 */
+/**
+ * Looks up the Pod, Secret or Node that the token is to be bound to.
+ * @throws ApiError 400 if the token cannot be bound to that object, 404 if it does not exist, and 409 if its UID
+ * differs.
+ */
 function findBound(request: ApiRequest, ref: BoundObjectRef | null): BoundObjects {
   const none = { pod: undefined, secret: undefined, node: undefined }
   if (ref === null) return none
@@ -160,7 +167,7 @@ function findBound(request: ApiRequest, ref: BoundObjectRef | null): BoundObject
   }
 }
 
-/** As Go prints a kind: `apps/v1, Kind=Deployment`. */
+/** Formats a kind as Go prints it, for example `apps/v1, Kind=Deployment`. */
 function describeKind({ apiVersion = '', kind = '' }: BoundObjectRef): string {
   return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
 }

@@ -1,4 +1,7 @@
-/** ServiceAccount tokens. The code that issues and verifies them is loaded on first use, because many servers never need it. */
+/**
+ * Gives the server access to ServiceAccount tokens. The code that issues and verifies them is loaded on first use,
+ * because many servers never need it.
+ */
 import type { Core } from '../registry/core.ts'
 import type { SecretTokens } from './secret-tokens.ts'
 import type { ServiceAccountTokens } from './service-account-tokens.ts'
@@ -6,14 +9,14 @@ import { isTokenSecret } from './token-secret.ts'
 import { ISSUER, type TokenVerdict } from './verdict.ts'
 
 interface TokenServiceOptions {
-  /** The PEM private key. By default, one is generated and kept in the store. */
+  /** The private signing key in PEM format. By default, one is generated and kept in the store. */
   readonly key: string | undefined
-  /** PEM of the CA that clients of this server trust. */
+  /** The CA that clients of this server trust, in PEM format. */
   readonly rootCa: string
 }
 
 export class TokenService {
-  /** It is also the audience that identifies this server. */
+  /** The issuer of ServiceAccount tokens, which is also the audience that identifies this server. */
   readonly issuer: string
   readonly #core: Core
   readonly #options: TokenServiceOptions
@@ -52,7 +55,7 @@ export class TokenService {
     return this.#loading
   }
 
-  /** Returns synchronously for a cached token. */
+  /** Verifies a ServiceAccount token for the given audiences. The result is a promise only if the token is not cached yet. */
   verify(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict> {
     return this.#tokens?.verify(token, audiences) ?? this.load().then((tokens) => tokens.verify(token, audiences))
   }

@@ -1,7 +1,7 @@
 /** The result of verifying a bearer token. */
 import type { UserInfo } from '../auth/user.ts'
 
-/** The issuer of ServiceAccount tokens, which is also this server's audience. */
+/** The default issuer of ServiceAccount tokens, which is also this server's audience. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
 
 /** The token's user and audiences, or the reason why it was rejected. */

@@ -1,4 +1,7 @@
-/** A megabyte of YAML takes about a second that cannot be split, so large texts are converted in a worker thread. */
+/**
+ * The length from which a text is converted in a worker thread. A megabyte of YAML would block the event loop for about
+ * a second, because the conversion cannot pause.
+ */
 
 import { once } from 'node:events'
 import { extname } from 'node:path'
@@ -7,10 +10,13 @@ import { convert, type Direction } from './yaml-json.ts'
 
 const WORKER_FROM_LENGTH = 48 * 1024
 
-/** One worker runs at a time: a syntax tree takes a hundred times the memory of its text. */
+/** This queue runs one worker at a time, because a syntax tree takes a hundred times the memory of its text. */
 const workers = createKeyedQueue()
 
-/** @throws Error that says what is wrong, and where */
+/**
+ * Converts YAML to JSON or JSON to YAML, in a worker thread if the text is large.
+ * @throws Error if the text is invalid. The message says what is wrong, and where.
+ */
 export function convertYaml(direction: Direction, text: string): Promise<string> {
   if (text.length < WORKER_FROM_LENGTH) return convert(direction, text)
   return workers.run('yaml', () => convertInWorker(direction, text))

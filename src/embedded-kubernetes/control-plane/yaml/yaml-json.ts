@@ -1,4 +1,4 @@
-/** YAML to JSON and back. */
+/** Converts YAML to JSON and back. */
 
 import type { Document, LineCounter, ScalarTag } from 'yaml'
 import { ExactInteger, parseExactJson, rawJSON } from '../schema/exact-integer.ts'
@@ -21,7 +21,10 @@ function integerOf(text: string): bigint {
   return text.startsWith('-') ? -size : size
 }
 
-/** kube-apiserver reads the booleans and integers of YAML 1.1, but not its dates or its numbers with colons. */
+/**
+ * The YAML 1.1 forms of booleans and integers, such as `yes` and `0755`. kube-apiserver accepts these, but not that
+ * version's dates or its numbers with colons.
+ */
 const GO_SCALARS = [
   scalar('bool', /^(?:[yY]|[yY]es|YES|[oO]n|ON)$/, () => true),
   scalar('bool', /^(?:[nN]|[nN]o|NO|[oO]ff|OFF)$/, () => false),
@@ -34,10 +37,10 @@ const GO_SCALARS = [
 
 export type Direction = 'toJson' | 'fromJson'
 
-/** @throws Error that says what is wrong, and where */
+/** @throws Error if the text is invalid. The message says what is wrong, and where. */
 export async function convert(direction: Direction, text: string): Promise<string> {
-  // Members start from one bundled file, where a static import would load the library at every start.
-  // In the package, the library's file has no named exports.
+  // The library is imported on demand, because pool members run from one bundled file, where a static import would load
+  // it at every start. The default export is used because the library's file in Kobe's package has no named exports.
   const { default: yaml } = await import('yaml')
   if (direction === 'toJson')
     return JSON.stringify(parse(yaml, text), (_key, value) =>
@@ -46,7 +49,7 @@ export async function convert(direction: Direction, text: string): Promise<strin
   return yaml.stringify(
     parseExactJson(text),
     (_key, value) => (value instanceof ExactInteger ? BigInt(String(value)) : value),
-    // Quotes the texts that Go would read as something else.
+    // This option quotes strings such as `yes`, which Go's YAML 1.1 parser would read as another type.
     { compat: 'yaml-1.1' },
   )
 }
@@ -57,7 +60,7 @@ function parse(yaml: Yaml, text: string): unknown {
   const [error] = document.errors
   if (error !== undefined) throw new Error(at(error.message, error.pos[0], lines))
   refuseDuplicates(yaml, document, lines)
-  // Aliases can multiply a small text into gigabytes.
+  // The number of aliases is limited, because they can expand a small text to gigabytes.
   return document.toJS({ maxAliasCount: 100 })
 }
 
