@@ -1,4 +1,7 @@
-/** A command is data: help, parsing, completion and the reference come from it; its `run` is thin. */
+/**
+ * The types with which commands are defined, and helpers for reading their options. Help, parsing, completion and the
+ * command reference are all generated from these definitions.
+ */
 
 import { formatDuration, parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
@@ -117,19 +120,19 @@ export function defineCommand(definition: CommandDefinition): CommandDefinition 
 export const firstGiven = ({ options }: CommandInput, names: readonly OptionName[]): OptionName | undefined =>
   names.find((name) => options[name] !== undefined)
 
-/** A string option, or undefined when it was not given. */
+/** Returns the value of a string option, or undefined if it was not given. */
 export function stringOption(input: CommandInput, name: StringOptionName): string | undefined {
   const value = input.options[name]
   return typeof value === 'string' ? value : undefined
 }
 
-/** The values of a repeatable option. */
+/** Returns the values of a repeatable option, or an empty list if it was not given. */
 export function listOption(input: CommandInput, name: ListOptionName): readonly string[] {
   const value = input.options[name]
   return Array.isArray(value) ? value : []
 }
 
-/** Like `listOption`, but undefined if the option was not given. */
+/** Returns the values of a repeatable option, or undefined if it was not given. */
 export function givenList(input: CommandInput, name: ListOptionName): string[] | undefined {
   const values = listOption(input, name)
   return values.length === 0 ? undefined : [...values]
@@ -170,7 +173,10 @@ export function durationOption(input: CommandInput, name: StringOptionName): num
   )
 }
 
-/** Returns a duration option in whole hours, minutes and seconds, which servers of every release read. */
+/**
+ * Returns a duration option as text that has only whole hours, minutes and seconds, because older servers do not accept
+ * forms such as `1.5h` or `1d`.
+ */
 export function durationText(input: CommandInput, name: StringOptionName): string | undefined {
   const ms = durationOption(input, name)
   const text = stringOption(input, name) ?? ''

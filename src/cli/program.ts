@@ -26,7 +26,8 @@ export async function runCli(io: CliIo): Promise<number> {
   try {
     const program = createProgram(io, async (command, definition, input) => {
       const running = definition.run?.(createContext(command, io), input)
-      // Only a command that does nothing but print ends with its reader. Others may hold a lease or a node.
+      // With `--follow`, the command ends when its stdout is closed, because it only prints. Other commands keep
+      // running, because they may hold a lease or be changing a node.
       const follows = definition.options?.some(({ flags }) => flags.endsWith('--follow')) && input.options.follow
       const unread = follows && io.stdoutClosed !== undefined ? [io.stdoutClosed] : []
       exitCode = (await Promise.race([running, ...unread])) ?? EXIT.ok

@@ -58,7 +58,7 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
     fresh: input.options.fresh === true,
     waitForQuota: input.options.waitForQuota === true,
     verified: input.options.verified === true,
-    // Undefined leaves the decision to the pool.
+    // Without `--diagnostics` the value is undefined, not false, so that the pool's setting applies.
     diagnostics: input.options.diagnostics === true ? true : undefined,
     ...(metadata === undefined ? {} : { metadata }),
   }

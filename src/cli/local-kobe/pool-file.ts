@@ -66,7 +66,8 @@ export async function readPoolFile(path: string, placement: Placement): Promise<
     mistakeIn(stored) {
       const why = failureOf(stored)
       if (why === undefined) return undefined
-      // The mirror or the engine may be at fault, and the cause has its own advice.
+      // These two failures are not blamed on the file, because the download mirror or the container engine may be at
+      // fault. Their messages carry their own advice.
       const kind = memberMessageKind(why)
       if (kind === 'VersionUnavailable' || kind === 'ContainerEnded')
         return new UserError('the cluster did not start', { why })

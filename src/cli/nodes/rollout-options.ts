@@ -26,7 +26,7 @@ export const SELECTOR_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--label <key=value>', description: 'only nodes with this label; may be repeated', repeatable: true },
 ]
 
-/** Which nodes, and how many at once. */
+/** The options that select the nodes, and limit how many are down at once. */
 export const SCOPE_OPTIONS: readonly OptionDefinition[] = [...budgetOptions(), ...SELECTOR_OPTIONS]
 
 export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [

@@ -17,7 +17,7 @@ const widthsOf = (lines: readonly Cells[]): number[] =>
 const startOfLast = (widths: readonly number[], gap: number): number =>
   widths.slice(0, -1).reduce((sum, width) => sum + width + gap, 0)
 
-/** The last column may wrap, so it needs only some room. */
+/** Returns true if the table fits into `columns`. The last column can wrap, so it needs at most `MIN_COLUMNS`. */
 function fits(lines: readonly Cells[], gap: number, columns: number, room = MIN_COLUMNS): boolean {
   const widths = widthsOf(lines)
   return startOfLast(widths, gap) + Math.min(widths.at(-1) ?? 0, room) <= columns

@@ -93,7 +93,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
 /** The causes that end a drain before it evicts anything. If one of them is present, the causes of the other pods are not reported. */
 const REFUSALS: ReadonlySet<BlockCause> = new Set(['Unmanaged', 'EmptyDir'])
 const FORCED_ADVICE = 'move it now, because the forced drain deletes it when its time is over'
-/** For other causes, the server's answer would only repeat the sentence. */
+/** The causes whose message quotes the API server's last response. For other causes, the response would only repeat the message. */
 const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
   'WebhookDenied',
   'ServerError',

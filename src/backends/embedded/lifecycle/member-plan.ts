@@ -50,7 +50,7 @@ export const startTimeoutMs = 30_000
  * not worth a status write or a line in a job's log.
  */
 const slowStartMs = 15_000
-/** A launch that runs this long resets the crash count. */
+/** A member that has been ready and has run this long starts counting its crashes anew. */
 export const lastedAfterMs = 60_000
 /**
  * The failures after which a member is not restarted. A restart would fail in the same way, and must not touch an

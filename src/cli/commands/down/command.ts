@@ -39,7 +39,8 @@ export const downCommand = defineCommand({
     const ca = readIfPossible(caFile)
     const isOfParent = given === undefined && stateDir !== resolve(context.cwd, context.env.stateDir)
     await runDown({ stateDir, purge, isOfParent, yes: input.options.yes === true }, context)
-    // A Kobe that runs in memory deletes its own state when it stops.
+    // The leases' local files are cleaned up whenever the state is gone, and not only after --purge, because `kobe up
+    // --memory` deletes its own state when it stops.
     if (ca !== undefined && !existsSync(caFile)) await cleanUpAfterKobe(context, ca)
   },
 })

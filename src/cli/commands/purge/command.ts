@@ -31,7 +31,7 @@ export const purgeCommand = defineCommand({
     const active = leases.filter(isActive)
     const orphansOnly = input.options.orphansOnly === true
     if (!orphansOnly && active.length > 0 && input.options.yes !== true) await ask(context, active)
-    // A lease cannot be released before its pending forks.
+    // Pending forks are released first, because a lease cannot be released while a fork of it is pending.
     const isPendingFork = ({ from, phase }: LeaseSummary) => Number(from !== undefined && phase === 'Pending')
     const ordered = active.toSorted((left, right) => isPendingFork(right) - isPendingFork(left))
     const released = orphansOnly ? [] : ordered.map(({ id }) => id)

@@ -48,7 +48,7 @@ function parseHeader(text: string): [string, string] {
 }
 
 export function drillOptions(input: CommandInput): DrillOptions {
-  // The rollout reads these only after the calls have begun.
+  // The two timeouts are validated now, because the rollout reads them only after the drill has begun to call the URLs.
   for (const name of ['drainTimeout', 'nodeTimeout'] as const) durationOption(input, name)
   const urls = listOption(input, 'url').map(parseUrl)
   if (urls.length === 0 || urls.length > MAX_URLS)

@@ -198,7 +198,8 @@ async function restartWorkers(
     return undefined
   } catch (error) {
     if (!(error instanceof UserError && error.code === 'UnfinishedRun')) return error
-    // A drill is neither resumed nor limited to some nodes, because its calls would have a gap.
+    // The usual advice to resume, or to retry with `--node`, is replaced. A drill must always start over, because its
+    // record of requests has to cover the whole rollout.
     const fix = `${context.signal.aborted ? '' : 'remove the cause, '}clean up with \`kobe node maintain --abort --yes\`, and run the drill again`
     return new UserError(error.message, { ...error, fix, cause: error })
   }

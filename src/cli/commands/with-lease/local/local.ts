@@ -204,7 +204,8 @@ async function serveOnDemand(
       .list()
       .map(({ status }) => status?.message)
       .find((message) => memberMessageKind(message) === 'SlowStart')
-    // The pool's advice about its size and queue does not apply to a run that has no pool file.
+    // Without a pool file, the operator's message is always replaced, because its advice about the pool's size and
+    // queue concerns settings that the user cannot change.
     if (chosen && step === undefined) return answer
     return {
       id: answer['id'],
