@@ -1,7 +1,7 @@
-/** Finds citations that no longer hold: of npm commands, and of the source text that a planted defect replaces. */
+/** Finds citations that no longer hold: of npm commands, of paths in the maintainers' guides, and of the source text that a planted defect replaces. */
 
 import { existsSync, globSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { ALL_DEFECTS } from '../../test/explore/mutants/index.ts'
 import { filesOf, isInSuite, ROOT, SUITE_TIERS } from '../tests/tiers.ts'
 
@@ -25,4 +25,16 @@ function npmCommands(): string[] {
   )
 }
 
-export const brokenCitations = (): string[] => [...plantedDefects(), ...npmCommands()]
+/** A guide may shorten a path, so it is enough that some file or folder ends in it. */
+function pathsInGuides(): string[] {
+  const known = globSync('{src,test,scripts,docs,deploy,action,bench,bin}/**', { cwd: ROOT }).map((path) => `/${path.replaceAll('\\', '/')}`)
+  const exists = (page: string, path: string): boolean =>
+    existsSync(join(ROOT, dirname(page), path)) || known.some((one) => one.endsWith(`/${path.replace(/\/$/, '')}`))
+  return globSync(['AGENTS.md', 'src/**/README.md'], { cwd: ROOT }).flatMap((page) =>
+    (read(page).match(/(?<=`)[a-z.][a-z\d./-]*(?:\/|\.tsx?|\.md)(?=`)|(?<=\]\()[\w./-]+/g) ?? [])
+      .filter((path) => !exists(page, path))
+      .map((path) => `${page}: ${path} does not exist`),
+  )
+}
+
+export const brokenCitations = (): string[] => [...plantedDefects(), ...npmCommands(), ...pathsInGuides()]
