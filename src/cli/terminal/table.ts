@@ -24,8 +24,8 @@ function fits(lines: readonly Cells[], gap: number, columns: number, room = MIN_
 }
 
 /**
- * Pads each column but the last to its widest cell. A table that is too wide first loses its columns of zeros or dashes, from the right,
- * and then gets narrower gaps. If that is not enough, each row becomes a list of its cells.
+ * Renders a table with aligned columns. If it is wider than `columns`, the columns that contain only zeros or dashes
+ * are dropped from the right, and then the gaps are narrowed. If it still does not fit, each row is printed as a list.
  */
 export function renderTable(
   header: Cells,

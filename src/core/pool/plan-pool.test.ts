@@ -55,7 +55,7 @@ describe("a pool without Kobe's finalizer", () => {
   })
 })
 
-describe('rule 0: own writes that are not in the cache yet', () => {
+describe('own writes that are not in the cache yet', () => {
   test('hold creates, drift recycles and scale-down', () => {
     expect(deeds({ expectationsMet: false })).toEqual([])
     expect(
@@ -84,7 +84,7 @@ describe('rule 0: own writes that are not in the cache yet', () => {
   })
 })
 
-describe('rule 1: unhealthy members', () => {
+describe('unhealthy members', () => {
   test('all go at once, whatever backoff, floor or pause say', () => {
     const pool = withPool(
       { size: 3, upgradePolicy: policy({ maxRecycling: 0 }) },
@@ -99,7 +99,7 @@ describe('rule 1: unhealthy members', () => {
   })
 })
 
-describe('rule 2: backoff', () => {
+describe('backoff', () => {
   const pool = withPool(
     { size: 3 },
     { consecutiveFailures: 1, nextAttemptAt: at(T0 + MINUTE), failures: failedAt(T0 - MINUTE) },
@@ -127,7 +127,7 @@ describe('rule 2: backoff', () => {
   })
 })
 
-describe('rule 3: drifted Creating', () => {
+describe('drifted Creating', () => {
   test('go at once, all of them, also when paused, with the documented line', () => {
     const pool = aPool({ size: 2, upgradePolicy: policy({ maxRecycling: 0 }) })
     const instances = [1, 2].map((n) => anInstance({ n, specHash: HASH_B, since: T0 }))
@@ -177,7 +177,7 @@ describe('rule 3: drifted Creating', () => {
   })
 })
 
-describe('rule 4: drifted Ready', () => {
+describe('drifted Ready', () => {
   const rolling = (spec: Partial<PoolSpec>, instances: PoolObserved['instances']) =>
     deeds({ pool: aPool(spec), instances })
 
@@ -294,7 +294,7 @@ describe('rule 4: drifted Ready', () => {
   })
 })
 
-describe('rule 5: stuck Creating', () => {
+describe('stuck Creating', () => {
   test('goes after creatingTimeout and not before', () => {
     const instances = [anInstance({ since: T0 - 10 * MINUTE })]
     expect(deeds({ pool: aPool({ size: 1 }), instances })).toEqual([])
@@ -323,7 +323,7 @@ describe('rule 5: stuck Creating', () => {
   })
 })
 
-describe('rule 6: scale up', () => {
+describe('scale up', () => {
   test.each<[string, Partial<PoolObserved>, string[]]>([
     [
       'a cold start is capped by what the backend recommends',
@@ -409,7 +409,7 @@ describe('a member whose status says Ready while a lease is bound to it', () => 
   })
 })
 
-describe('rule 7: scale down', () => {
+describe('scale down', () => {
   const idle = (n: number, minutes: number) => aReady({ n, idleSince: at(T0 - minutes * MINUTE) })
   const pool = aPool({ scaling: scaling({ minReady: 1 }) })
 

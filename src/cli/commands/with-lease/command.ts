@@ -1,5 +1,3 @@
-import { writeFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
 import { engineArchives } from '../../../backends/embedded/container-engine/save-image.ts'
 import { findSuitableEngine } from '../../../backends/embedded/container-engine/suitable-engine.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -41,6 +39,7 @@ import { choosePool } from '../../pools/choose-pool.ts'
 import { DEFAULT_GRACE_PERIOD_MS, runChild } from '../../processes/run-child.ts'
 import { EXIT, UserError, usageError } from '../../user-error.ts'
 import { reportJob, watchJob } from './job-report.ts'
+import { saveReceipt } from './save-receipt.ts'
 import { WITH_LEASE_DETAILS } from './with-lease-help.ts'
 
 export const withLeaseCommand = defineCommand({
@@ -260,23 +259,6 @@ async function loadArchives(
   const { openLoader } = await import('../../leases/load-into-lease.ts')
   const loader = await openLoader(context, api, { id, kubeconfig, member: clusterName })
   for (const image of await loader.load(archives)) context.output.hint(`${image} loaded`)
-}
-
-async function saveReceipt(
-  { output, signal, cwd }: CommandContext,
-  cluster: LeasedCluster,
-  file: string,
-): Promise<void> {
-  const result = await cluster
-    .receipt({ signal, onWaiting: ({ message }) => output.progress(message) })
-    .finally(output.progressDone)
-  const fix = `the receipt is kept: \`kobe receipt ${cluster.id}\` shows it`
-  await writeFile(resolve(cwd, file), `${JSON.stringify(result, null, 2)}\n`).catch((cause: Error) => {
-    throw new UserError(`cannot write ${file}`, { why: cause.message, fix, cause })
-  })
-  if (result.state !== 'verified') throw new UserError(result.message, { fix })
-  await cluster.acknowledgeReceipt()
-  output.hint(`${result.message}; the receipt is in ${file}`)
 }
 
 const describeCluster = ({ id, clusterName, url, expiresAt = 'it is released' }: LeasedCluster): string =>
