@@ -60,7 +60,7 @@ function helpLast(argv: readonly string[]): string[] {
 }
 
 /** Creates the top-level parser. A command's definition is loaded only when the command line names it. */
-function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
+function createProgram(io: CliIo, invoke: Invoke): Command {
   const program = new Command(io.program ?? 'kobe')
   throwInsteadOfExiting(program)
   program
@@ -72,13 +72,13 @@ function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry
       writeErr: (text) => io.stdout.write(text),
       outputError: () => undefined,
     })
-  program.helpInformation = () => programHelp(program.name(), entries)
+  program.helpInformation = () => programHelp(program.name(), COMMANDS)
   for (const option of [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]) program.addOption(toOption(option))
-  for (const { name, summary, hidden = false } of entries) {
+  for (const { name, summary, hidden = false } of COMMANDS) {
     program.command(name, { hidden }).description(summary).copyInheritedSettings(program)
   }
   program.hook('preSubcommand', async (_, command) => {
-    const entry = entries.find(({ name }) => name === command.name())
+    const entry = COMMANDS.find(({ name }) => name === command.name())
     if (entry !== undefined) await fillCommand(command, await entry.load(), invoke)
   })
   return program
