@@ -1,6 +1,7 @@
 /** Sets a pod's priority from its PriorityClass, as the Priority admission plugin does `[k8s]`. */
 import { forbidden } from '../errors.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { own } from '../schema/json.ts'
 import { ensureFields, type Fields, setDefault, textAt } from './fields.ts'
 
 export interface PriorityOfClass {
@@ -53,6 +54,6 @@ function conflictOf(spec: Fields, { value, preemptionPolicy }: PriorityOfClass):
 }
 
 function systemClass(name: string): PriorityOfClass | undefined {
-  const value = SYSTEM_PRIORITIES[name]
+  const value = own(SYSTEM_PRIORITIES, name)
   return value === undefined ? undefined : { ...PLAIN, name, value }
 }

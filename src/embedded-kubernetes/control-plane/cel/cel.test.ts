@@ -23,6 +23,8 @@ describe('an expression', () => {
     ["url('https://a:80/b').getPort()", '80'],
     ["semver('1.0.0-a').isLessThan(semver('1.0.0'))", true],
     ['[3, 1, 2].max()', 3n],
+    ['dyn(1) <= 1.0 && dyn(1.0) >= 1 && !(dyn(1) < 1.0)', true],
+    ['optional.of(dyn(null)).orValue(1)', null],
     ['{"a": 1}.?b.orValue(7)', 7n],
     ['optional.of(1).orValue(1 / 0)', 1n],
     ['[1, 2].transformList(i, v, i + v).sum()', 4n],

@@ -100,8 +100,8 @@ export function compareValues(left: CelValue, right: CelValue): number {
   if (a === undefined || b === undefined || a.family !== b.family) throw noSuchOverload()
   if (typeof a.value === 'string' && typeof b.value === 'string') return compareText(a.value, b.value)
   if (a.value instanceof Uint8Array && b.value instanceof Uint8Array) return Buffer.compare(a.value, b.value)
-  if (a.value === b.value) return 0
-  return a.value < b.value ? -1 : a.value > b.value ? 1 : Number.NaN
+  // An int is a bigint and a double is a number, which `===` never finds equal.
+  return a.value < b.value ? -1 : a.value > b.value ? 1 : a.value <= b.value ? 0 : Number.NaN
 }
 
 interface Ordered {

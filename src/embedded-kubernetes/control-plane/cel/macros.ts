@@ -201,7 +201,9 @@ function compileFallback(
     run: (frame) => {
       const optional = operand.run(frame)
       if (!(optional instanceof OptionalValue)) throw noSuchOverload()
-      return take(optional) ?? fallback.run(frame)
+      // An optional may hold null, so `??` would take the fallback wrongly.
+      const taken = take(optional)
+      return taken === undefined ? fallback.run(frame) : taken
     },
   }
 }
