@@ -80,7 +80,7 @@ const WORD_COLORS: Readonly<Record<string, number>> = {
   Recycling: YELLOW,
   Creating: YELLOW,
   Backoff: YELLOW,
-  drifted: YELLOW,
+  outdated: YELLOW,
   Failing: RED,
   Failed: RED,
   Exhausted: RED,
