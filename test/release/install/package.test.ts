@@ -101,6 +101,17 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
     expect(await shellOk(project, 'kubectl kobe --help', on(24, project))).toContain('Usage: kubectl kobe')
   })
 
+  test('the repository installs globally', async () => {
+    const project = emptyProject()
+    await shellOk(project, 'npm install --global --install-links "git+$KOBE_REPOSITORY"', {
+      ...on(24, project),
+      ...NPM,
+      npm_config_prefix: project.dir,
+      KOBE_REPOSITORY: `file://${source.dir}/kobe`,
+    })
+    expect(await shellOk(project, 'kobe with-lease --local -- kubectl get nodes -o name', on(24, project))).toContain('node/')
+  })
+
   test.each([
     ['tarball', 22],
     ['tarball', 24],
