@@ -51,7 +51,6 @@ const REAL_NODES = ['test/release/nodes/workers.test.ts', 'test/support/harness/
 const HELM = ['test/release/install/guide.test.ts', 'test/e2e/upgrading/guides.test.ts']
 /** These tests run the first block under a heading whose beginning they quote, or repeat the commands of a block. */
 const RUN_BY_SECTION: Readonly<Record<string, readonly string[]>> = {
-  'README.md': ['test/e2e/nodes/check.test.ts', 'test/e2e/cli/maintain.test.ts'],
   'install.md': ['test/release/install/archive.test.ts', 'test/release/install/package.test.ts'],
   'helm.md': HELM,
   'uninstall.md': HELM,

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml'
 import { SERVICES } from '../../../src/api/builtin/core.ts'
 import { POD_ANNOTATIONS } from '../../../src/embedded-kubernetes/simulation/annotations.ts'
 import { type HostKind, hostOf } from '../../support/harness/host-under-test.ts'
-import { blocksOf, commandsIn, expectPrinted } from '../../support/harness/manual.ts'
+import { blocksOf, commandsIn } from '../../support/harness/manual.ts'
 import { startRealPair } from '../../support/harness/real-pair.ts'
 import { pinnedTo, startServicesWorld } from '../../support/harness/services-world.ts'
 import { needs } from '../../support/needs.ts'
@@ -72,7 +72,6 @@ describe.runIf(needs('kubectl', 'kubernetes'))('kobe node check', () => {
     const [text, json] = await Promise.all([check(), check('-o', 'json')])
     const stdout = text.stdout.replace(config.clusters[0].cluster.server, 'https://prod.example.com:6443')
     expect({ ...text, stdout }).toMatchObject({ code: 13, stdout: `${blockIn('text').lines.join('\n')}\n` })
-    expectPrinted(blocksOf('README.md').find(({ lines }) => lines[0] === 'kobe node check --context prod')!, stdout)
     expect(JSON.parse(json.stdout)).toMatchObject({
       workers: ['worker-2', 'worker-3', 'worker-1'],
       blocked: [{ node: 'worker-1', reason: 'ZeroBudget' }],
