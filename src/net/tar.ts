@@ -2,7 +2,7 @@
  * Streams files as a tar archive. The machine's `tar` is not used, because on macOS it writes a header with extended
  * attributes before a file, and Docker then mistakes the build context for a Dockerfile.
  */
-import { createReadStream, readdirSync, type Stats, statSync } from 'node:fs'
+import { createReadStream, readdirSync, readFileSync, type Stats, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { pack as createPack, type Header, type Pack } from 'tar-stream'
@@ -43,7 +43,18 @@ export async function* tarOf(
 const ownerOf = ({ uid, gid }: Stats): Partial<Header> =>
   Math.max(uid, gid) > MAX_PLAIN_ID ? { pax: { uid, gid } } : { uid, gid }
 
-async function addFile(pack: Pack, header: Partial<Header> & Pick<Header, 'name'>, path: string): Promise<void> {
+async function addFile(
+  pack: Pack,
+  header: Partial<Header> & Pick<Header, 'name' | 'size'>,
+  path: string,
+): Promise<void> {
+  // A stream costs about 2 ms for each file. For the thousand files of Kobe's code, that delays every start of a container by 2 s.
+  if (header.size <= CHUNK_BYTES) {
+    const content = readFileSync(path)
+    return await new Promise((resolve, reject) => {
+      pack.entry(header, content, (error) => (error ? reject(error) : resolve())).on('error', reject)
+    })
+  }
   const entry = pack.entry(header)
   // The cast is needed because the tar library's streams work in a Node.js pipeline, although their types do not say so.
   await pipeline(createReadStream(path, { highWaterMark: CHUNK_BYTES }), entry as typeof entry & NodeJS.WritableStream)
