@@ -24,7 +24,7 @@ const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'P
 const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.', {
   issuer: name('Issuer URL; must equal the `iss` claim. It must be https, except on loopback or with `jwksUrl`.'),
   jwksUrl: optional(
-    name('URL of its keys. Default: the one in its discovery document, else `<issuer>/.well-known/jwks.json`.'),
+    name("URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`."),
   ),
   certificateAuthority: optional(name("PEM of the CA behind the issuer's https URLs. Default: the system's CAs.")),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),
@@ -32,7 +32,7 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
   clientId: optional(
     name(
-      'ID of the public client with which `kobe login` and the web page log in. Only the first policy that has one is offered.',
+      'ID of the public client with which `kobe login` and the web page log in. If several policies set it, only the first is offered.',
     ),
   ),
   scopes: optional(
@@ -44,12 +44,12 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
   ),
   pageClientId: optional(
     name(
-      'A client of its own for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`.',
+      'ID of a separate client for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`.',
     ),
   ),
   pageScopes: optional(
     list(
-      'The scopes that the web page asks for. Default: `scopes`, at Keycloak without `offline_access`.',
+      'The scopes that the web page asks for. Default: `scopes`, without `offline_access` if the issuer is Keycloak.',
       name('One scope.'),
       { minItems: 1 },
     ),
@@ -57,7 +57,7 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
 })
 
 const TokenSchema = object('One static token.', {
-  secretRef: name('Name of the Secret that holds it under the key `token`.'),
+  secretRef: name('Name of the Secret that holds the token under the key `token`.'),
 })
 
 const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
@@ -68,7 +68,7 @@ const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
   ),
   requireSignedBody: optional(
     flag(
-      'Refuses to create or extend a lease if the signature leaves out the body, as that of the published client does. Other requests always need a signed body. Default: false.',
+      'If true, a request to create or extend a lease must sign its body, which the published client does not do. Other requests always need a signed body. Default: false.',
     ),
   ),
 })
@@ -145,7 +145,7 @@ const MatchSchema = withRules(
     value: optional(text('Value the claim must have, or contain if it is a list.')),
     claims: optional(
       mapOf(
-        'Claims by name. Every one must have one of its values.',
+        'Accepted values by claim name. Every listed claim must match.',
         list('Accepted values.', text('One whole value.'), { minItems: 1 }),
         { minProperties: 1 },
       ),
@@ -172,7 +172,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),
   quarantine: optional(
     list(
-      'Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: give up the proof. Default: none.',
+      'Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none.',
       choice(QUARANTINE_VERBS, 'One verb.'),
     ),
   ),
@@ -196,7 +196,7 @@ const AccessPolicySpecSchema = object('The policy.', {
   auth: AuthSchema,
   identity: defaulted(
     name(
-      'Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.',
+      "Template for a requester's identity, in which `{claim}` stands for the value of that claim. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.",
     ),
     '{sub}',
   ),

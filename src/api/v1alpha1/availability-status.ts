@@ -25,49 +25,49 @@ const revision = (description: string) => name(description, { maxLength: 317 })
 /** The facts about a workload that must be stored, because they cannot be read from the cluster while its pods are missing. */
 const IDENTITY = {
   owner: optional(
-    object('Set for a controller other than a Deployment, StatefulSet or ReplicaSet.', {
+    object("The workload's controller, unless it is a Deployment, StatefulSet or ReplicaSet.", {
       apiVersion: name('Its API version.', { maxLength: 317 }),
       kind: name('Its kind.', { maxLength: 63 }),
       name: title,
     }),
   ),
   services: optional(
-    list('Services that select its pods, if it has an `owner`, shares them, or serves a webhook.', uid, {
+    list("Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.", uid, {
       maxItems: MAX_SERVICES,
     }),
   ),
   primaryOf: optional(
-    list('Services whose primary was evicted. Each must select a Ready pod again.', uid, { maxItems: MAX_SERVICES }),
+    list('Services whose primary pod was evicted. Each must select a Ready pod again.', uid, { maxItems: MAX_SERVICES }),
   ),
 }
 
 const WorkloadSchema = object('One workload.', {
   uid,
-  ready: count('How many Ready pods it must have again.'),
+  ready: count('How many Ready pods the workload must have again.'),
   revision: optional(revision('Its revision before the eviction, or when it recovered.')),
-  recovered: optional(flag('It has had that many since its last eviction, so a later revision holds nothing.')),
-  recoveredAt: optional(timestamp('When it recovered. Younger pods replace pods that somebody else deleted.')),
-  shortSince: optional(timestamp('When a shortage after its recovery began to hold the operation.')),
-  sick: optional(flag('A pod had failed to become Ready before its eviction, so its successor is not expected to.')),
+  recovered: optional(flag('Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.')),
+  recoveredAt: optional(timestamp('When the workload recovered. Pods created later are not attributed to the eviction.')),
+  shortSince: optional(timestamp('When the operation began to wait because the recovered workload lost Ready pods again.')),
+  sick: optional(flag('Whether a pod was already failing before its eviction. Its replacement need not become Ready.')),
   flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
   ...IDENTITY,
 })
 
 const DaemonNodeSchema = object('One node.', {
   name: nodeName,
-  unready: optional(uids('DaemonSets that had no Ready pod on it.')),
-  lastStart: optional(timestamp("The latest start of a container of its DaemonSets, by the node's clock.")),
+  unready: optional(uids('DaemonSets that had no Ready pod on the node.')),
+  lastStart: optional(timestamp("When a DaemonSet container last started on the node, by the node's clock.")),
 })
 
 const GapSchema = object('One workload.', {
   uid,
   name: title,
-  since: optional(timestamp('When its current gap began. Absent while it has a Ready pod.')),
-  seconds: count('Total length of its earlier gaps.'),
+  since: optional(timestamp('When the workload lost its last Ready pod. Absent while it has one.')),
+  seconds: count('Total seconds of its earlier periods without a Ready pod.'),
 })
 
 const OpenBudgetsSchema = list(
-  'PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.',
+  'PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.',
   name('Its namespace and name.', { maxLength: 317 }),
   LIMIT,
 )
@@ -94,7 +94,7 @@ export const AVAILABILITY_FIELDS = {
         uid,
         pending: optional(count('How many of its pods had no node before the first eviction.')),
         unready: optional(count('How many of its pods had a node but were not Ready before the first eviction.')),
-        placed: optional(count('How many of its pods had a node. Further pods need not get one.')),
+        placed: optional(count('How many of its pods had a node. Pods beyond this number count as a scale-up.')),
       }),
       ['uid'],
       { maxItems: MAX_EVICTED },
@@ -111,10 +111,10 @@ export const AVAILABILITY_FIELDS = {
   recoveriesAt: optional(timestamp('When a workload was last stored as recovered.')),
   daemons: optional(
     object('What must be Ready again on the nodes that were restarted or upgraded most recently.', {
-      sets: uids('DaemonSets that had a Ready pod on one of them.'),
+      sets: uids('DaemonSets that had a Ready pod on one of the nodes.'),
       generations: optional(
         keyedList(
-          'Their generations when the last batch began.',
+          'Generations of the DaemonSets when the last batch began.',
           object('One DaemonSet.', { uid, generation: longCount('Its generation.') }),
           ['uid'],
           LIMIT,
@@ -149,7 +149,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   preempted: optional(
     keyedList(
-      'The latest Ready pods that successors of evicted pods have preempted.',
+      'The latest Ready pods that replacements of evicted pods have preempted.',
       object('One pod, under the name of its workload.', { uid, name: title }),
       ['uid'],
       LIMIT,
@@ -172,11 +172,11 @@ export const BATCH_FIELDS = {
     }),
   ),
   soakSeconds: optional(
-    count("The length of a soak that began during this batch. It is added to the batch's deadline."),
+    count("Seconds added to the batch's deadline because `pace.soakTime` began during the batch."),
   ),
   movedClaims: optional(
     list(
-      'Replace: volume claims of Ready pods on its nodes. A drain waits until each that has left has a Ready pod again.',
+      "For Replace: volume claims of Ready pods on the batch's nodes. Drains wait until each moved claim has a Ready pod again.",
       name('Its namespace and name.', { maxLength: 317 }),
       LIMIT,
     ),
@@ -201,15 +201,15 @@ const DamageSchema = object('One workload or DaemonSet.', {
   uid,
   name: title,
   revision: revision('Its revision at that time.'),
-  since: timestamp('When the operation that left it short began.'),
-  ready: optional(count('A workload: how many Ready pods it had before.')),
-  nodes: optional(list('A DaemonSet: the nodes on which its pod was Ready before.', nodeName, LIMIT)),
-  failingOn: optional(list('A workload: the changed nodes on which its pods were not Ready.', nodeName, LIMIT)),
+  since: timestamp('Start of the operation that left it with too few Ready pods.'),
+  ready: optional(count('For a workload: how many Ready pods it had before.')),
+  nodes: optional(list('For a DaemonSet: the nodes on which its pod was Ready before.', nodeName, LIMIT)),
+  failingOn: optional(list('For a workload: the changed nodes on which its pods were not Ready.', nodeName, LIMIT)),
   ...IDENTITY,
 })
 
 export const DamageListSchema = keyedList(
-  'What operations left with too few Ready pods. No further node goes down while one of them is still short.',
+  'Workloads that operations left with too few Ready pods. No further node goes down until they recover.',
   DamageSchema,
   ['uid'],
   LIMIT,
@@ -232,7 +232,7 @@ export const JobWaitsSchema = keyedList(
   object('One node.', {
     name: nodeName,
     bootId: optional(name('Its boot ID at that time.', { maxLength: 64 })),
-    since: timestamp('When it first waited. The deadline of its jobs runs from here.'),
+    since: timestamp('When Kobe first waited for the node. `drain.waitCompleted.timeout` counts from this time.'),
   }),
   ['name'],
   LIMIT,

@@ -19,8 +19,8 @@ const KEEP_UNKNOWN = { 'x-kubernetes-preserve-unknown-fields': true }
 export const AwsSettingsSchema = object(
   'Instances of EC2 Auto Scaling groups: docs/guides/aws.md.',
   {
-    region: optional(text('Required. Such as `eu-west-1`.')),
-    groupNames: optional(stringMap('Required. The name of the Auto Scaling group, by the name of its node group.')),
+    region: optional(text('Required. The AWS region, such as `eu-west-1`.')),
+    groupNames: optional(stringMap('Required. Maps the name of each node group to the name of its Auto Scaling group.')),
     credentialsSecretRef: optional(
       object(
         "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Default: the operator's own credentials.",

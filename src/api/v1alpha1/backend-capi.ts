@@ -28,12 +28,12 @@ export const CapiSchema = withRules(
     ),
     infrastructureKind: optional(name('Kind of the infrastructure object, such as `AWSCluster`.')),
     infrastructurePlural: optional(
-      name('Plural resource name of that kind. If set, it must be the one that the host serves.'),
+      name('Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.'),
     ),
     infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
     controlPlaneApiVersion: optional(name('apiVersion of the control plane object.')),
     controlPlaneKind: optional(
-      name('Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.'),
+      name('Kind of the control plane object. If it equals `infrastructureKind`, one object has both roles.'),
     ),
     controlPlaneSpec: optional(
       anyObject('The `spec` of the control plane object. `version` and `replicas` default to those of `spec.cluster`.'),
@@ -41,7 +41,7 @@ export const CapiSchema = withRules(
     clusterNetwork: optional(anyObject('The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.')),
     namespacePerMember: optional(
       flag(
-        "Creates each Cluster in a namespace of its own, which is deleted with it, instead of in the pool's. Providers that run pods beside the Cluster need that. Default: false.",
+        "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false.",
       ),
     ),
   }),

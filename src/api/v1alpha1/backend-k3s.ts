@@ -27,13 +27,13 @@ const NAMESPACE = { pattern: DNS_LABEL, maxLength: 63 }
 const IPV4_CIDR = { pattern: '^([0-9]{1,3}\\.){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])$' }
 
 export const EgressRuleSchema = object(
-  'One destination. Without `cidr` and `namespace` it is every address.',
+  'One destination. Without `cidr` and `namespace`, it matches every address.',
   {
     cidr: optional(name('Address range, such as `10.20.0.0/24`.')),
-    namespace: optional(name('Namespace of the host whose pods may be reached, except other members.', NAMESPACE)),
+    namespace: optional(name('A host namespace whose pods may be reached. Other members stay blocked.', NAMESPACE)),
     ports: optional(
       list(
-        'TCP ports, and for 53 also UDP; all traffic when left out.',
+        'Allowed TCP ports. Port 53 also allows UDP. Default: all traffic.',
         count('One port.', { minimum: 1, maximum: 65_535 }),
       ),
     ),
@@ -43,7 +43,7 @@ export const EgressRuleSchema = object(
 )
 
 export const BlockEgressSchema = list(
-  'Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.',
+  "Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.",
   name('Address range, such as `2001:db8:1::/56`.', {
     pattern:
       '^(([0-9]{1,3}\\.){3}[0-9]{1,3}/([1-9]|[12][0-9]|3[0-2])|[0-9a-f]*:[0-9a-f:]+/([4-9]|[1-9][0-9]|1[01][0-9]|12[0-8]))$',
@@ -70,7 +70,7 @@ const ImageArchivesSchema = withRules(
 
 export const K3sSchema = object('k3s: servers and agents in privileged pods of the host cluster.', {
   image: defaulted(
-    name('Image repository, without a tag: the tag is `cluster.version` with `-` for `+`.'),
+    name('Image repository, without a tag. The tag is `cluster.version`, with `+` replaced by `-`.'),
     K3S_DEFAULTS.image,
   ),
   imagePullPolicy: defaulted(
@@ -84,7 +84,7 @@ export const K3sSchema = object('k3s: servers and agents in privileged pods of t
     ),
   ),
   namespace: optional(
-    name("Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.", NAMESPACE),
+    name("Namespace of the members' pods, which must allow privileged pods. Default: the pool's namespace.", NAMESPACE),
   ),
   serviceCidr: defaulted(
     name('Service range inside a member. Must not overlap a range of the host.', IPV4_CIDR),

@@ -43,9 +43,9 @@ export const DEFAULT_CONTROLLERS: readonly string[] = [
 
 const PORT = { minimum: 1, maximum: 65_535 }
 
-const GuestsSchema = object('Where and how the pods of a guest run on the host.', {
+const GuestsSchema = object('How the pods of a guest, the cluster that a member serves, run on the host.', {
   nodeSelector: optional(stringMap('Labels of the host nodes that guests see and run on. Default: all nodes.')),
-  tolerations: optional(list("Added to every pod. A guest's own tolerations open no tainted node.", TolerationSchema)),
+  tolerations: optional(list("Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.", TolerationSchema)),
   priorityClassName: optional(name('PriorityClass of the host for every pod.')),
   runtimeClassName: optional(name('RuntimeClass of the host for every pod.')),
   storageClasses: optional(
@@ -55,10 +55,10 @@ const GuestsSchema = object('Where and how the pods of a guest run on the host.'
     ),
   ),
   loadBalancerAnnotations: optional(stringMap("Annotations of the host's Service for each load balancer of a guest.")),
-  alwaysPullImages: optional(flag('Makes every pod prove that it may pull its images, even if its node has them.')),
+  alwaysPullImages: optional(flag('Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it.')),
   hostsImage: optional(
     name(
-      "An image with `sh` that nodes can pull without a secret. It writes a pod's full name into /etc/hosts. Default: Kobe's image, unless that needs a pull secret or another architecture.",
+      "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture.",
     ),
   ),
 })
@@ -87,10 +87,10 @@ const IngressSchema = object(
       pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
       maxLength: 189,
     }),
-    className: optional(name('IngressClass of the host that serves them. Set either this or `gateway`.')),
+    className: optional(name("The host's IngressClass for the guest's Ingresses. Set either this or `gateway`.")),
     gateway: optional(
       object(
-        'Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.',
+        "The host's Gateway that serves the guest's Ingresses as HTTPRoutes. It must allow routes from the namespaces of guests.",
         {
           name: name('Its name.', { maxLength: 253 }),
           namespace: name('Its namespace.', { pattern: DNS_LABEL, maxLength: 63 }),
@@ -99,18 +99,18 @@ const IngressSchema = object(
       ),
     ),
     allowFrom: optional(
-      list("Admitted to the guest's pods by their network policy. Required with `networkPolicy`.", ControllerSchema),
+      list("Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.", ControllerSchema),
     ),
     scheme: defaulted(
-      choice(['https', 'http'], 'With `https`, the controller needs a certificate for `*.DOMAIN`.'),
+      choice(['https', 'http'], 'Scheme of the URL. With `https`, the controller needs a certificate for `*.DOMAIN`.'),
       'https',
     ),
     port: optional(count('Port in the URL. Default: that of the scheme.', PORT)),
-    annotations: optional(stringMap('Set on every Ingress or HTTPRoute on the host.')),
+    annotations: optional(stringMap('Annotations for every Ingress or HTTPRoute on the host.')),
     allowedAnnotations: optional(list('Annotations that a guest may set on the host.', name('A whole key.'))),
     ignoredAnnotations: optional(
       list(
-        'Annotations that stay in the guest. An Ingress with one that the pool does not name is refused.',
+        'Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.',
         name('A key, or its beginning followed by `*`.'),
       ),
     ),
@@ -121,7 +121,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   controlPlane: optional(
     choice(
       ['upstream', 'embedded'],
-      "What serves a member: upstream's etcd, API server and controller manager, or Kobe's own, which is smaller and starts sooner. Default: upstream.",
+      "The member's control plane. `upstream`: etcd, kube-apiserver and kube-controller-manager. `embedded`: Kobe's own, which is smaller and starts sooner. Default: upstream.",
     ),
   ),
   dataStoreRef: optional(
@@ -130,7 +130,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     }),
   ),
   version: optional(
-    name('Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.'),
+    name('Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.'),
   ),
   syncers: defaulted(
     notImplemented(
@@ -145,7 +145,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     object('The controller manager of the member.', {
       controllers: defaulted(
         list(
-          'Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.',
+          'Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.',
           text('Name of a controller.'),
         ),
         DEFAULT_CONTROLLERS,
@@ -166,7 +166,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   ),
   serviceCidr: optional(
     name(
-      "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
+      "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
       {
         pattern: '^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$',
       },
@@ -181,8 +181,8 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     flag('Gives the member and its guest NetworkPolicies that block private and link-local addresses.'),
     VKOBE_DEFAULTS.networkPolicy,
   ),
-  allowEgress: optional(list("Further destinations for the guest's pods.", EgressRuleSchema)),
-  allowControlPlaneEgress: optional(list("Further destinations for the member's pod.", EgressRuleSchema)),
+  allowEgress: optional(list("Further destinations that the guest's pods may reach.", EgressRuleSchema)),
+  allowControlPlaneEgress: optional(list('Further destinations that the control plane pod may reach.', EgressRuleSchema)),
   blockEgress: optional(BlockEgressSchema),
 })
 

@@ -65,18 +65,18 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   workloads: optional(
     choice(
       ['none', 'simulated', 'containers'],
-      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
+      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
     ),
   ),
   controlPlane: optional(
     choice(
       ['embedded', 'upstream'],
-      "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`.",
+      "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`.",
     ),
   ),
   nodes: optional(
     count(
-      `Number of nodes; 1 when left out. With containers, more than one need \`controlPlane: upstream\`, the first is then a tainted control node, and the limit is ${MAX_REAL_NODES}.`,
+      `Number of nodes. Default: 1. With containers, several nodes need \`controlPlane: upstream\`, and the first of them is a tainted control node. Containers allow at most ${MAX_REAL_NODES}.`,
       { minimum: 1, maximum: 100 },
     ),
   ),
@@ -88,7 +88,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   nodeResources: optional(
     quantityMap(
-      'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
+      'The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods.',
     ),
   ),
   nodeLabels: optional(stringMap('Further labels of each simulated node.')),
@@ -119,12 +119,12 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   declaredOnly: optional(
     flag(
-      'If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.',
+      'If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.',
     ),
   ),
   failOnReferences: optional(
     flag(
-      'If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.',
+      'If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.',
     ),
   ),
   unservedWebhooks: optional(

@@ -15,14 +15,14 @@ const BootstrapJobSchema = object('A Job that runs against the new member with i
   env: defaulted(stringMap('Environment variables of the container.'), {}),
   runAsUser: optional(
     count(
-      "User ID. With it, the pod meets the `restricted` Pod Security Standard. Default: the image's user, and `baseline`.",
+      "User ID. If set, the pod meets the `restricted` Pod Security Standard, and otherwise `baseline`. Default: the image's user.",
       { minimum: 1 },
     ),
   ),
 })
 
 const BootstrapSpecSchema = object(
-  'The files and job. `{{name}}` is replaced with the parameter of that name. Without one it stays, and an Event reports it.',
+  'The files and job. `{{name}}` is replaced with the parameter of that name. A placeholder without a parameter is left as it is, and an Event reports it.',
   {
     files: defaulted(
       stringMap(

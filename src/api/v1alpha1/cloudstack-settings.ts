@@ -30,7 +30,7 @@ const SshSchema = object('SSH access to the VMs, for health probes and upgrades.
   ),
   upgradeCommand: optional(
     list(
-      'Enables upgrades of an ExternalManaged cluster. Runs as root with two more arguments: `cluster` or `node`, and the version.',
+      'Command that upgrades an ExternalManaged cluster. It runs as root, with two more arguments: `cluster` or `node`, and the version.',
       name('One word.', { maxLength: 4096 }),
       { minItems: 1, maxItems: 64 },
     ),
@@ -43,7 +43,7 @@ const NewMachinesSchema = object(
     templateId: optional(id('Template to use if the group sets no `image` and there is no VM to copy it from.')),
     networkIds: optional(
       list(
-        'A VM gets those that lie in its zone. Default: the networks of the VM that it replaces, or of another in its zone.',
+        'Networks for new VMs. A VM gets those in its zone. Default: the networks of the VM that it replaces, or of another VM in its zone.',
         id('Network ID.'),
         { minItems: 1, maxItems: 16 },
       ),
@@ -54,7 +54,7 @@ const NewMachinesSchema = object(
     userDataSecretRef: secret(
       'Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
     ),
-    expunge: defaulted(flag('Expunge destroyed VMs at once. Turn it off if the account may not.'), true),
+    expunge: defaulted(flag('Expunge destroyed VMs at once. Turn it off if the account may not expunge.'), true),
   },
 )
 
@@ -67,7 +67,7 @@ export const CloudStackSettingsSchema = object(
       secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
     ),
     clusterId: id('ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.'),
-    projectId: optional(id('ID of the project that owns it.')),
+    projectId: optional(id('ID of the project that owns the cluster.')),
     timeout: defaulted(duration('Timeout for each request.'), '15s'),
     etcdSecretRef: optional(
       secret(

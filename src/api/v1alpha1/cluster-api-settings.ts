@@ -13,7 +13,7 @@ export const ClusterApiSettingsSchema = object(
     clusterNamespace: optional(text('Required. Namespace of the Cluster. It cannot be changed.', { maxLength: 63 })),
     machineDeployments: optional(
       stringMap(
-        "Required. The name of the MachineDeployment, by the name of its node group. Under a ClusterClass, its name in the Cluster's topology works too.",
+        "Required. Maps the name of each node group to the name of its MachineDeployment. With a ClusterClass, the name in the Cluster's topology works too.",
       ),
     ),
   },

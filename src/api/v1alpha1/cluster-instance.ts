@@ -105,10 +105,10 @@ const ManifestEntrySchema = object('One part of the cluster.', {
   namespace: optional(text('Namespace of the object.')),
   name: name('Name of the object.'),
   uid: name(
-    'UID of the object; for a process its PID and start time, for a directory its path and the inode of its parent, for a port the fingerprint of its certificate.',
+    "UID of the object. A process has its PID and start time here, a directory its path and its parent's inode, and a port its certificate's fingerprint.",
   ),
   subject: optional(
-    name('Set on objects that the operator created rather than the backend, such as `connectTokenSecret`.'),
+    name("The object's role, such as `connectTokenSecret`. Set only if the operator, not the backend, created it."),
   ),
 })
 
@@ -116,7 +116,7 @@ export const MAX_MANIFEST_ENTRIES = 1000
 
 const CreationManifestSchema = withRules(
   list(
-    'What the cluster consists of, complete before the instance is bound. A verified cleanup appends what has appeared since.',
+    'The parts of the cluster, recorded before the instance is bound. A verified cleanup adds parts that appeared later.',
     ManifestEntrySchema,
     { maxItems: MAX_MANIFEST_ENTRIES },
   ),
@@ -143,26 +143,26 @@ const GoldenSchema = object('Set on a golden member, which is never leased: it i
 })
 
 const RestoreSchema = object('Set on a member that is restored from a snapshot.', {
-  from: exactRef('The golden member whose snapshot it is.'),
+  from: exactRef('The member from which the snapshot was made.'),
   settings: SnapshotSchema,
   restoredAt: optional(timestamp('When the restore was complete.')),
 })
 
-const ForkSchema = object('Set once the member has been loaded for a lease with `spec.from`, or could not be.', {
-  loadedAt: optional(timestamp('When it was loaded.')),
-  failure: optional(text('Why it could not be loaded.', { maxLength: 4096 })),
+const ForkSchema = object('The result of copying another cluster into this member, for a lease with `spec.from`.', {
+  loadedAt: optional(timestamp('When the copy was loaded.')),
+  failure: optional(text('Why the copy could not be loaded.', { maxLength: 4096 })),
 })
 
 const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
   workload: name('Its kind, namespace and name, such as `Deployment shop/web`.'),
   addon: optional(name('The addon that installed it.')),
   pod: optional(name('A pod that is not ready.')),
-  reason: optional(name('Why, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.')),
+  reason: optional(name('Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.')),
   message: optional(text('Human-readable cause.')),
 })
 
 const WorkloadsSchema = object(
-  'The last check of the workloads, before any lease. Only while a template is unproven.',
+  'The last check of the workloads, before any lease. Set only until the template is known to work.',
   {
     notStarted: list('The workloads that have not started.', UnstartedWorkloadSchema),
     error: optional(text('Why the workloads could not be read.')),
@@ -177,7 +177,7 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   specHash: optional(text('Hash of the template it was built from.', SPEC_HASH)),
   specHashVersion: optional(count('Version of the `specHash` algorithm.', { minimum: 1 })),
   specHashSources: optional(SpecHashSourcesSchema),
-  gates: optional(text('Digest of the readiness gates that it was created for, or that it has passed.', SPEC_HASH)),
+  gates: optional(text('Digest of the readiness gates that the instance was created for or has passed.', SPEC_HASH)),
   leaseRef: optional(objectRef('The lease that holds the cluster; absent while it is free.')),
   binding: optional(LeaseBindingSchema),
   activeBootstrap: optional(text('The bootstrap that is currently running.')),

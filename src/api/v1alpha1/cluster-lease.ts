@@ -38,7 +38,7 @@ const RequesterClaimSchema = object('One claim.', {
   value: text('Its value, or one of them.', { maxLength: MAX_CLAIM_LENGTH }),
 })
 
-const RequesterSchema = object('Who asks.', {
+const RequesterSchema = object('Who requests the cluster.', {
   type: name(
     'How the requester was authenticated: the name of an AccessPolicy, with `:` and the matched claim value if there is one.',
     {
@@ -79,7 +79,7 @@ const NEW_LEASE = 'release this lease and request another'
 const LeaseSpecSchema = withRules(
   object('The request.', {
     poolRef: text('Name of the pool in the same namespace.', { minLength: 1, maxLength: 63, pattern: DNS_LABEL }),
-    ttl: duration('How long the cluster is kept once it is bound. Extensions move `status.expiresAt`, never this.'),
+    ttl: duration('How long the cluster is kept once it is bound. Extensions change `status.expiresAt`, and leave this field unchanged.'),
     requester: RequesterSchema,
     priority: defaulted(count('Queue priority; higher goes first.'), 50),
     cleanupMode: defaulted(
@@ -123,12 +123,12 @@ const LeaseSpecSchema = withRules(
   ],
 )
 
-const LeaseStatusSchema = object('The answer.', {
+const LeaseStatusSchema = object('Observed state of the lease.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(LEASE_PHASES, 'Lifecycle phase of the lease.'), 'Pending'),
   clusterName: optional(text('Name of the ClusterInstance.')),
   url: optional(
-    text("While Bound: where the cluster's Ingresses are served, if its pool gives it a name.", {
+    text("The URL of the cluster's Ingresses while the lease is Bound, if the pool provides one.", {
       pattern: '^https?://',
     }),
   ),
@@ -137,12 +137,12 @@ const LeaseStatusSchema = object('The answer.', {
   expiresAt: optional(timestamp('When it ends unless it is extended.')),
   lastHeartbeat: optional(
     timestamp(
-      'Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.',
+      'Time of the last heartbeat. With `idleTimeout`, use of the cluster counts as one, and is recorded at most four times per timeout.',
     ),
   ),
   job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),
   keptAt: optional(
-    timestamp('When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.'),
+    timestamp('When the holder chose to keep the cluster for inspection. From then on, `idleTimeout` does not apply.'),
   ),
   endedAt: optional(timestamp('When it was released or expired.')),
   queuePosition: defaulted(count('Place in the queue, 1 being next; 0 when not queued.'), 0),

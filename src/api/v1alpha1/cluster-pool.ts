@@ -23,11 +23,11 @@ export type { CreationFailure, PoolStatus, SnapshotStatus, SpecHashSources, Upgr
 
 const PoolTemplateSchema: typeof ClusterTemplateSchema = {
   ...ClusterTemplateSchema,
-  description: `${ClusterTemplateSchema.description} Under \`kobe up\`, the default is the version that embedded members serve.`,
+  description: `${ClusterTemplateSchema.description} Under \`kobe up\`, \`version\` defaults to the one that embedded members serve.`,
 }
 
 const PoolSpecSchema = object('Desired state of the pool.', {
-  size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
+  size: defaulted(count('Number of members to keep Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
     count(
       'Maximum number of members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
@@ -55,7 +55,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(
     count(
-      'Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and for `embedded` 2 per core, or 16 in a shared process.',
+      'Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and 2 per core for `embedded` (1 per core with containers, 16 in a shared process).',
       { minimum: 1 },
     ),
   ),

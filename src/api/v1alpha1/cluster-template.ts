@@ -89,9 +89,9 @@ const PlacementSchema = object('Where in the host cluster the pods of a member r
   ),
 })
 
-const SharedMountSchema = object('Makes the kubelet directory a shared mount, for storage drivers. On when left out.', {
-  server: defaulted(flag('For the servers.'), true),
-  agents: defaulted(flag('For the agents.'), true),
+const SharedMountSchema = object('Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.', {
+  server: defaulted(flag('Whether servers get the shared mount.'), true),
+  agents: defaulted(flag('Whether agents get the shared mount.'), true),
   hostPathRoot: defaulted(
     notImplemented(name('Directory on the host.'), 'no host path is mounted'),
     '/var/lib/kobe/leases',
@@ -100,7 +100,7 @@ const SharedMountSchema = object('Makes the kubelet directory a shared mount, fo
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports.',
+    'Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),
@@ -142,7 +142,7 @@ export const ResourcesSchema = object(
 )
 
 const ChartSchema = withRules(
-  object('A Helm chart, installed as a release with the name of the addon; wins over `manifest` and `url`.', {
+  object('A Helm chart, installed as a release named after the addon. It takes precedence over `manifest` and `url`.', {
     repository: optional(
       text('URL of a chart repository, or `oci://` and the path above the chart; without a login.', {
         pattern: '^(https?|oci)://[^@\\s]+$',
@@ -151,7 +151,7 @@ const ChartSchema = withRules(
     ),
     name: optional(text('Name of the chart in the repository.', { pattern: '^[A-Za-z0-9][-A-Za-z0-9._]*$' })),
     version: optional(
-      text('Its exact version, so that all members are alike.', {
+      text('Exact version of the chart, so that all members are alike.', {
         pattern: '^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$',
       }),
     ),
@@ -164,11 +164,11 @@ const ChartSchema = withRules(
     valuesFile: optional(name('Under `kobe up`: a values file, relative to where Kobe was started.')),
     valuesYaml: optional(
       text(
-        'The text of a values file; wins over `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.',
+        'The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.',
       ),
     ),
-    values: optional(anyObject('Values; they win over `valuesYaml`. Holders of leases can read all values.')),
-    wait: optional(flag("A member is Ready only when all pods of the release's workloads are. Default: false.")),
+    values: optional(anyObject('Helm values, which override `valuesYaml`. Lease holders can read all values.')),
+    wait: optional(flag("If true, a member becomes Ready only when all pods of the release's workloads are Ready. Default: false.")),
   }),
   [
     {
@@ -181,7 +181,7 @@ const ChartSchema = withRules(
 const AddonSchema = object('Manifests or a chart, installed into each member before it is Ready.', {
   name: name('Name of the addon, unique in the list.'),
   namespace: optional(
-    text('Namespace of the release, or of objects that name none. It is created. Default: `default`.', {
+    text('Namespace of the release, or of objects that name none. Kobe creates it. Default: `default`.', {
       pattern: DNS_LABEL,
       maxLength: 63,
     }),
@@ -192,23 +192,23 @@ const AddonSchema = object('Manifests or a chart, installed into each member bef
       "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true.",
     ),
   ),
-  manifest: optional(text('Kubernetes manifests as YAML text; wins over `url`.')),
+  manifest: optional(text('Kubernetes manifests as YAML text. Takes precedence over `url`.')),
   url: optional(
     text('https URL of the manifests. Private, loopback and link-local addresses are refused.', { maxLength: 2048 }),
   ),
 })
 
-export const AddonsSchema = keyedList('Installed into each member, in this order.', AddonSchema, ['name'])
+export const AddonsSchema = keyedList('Addons to install into each member, in this order.', AddonSchema, ['name'])
 
 const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   name: name('Name of a BootstrapConfig in the same namespace.'),
   params: defaulted(stringMap('Values for the `{{name}}` placeholders of the BootstrapConfig.'), {}),
   everyMember: optional(
-    flag('Runs it also in members that are restored from a snapshot, for example because it generates Secrets.'),
+    flag('Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.'),
   ),
 })
 
-export const BootstrapsSchema = keyedList('Run in each new member, in this order.', BootstrapRefSchema, ['name'])
+export const BootstrapsSchema = keyedList('BootstrapConfigs to run in each new member, in this order.', BootstrapRefSchema, ['name'])
 
 export type ClusterTemplate = Static<typeof ClusterTemplateSchema>
 export type Resources = Static<typeof ResourcesSchema>

@@ -51,7 +51,7 @@ export const url = (description: string) => name(description, { maxLength: 2048,
 export const secretKey = (description: string, key: string) =>
   object(description, {
     name: name('Name of the Secret, in the namespace of the ManagedCluster.', { maxLength: 253 }),
-    key: defaulted(name('Key in it.', { maxLength: 253 }), key),
+    key: defaulted(name('Key in the Secret.', { maxLength: 253 }), key),
   })
 
 /** The rule that requires an https URL for a check with a bearer token, so that the token is never sent unencrypted. */
@@ -80,7 +80,7 @@ const HttpSchema = withRules(
 )
 
 const PrometheusSchema = withRules(
-  object('A query whose single value is compared. No value, NaN and more than one value are unhealthy.', {
+  object("Compares a query's result with a threshold. The check fails if the result is empty, NaN or several values.", {
     url: url('URL of the Prometheus server, without `/api/v1/query`.'),
     query: name('PromQL that returns one number.', { maxLength: 4096 }),
     is: choice(COMPARISONS, 'How the result must compare with `value`.'),
@@ -104,9 +104,9 @@ const JobSchema = object(
 
 export const WORKLOAD_SELECTOR = {
   namespaces: optional(
-    list('Their namespaces.', name('Name of a namespace.', { maxLength: 63 }), { minItems: 1, maxItems: 64 }),
+    list('Namespaces of the workloads.', name('Name of a namespace.', { maxLength: 63 }), { minItems: 1, maxItems: 64 }),
   ),
-  matchLabels: optional(stringMap('Labels that they must have.')),
+  matchLabels: optional(stringMap('Labels that the workloads must have.')),
 }
 
 const WorkloadsSchema = object('The workloads and pods to check. Default: all.', {
@@ -131,7 +131,7 @@ const HealthCheckSchema = withRules(
     role: optional(
       choice(
         ['Service', 'Recovery'] as const,
-        "A `Service` check, such as an error rate, should never fail, and takes part in the proof of a change. A `Recovery` check, such as the health of storage, may fail during a node's turn, and must pass between batches.",
+        'A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime`. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.',
       ),
     ),
     recoveryTimeout: optional(duration('How long an operation waits for a `Recovery` check to pass. Default: 1h.')),
@@ -142,7 +142,7 @@ const HealthCheckSchema = withRules(
     cel: optional(
       object('An expression over the cluster that has to be true.', {
         expression: name(
-          'CEL over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Cut off after 250 ms.',
+          'A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Evaluation stops after 250 ms.',
           { maxLength: 4096 },
         ),
       }),
@@ -179,7 +179,7 @@ export const HealthChecksSchema = keyedList(
 
 export const HealthCheckStatusSchema = object('The last result of one check.', {
   name: name('Name of the check.', { maxLength: 63 }),
-  result: choice(['Passing', 'Failing', 'Unknown'] as const, '`Unknown` if the check has no recent result.'),
+  result: choice(['Passing', 'Failing', 'Unknown'] as const, "The check's result, or `Unknown` if it has no recent one."),
   message: optional(text('Why it is not passing.', { maxLength: 512 })),
   since: timestamp('When `result` last changed, or when the current leader first reported it.'),
   specHash: name('Hash of the check that gave the result. Previews ignore the result once the check is edited.', {

@@ -75,7 +75,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
     selectable: ['.status.phase'],
     columns: [
       text('Phase', '.status.phase', 'Summary of the state.'),
-      number('Ready', '.status.ready', 'Members that are warm and free.'),
+      number('Ready', '.status.ready', 'Members that are Ready and not leased.'),
       number('Leased', '.status.leased', 'Members that are bound to a lease.'),
       number('Creating', '.status.creating', 'Members being created.'),
       number('Failures', '.status.consecutiveFailures', 'Consecutive creation failures.'),
@@ -147,7 +147,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
     selectable: ['.status.state'],
     columns: [
       text('State', '.status.state', 'Lifecycle phase of the cluster.'),
-      text('Operation', '.status.operation.name', 'The operation that holds it.'),
+      text('Operation', '.status.operation.name', 'The current operation.'),
       text('Error', '.status.lastError', 'Why the last operation stopped, and which nodes failed.'),
       wide(text('Provider', '.spec.provider.type', 'The machine provider.')),
       wide(text('Groups', '.status.groups[*].name', 'Its node groups.')),

@@ -37,7 +37,7 @@ const ProvenanceSchema = object('The backend and configuration that created the 
   ),
 })
 
-export const LeaseBindingSchema = object('The pairing of one lease with one instance; the same on both.', {
+export const LeaseBindingSchema = object('The pairing of one lease with one instance. Both objects store the same value.', {
   bindingId: text('UUID of this pairing.', { minLength: 1, maxLength: 128 }),
   lease: exactRef('The lease.'),
   instance: object('The instance.', {
@@ -55,10 +55,10 @@ const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
 
 const TeardownCheckSchema = object('Verification result for one subject.', {
   subject: name('The kind of thing that must be gone, such as `serverStatefulSet` or `process`.'),
-  result: choice(CHECK_RESULTS, '`unknown` keeps the instance quarantined.'),
+  result: choice(CHECK_RESULTS, 'Result of the check. `unknown` keeps the instance quarantined.'),
   reason: optional(text('Reason code if it is not verified.')),
   verified: defaulted(list('Names or UIDs proven to be gone.', text('One name or UID.')), []),
-  kind: optional(text('Kind of the object, for one that is known by UID.')),
+  kind: optional(text('Kind of the object, if it is identified by UID.')),
   namespace: optional(text('Namespace of the object.')),
   name: optional(text('Name of the object.')),
   uid: optional(text('UID of the object.')),
@@ -66,7 +66,7 @@ const TeardownCheckSchema = object('Verification result for one subject.', {
   how: optional(text('How its absence was proven, or what was found instead.')),
 })
 
-export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of what is missing from it.', {
+export const TeardownReceiptSchema = object('The record of a verified cleanup: what is proven to be gone, and what is not.', {
   schemaVersion: defaulted(count('Schema version of the receipt.', { minimum: 1 }), 1),
   attemptId: name('UUID of the cleanup; equals the `bindingId` of the lease.'),
   lease: exactRef('The lease whose cleanup this is.'),
@@ -81,7 +81,7 @@ export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of 
   retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
   outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
   abandoned: optional(
-    object('Set if the cleanup was given up without proof. The receipt is final then.', {
+    object('Set if the cleanup was given up without proof. The receipt is then final.', {
       at: timestamp('When it was given up.'),
       reason: text('Why.'),
       by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),

@@ -36,52 +36,52 @@ const FAILURE = {
 
 const BatchNodeSchema = object('One node of the batch.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
-  bootId: optional(name('Its boot ID when it was claimed; a different one proves a restart.', { maxLength: 64 })),
+  bootId: optional(name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 })),
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
-  stopRequestedAt: optional(timestamp('Stored before the provider is asked to stop or restart the machine.')),
-  terminateRequestedAt: optional(timestamp('Stored before the machine leaves etcd or is terminated.')),
-  withdrawn: optional(flag('It returns to service unchanged, and may be picked again.')),
+  stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine. Stored before the provider is asked.')),
+  terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.')),
+  withdrawn: optional(flag('Whether the node returns to service unchanged. A later batch may pick it again.')),
   surplus: optional(
-    flag('Replace: it is a replacement that failed or is not needed, so it does not count as progress.'),
+    flag('For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress.'),
   ),
-  stopped: optional(flag('Its machine was seen stopped, so it is not stopped a second time.')),
+  stopped: optional(flag('Whether the machine was seen stopped, so that Kobe does not stop it again.')),
   upgrade: optional(
     choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
   ),
   restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
-  restoring: optional(flag('It failed to start with the new settings, so the previous ones are restored, once.')),
+  restoring: optional(flag('Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.')),
   failed: optional(object('Why it failed.', FAILURE)),
   skipped: optional(text('Why it is skipped for the rest of this operation.', { maxLength: 512 })),
 })
 
-const BatchSchema = object('The current batch. Its nodes are claimed together before any is touched.', {
-  startedAt: timestamp('When it was claimed; its deadline is `nodeTimeout` later.'),
-  group: name("The group of the batch's nodes, or the first if there are several."),
-  surge: optional(flag('Replace: the replacements must be Ready before these nodes are cordoned.')),
-  paused: optional(flag('Its drains wait for the cluster to be healthy. Their timeout starts again afterwards.')),
+const BatchSchema = object('The nodes that are being changed together. All are recorded before any is touched.', {
+  startedAt: timestamp('When the batch began. Its deadline is `nodeTimeout` later.'),
+  group: name("The group of the batch's nodes, or the first of several groups."),
+  surge: optional(flag('For Replace: whether the new nodes must be Ready before these nodes are cordoned.')),
+  paused: optional(flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.')),
   drainStartedAt: optional(
-    timestamp('Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here.'),
+    timestamp('For Replace: start of the drain timeout, when the new nodes became Ready or a pause ended.'),
   ),
   awaitsSuccessors: optional(
-    flag('Its drains keep pods until their successors are Ready. The drain timeout is suspended.'),
+    flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
   ),
-  successorsReadyAt: optional(timestamp('When that wait ended; the drain timeout starts again from here.')),
+  successorsReadyAt: optional(timestamp('When the wait for replacement pods ended and the drain timeout started again.')),
   ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
-  outdated: optional(count('Replace: outdated nodes of the group outside of the batch. It must not grow.')),
+  outdated: optional(count("For Replace: number of the group's outdated nodes outside the batch. It must not grow.")),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
 
-const GroupSettingsSchema = object('Settings of one group as they were when the run began.', {
+const GroupSettingsSchema = object('Settings of one group as they were when the operation began.', {
   name: name('Name of the group.'),
   settings: NodeSettingsSchema,
 })
 
-const ScaleSchema = object('What a Scale does, fixed when it acquired the cluster.', {
+const ScaleSchema = object('The plan of a Scale operation, fixed when it locked the cluster.', {
   group: name('The worker group.'),
-  from: count('Its size before.'),
-  to: count('Its desired size.'),
+  from: count("The group's previous size."),
+  to: count("The group's desired size."),
   nodes: list(
     'The nodes to remove, or the machines to create. Empty if a scaling group names its new machines.',
     name('Name.'),
@@ -90,7 +90,7 @@ const ScaleSchema = object('What a Scale does, fixed when it acquired the cluste
   settings: optional(NodeSettingsSchema),
   creatingSince: optional(timestamp('When the creation of machines began.')),
   joined: optional(list('New machines whose Node has become Ready.', name('Machine name.'), { maxItems: MAX_BATCH })),
-  removingSince: optional(timestamp('When the removal of machines began. From then on it cannot be cancelled.')),
+  removingSince: optional(timestamp('When the removal of machines began. From then on, the operation cannot be cancelled.')),
   aborted: optional(
     object('Why a scale-up was given up. Its machines that never joined are being removed.', {
       reason: name('Stable reason code.', { maxLength: 64 }),
@@ -99,13 +99,13 @@ const ScaleSchema = object('What a Scale does, fixed when it acquired the cluste
   ),
 })
 
-const LockSchema = object('The operation that holds the cluster.', {
+const LockSchema = object('The current operation, which locks the cluster against others.', {
   name: name('Name of the NodeOperation.'),
   uid: name('UID of the NodeOperation.'),
   type: choice(OPERATION_TYPES, 'Operation type.'),
-  startedAt: timestamp('When it acquired the cluster.'),
+  startedAt: timestamp('When the operation locked the cluster.'),
   from: choice(CLUSTER_STATES, "The cluster's previous state, restored if the operation never starts."),
-  entered: optional(choice(CLUSTER_STATES, 'State the operation set; absent when it runs without a change of state.')),
+  entered: optional(choice(CLUSTER_STATES, 'The cluster state that the operation set. Absent if it did not change the state.')),
   wanted: optional(
     keyedList(
       'Target settings, fixed when the work began. Later spec changes wait for the next operation.',
@@ -117,15 +117,15 @@ const LockSchema = object('The operation that holds the cluster.', {
   scale: optional(ScaleSchema),
   batch: optional(BatchSchema),
   freeze: optional(
-    object('Replace: the failure that froze the operation.', {
+    object('For Replace: the failure that froze the operation.', {
       ...FAILURE,
       at: timestamp('When it happened.'),
-      created: optional(flag('The freeze object was seen, so its absence now means: resume.')),
+      created: optional(flag('Whether Kobe has seen the freeze ConfigMap. If so, deleting it resumes the operation.')),
     }),
   ),
   resumes: optional(count('How often the operation resumed after a failure.')),
-  retriedSkipped: optional(flag('Replace: the skipped nodes have had their second turn.')),
-  lastBatchAt: optional(timestamp('When the last batch was done; `bakeTime` runs from here.')),
+  retriedSkipped: optional(flag('For Replace: whether the skipped nodes have been retried.')),
+  lastBatchAt: optional(timestamp('When the last batch ended. `bakeTime` counts from this time.')),
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
   recoveryWaitSince: optional(timestamp('When the next batch started waiting for a recovery check.')),
   batches: optional(count('Completed batches.')),
@@ -166,16 +166,16 @@ const LockSchema = object('The operation that holds the cluster.', {
   ...AVAILABILITY_FIELDS,
   ...PROOF_FIELDS,
   restarted: optional(
-    list('Restarted machines that have no Node to record it on (external etcd).', name('Machine name.'), {
+    list('Restarted external etcd machines, which have no Node to record the restart on.', name('Machine name.'), {
       maxItems: MAX_BATCH,
     }),
   ),
   gone: optional(
-    list('Nodes that were deleted with their machine during their turn.', name('Node name.'), { maxItems: MAX_BATCH }),
+    list('Nodes that were deleted with their machine during their batch.', name('Node name.'), { maxItems: MAX_BATCH }),
   ),
   outcome: optional(
-    object('The outcome, recorded before the operation releases what it holds.', {
-      phase: choice(OPERATION_OUTCOMES, 'The end.'),
+    object('The outcome, recorded before the operation releases its nodes and the cluster.', {
+      phase: choice(OPERATION_OUTCOMES, "The operation's final phase."),
       reason: name('Stable reason code.', { maxLength: 64 }),
       message: text('Human-readable message.', { maxLength: 4096 }),
     }),
@@ -187,7 +187,7 @@ const GroupStatusSchema = object('Observed state of one group.', {
   type: choice(NODE_TYPES, "Role of the group's nodes."),
   nodes: count('Nodes of the group.'),
   ready: count('Available nodes.'),
-  outOfDate: count('Nodes that differ from the settings of the group.'),
+  outOfDate: count("Number of nodes that differ from the group's settings."),
   unavailable: count('Nodes that are unavailable for any reason.'),
 })
 
@@ -239,7 +239,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ),
   daemonSets: optional(
     list(
-      'DaemonSets that were healthy when the rotation began, or Ready on a node that it replaces. A replacement is in service once their pods are Ready on it.',
+      'DaemonSets that were healthy when node replacement began, or Ready on a replaced node. A new node is in service once their pods are Ready on it.',
       name('`namespace/name`.', { maxLength: 317 }),
       { maxItems: MAX_BATCH },
     ),
@@ -251,10 +251,10 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   jobWaits: optional(JobWaitsSchema),
   lastOperation: optional(endedOperation('The previous operation, not counting refused requests.')),
   lastRefused: optional(
-    endedOperation('A later request that held the cluster, but ended over its settings before it touched a node.'),
+    endedOperation('A request after `lastOperation` that touched no node, because its settings were refused or never stored.'),
   ),
   rotation: optional(
-    choice(ROTATIONS, '`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise.'),
+    choice(ROTATIONS, '`Rotate` while nodes are being changed; otherwise `Freeze`, which here only means idle.'),
   ),
   freezes: optional(FreezesStatusSchema),
   policy: optional(PolicyStatusSchema),
@@ -272,7 +272,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
     object('An upgrade that is running or unfinished.', {
       version: name('Its target version.', { maxLength: 64 }),
       clusterStepDone: optional(
-        flag('It stopped after the cluster-wide step, so its target stays until every node has it.'),
+        flag('Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.'),
       ),
     }),
   ),

@@ -51,7 +51,7 @@ const ConnectionSchema = withRules(
     inCluster: optional(flag('Manage the cluster that the operator runs in.')),
     endpoints: defaulted(
       list(
-        'Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it sends nothing for 4 s, or is not ready while another is. The last one gets 20 s. While none responds, the state of the nodes is unknown.',
+        'Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and fails over if it is silent for 4 s, or is not ready while another is. With no other server to use, Kobe waits 20 s. While none responds, the state of the nodes is unknown.',
         name('URL, https.'),
         {
           maxItems: 16,
@@ -76,8 +76,8 @@ const ProviderSchema = withRules(
     reboot: optional(RebootSettingsSchema),
     webhook: optional(WebhookSettingsSchema),
     simulated: optional(
-      object('Simulated machines, stored in a ConfigMap, behind simulated nodes.', {
-        configMap: defaulted(name('Name of the ConfigMap that holds them.', { maxLength: 253 }), 'machines'),
+      object('Simulated machines for simulated nodes, stored in a ConfigMap.', {
+        configMap: defaulted(name('Name of the ConfigMap that holds the machines.', { maxLength: 253 }), 'machines'),
         scalingGroups: optional(flag('Groups launch and name their own machines, like Auto Scaling groups.')),
       }),
     ),
@@ -132,7 +132,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(
           duration(
-            'Time from the start of the first operation that waited for the node, after which long jobs are evicted like other pods.',
+            'How long Kobe waits for long jobs before it evicts them. Counted from the start of the first operation that waited for the node.',
           ),
           DEFAULT_JOB_TIMEOUT,
         ),
@@ -141,14 +141,14 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   ),
   loadBalancerDelay: optional(
     text(
-      `Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
+      `Minimum time between cordoning a node, which removes it from load balancers, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
       DURATION_OR_ZERO,
     ),
   ),
   onTimeout: defaulted(
     choice(
       ON_DRAIN_TIMEOUT,
-      '`Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets.',
+      'What happens when a drain times out. `Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets.',
     ),
     'Fail',
   ),
@@ -160,14 +160,14 @@ const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
     choice(
       CANARIES,
-      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also removes the trial pod and the soak.',
+      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also skips `soakTime` and the trial move of a single pod to a changed node.',
     ),
     'One',
   ),
   consecutive: defaulted(count('How many times in a row each health check has to pass.', { minimum: 1 }), 1),
   soakTime: optional(
     text(
-      'Restarts and upgrades: how long a moved pod must stay Ready on a changed node before others follow. A `Service` check must pass for as long. Default: a minute with such a check, otherwise a tenth of the time of a batch and at most 30 seconds.',
+      "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s.",
       DURATION_OR_ZERO,
     ),
   ),
@@ -186,7 +186,7 @@ const ManagedClusterSpecSchema = withRules(
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Entries of the form `label=value` are service tiers: within a group, a node goes with the last listed tier that it runs a pod of.',
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Pod labels, written as `label=value`, order the nodes within a group: the last listed label that one of its pods has gives a node its position.',
         name('A type, the name of a group, or a pod label.', { maxLength: 128 }),
         { maxItems: 64 },
       ),

@@ -103,7 +103,7 @@ export const DEFAULT_DEAD_AFTER = '10m'
 export const RepairSchema = object('How operations treat nodes that are not Ready.', {
   deadAfter: optional(
     duration(
-      `A node that has not been Ready for this long is dead: it is replaced or removed without waiting for healthy neighbours. Default: ${DEFAULT_DEAD_AFTER}.`,
+      `A node that has not been Ready for this long counts as dead. Kobe replaces or removes it without waiting for other nodes to be healthy. Default: ${DEFAULT_DEAD_AFTER}.`,
     ),
   ),
   unreadyWorkers: optional(

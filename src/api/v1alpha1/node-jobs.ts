@@ -32,7 +32,7 @@ const CONTAINER_FIELDS = {
       object('One Secret.', {
         name: name('Its name.', { maxLength: 253 }),
         path: optional(
-          name('Where to mount it: absolute, or below `/run/system-upgrade/secrets`. Default: its name.', {
+          name("Mount path, absolute or relative to `/run/system-upgrade/secrets`. Default: the Secret's name.", {
             maxLength: 1024,
           }),
         ),
@@ -48,15 +48,15 @@ const CONTAINER_FIELDS = {
 export const UpgradeJobSchema = object(
   'Upgrades each drained node with a privileged Job, whose container is set up as by system-upgrade-controller.',
   {
-    image: name('Without a tag or digest, the target version is the tag, with `-` for `+`.', { maxLength: 512 }),
+    image: name('Container image. If it has no tag or digest, the tag is the target version, with `+` replaced by `-`.', { maxLength: 512 }),
     ...CONTAINER_FIELDS,
     checkArgs: optional(
       words(
-        'If set, the container runs with these on every control node that is to be upgraded, before the first cordon. A failure stops the upgrade.',
+        'Arguments for a check that runs before the first cordon, on every control node that is to be upgraded. A failure stops the upgrade.',
       ),
     ),
     clusterArgs: optional(
-      words('If set, the container first runs with these instead of `args`, once, on the first control node.'),
+      words('Arguments that replace `args` for one initial run on the first control node.'),
     ),
   },
 )
@@ -70,14 +70,14 @@ const HookSchema = object('A privileged Job that must succeed. It may run twice.
   ),
   operations: optional(
     list(
-      'The operations that run it. Default: all of these.',
+      'The operations that run the hook. Default: all.',
       choice(['Restart', 'Replace', 'Upgrade', 'ScaleDown'] as const, 'A strategy of a rollout, or another operation.'),
       { minItems: 1, maxItems: 4 },
     ),
   ),
   groups: optional(
     list(
-      'The nodes that it is for; `BeforeOperation` runs on one of them. Default: all.',
+      'The node groups that the hook applies to. A `BeforeOperation` hook runs on one of their nodes. Default: all.',
       name('A group name or a node type.', { maxLength: 63 }),
       { minItems: 1, maxItems: 16 },
     ),

@@ -77,7 +77,7 @@ const FIXED = [
 const SIGNALS = { maxItems: 16 }
 const KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
 
-export const RestartSchema = object('Rollout: also restart nodes whose settings are up to date.', {
+export const RestartSchema = object('For a Rollout: also restart nodes whose settings are up to date.', {
   when: optional(
     choice(
       ['Always', 'Required'] as const,
@@ -100,7 +100,7 @@ export const RestartSchema = object('Rollout: also restart nodes whose settings 
   ),
   id: optional(
     name(
-      'Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.',
+      'An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.',
       { ...KEY, maxLength: 63 },
     ),
   ),
@@ -125,7 +125,7 @@ const NodeOperationSpecSchema = withRules(
     allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
     selector: optional(NodeSelectorSchema),
     groups: optional(
-      list('Rollout: only the nodes of these groups.', name('A group name or a node type.', { maxLength: 63 }), {
+      list('Limits a Rollout to the nodes of these groups.', name('A group name or a node type.', { maxLength: 63 }), {
         minItems: 1,
         maxItems: 64,
       }),
@@ -134,31 +134,31 @@ const NodeOperationSpecSchema = withRules(
     restart: optional(RestartSchema),
     ...REPLACE_FIELDS,
     supersededBy: optional(
-      name('The operation that takes over. This one ends as Superseded after the nodes in progress.', {
+      name('Name of the operation that takes over. This one finishes the nodes in progress and ends as Superseded.', {
         maxLength: 253,
       }),
     ),
     settingsStored: defaulted(
       flag(
-        'While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
+        'While false, the operation locks the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
       ),
       true,
     ),
-    cancel: defaulted(flag('Stops the operation after the nodes in progress.'), false),
+    cancel: defaulted(flag('Stops the operation once the nodes in progress are finished.'), false),
     version: optional(
-      name('The Kubernetes version to upgrade to. Replace: also replace nodes that run an older one.', {
+      name('The Kubernetes version to upgrade to. With strategy Replace, nodes on an older version are replaced too.', {
         maxLength: 64,
       }),
     ),
     allowApiDowntime: optional(
-      flag('Upgrade: allow upgrading a control plane that is too small to stay available meanwhile.'),
+      flag('Allows upgrading a control plane that is too small to stay available meanwhile.'),
     ),
-    allowRemovedApis: optional(flag('Upgrade: skip the check for API versions that the target no longer serves.')),
-    allowNewTarget: optional(flag('Upgrade: abandon the target of an unfinished upgrade for this version.')),
-    group: optional(name('Scale: the worker group. Required with `size` if there are several.', { maxLength: 63 })),
-    size: optional(count('Scale: the desired number of workers in the group.', { minimum: 1 })),
+    allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
+    allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
+    group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),
+    size: optional(count('For a Scale: the desired number of workers in the group.', { minimum: 1 })),
     nodes: optional(
-      list('Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
+      list('For a Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
         minItems: 1,
         maxItems: 512,
       }),
@@ -247,7 +247,7 @@ const OperationNodeSchema = object('A node that is in progress, failed or skippe
   since: timestamp('When it entered that step.'),
   message: optional(text('What it waits for, or why it failed.', { maxLength: 512 })),
   summary: optional(text('The progress of its drain, without the pods and causes.', { maxLength: 512 })),
-  podsLeft: optional(count('The pods that its drain has yet to move.')),
+  podsLeft: optional(count('Number of pods that the drain has yet to move.')),
   cause: optional(NodeCauseSchema),
 })
 
@@ -263,9 +263,9 @@ const CountsSchema = object('Node counts by progress.', {
 
 const NodeOperationStatusSchema = object('Progress of the operation.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
-  phase: optional(choice(OPERATION_PHASES, 'Summary, for display.')),
+  phase: optional(choice(OPERATION_PHASES, 'Phase of the operation, for display.')),
   state: optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),
-  startedAt: optional(timestamp('When it acquired the cluster.')),
+  startedAt: optional(timestamp('When the operation locked the cluster.')),
   finishedAt: optional(timestamp('When it ended.')),
   counts: optional(CountsSchema),
   nodes: optional(

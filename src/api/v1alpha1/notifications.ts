@@ -30,15 +30,15 @@ const ReceiverSchema = withRules(
     type: choice(['webhook', 'slack', 'pagerDuty'] as const, 'Message format.'),
     events: optional(
       list(
-        'Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`; these four name no operation. Default: for `webhook`, all but these four; for `slack`, all but `Alert` and `Recovered`; for `pagerDuty`, `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
+        'Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
         choice(NOTIFICATION_EVENTS, 'An event.'),
         { minItems: 1, maxItems: 16 },
       ),
     ),
     url: optional(url(`The URL, if it is not secret. Default for \`pagerDuty\`: ${PAGERDUTY_URL}.`)),
     urlSecretRef: optional(secretKey('Secret with the URL. Required for `slack`, whose URL is a credential.', 'url')),
-    routingKeySecretRef: optional(secretKey('`pagerDuty`: Secret with the integration key.', 'routingKey')),
-    signingSecretRef: optional(secretKey('`webhook`: Secret with a `whsec_` secret to sign requests with.', 'secret')),
+    routingKeySecretRef: optional(secretKey('For `pagerDuty`: Secret with the integration key.', 'routingKey')),
+    signingSecretRef: optional(secretKey('For `webhook`: Secret with a `whsec_` secret to sign requests with.', 'secret')),
     caSecretRef: optional(
       secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
     ),
@@ -63,7 +63,7 @@ const ReceiverSchema = withRules(
 export type Receiver = Static<typeof ReceiverSchema>
 
 export const NotificationsSchema = keyedList(
-  'Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when due work is blocked.',
+  'Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when automatic work is blocked.',
   ReceiverSchema,
   ['name'],
   { maxItems: 8 },

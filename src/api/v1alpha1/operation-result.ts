@@ -12,25 +12,25 @@ const nodeName = name('Name of the node.', { maxLength: 253 })
 export const HoldSchema = object('Set while the operation takes no further node down.', {
   kind: choice(
     ['Waiting', 'WaitingForJobs', 'Paused', 'Frozen'],
-    '`Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.',
+    '`Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.',
   ),
-  cause: text('What it waits for.', { maxLength: 4096 }),
-  since: timestamp('When a hold of this kind began.'),
+  cause: text('What the operation waits for.', { maxLength: 4096 }),
+  since: timestamp('When this kind of wait began.'),
 })
 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
-  summary: text('The outcome alone. If `message` differs, there is more to know.', { maxLength: 4096 }),
+  summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(
-    text('Unless it succeeded: its message without the headline and the listed gaps.', { maxLength: 4096 }),
+    text('Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.', { maxLength: 4096 }),
   ),
   headline: optional(
-    text('What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.', {
+    text('Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.', {
       maxLength: 4096,
     }),
   ),
   judgedBy: optional(
     list(
-      'After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.',
+      'The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.',
       name('Name of a health check.', { maxLength: 63 }),
       { maxItems: MAX_LISTED },
     ),
@@ -38,35 +38,35 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
   suspects: optional(list('Nodes that the change has probably broken.', nodeName, { maxItems: MAX_LISTED })),
   leftOut: optional(
     list(
-      'Nodes that it left out.',
+      'Nodes that the operation left out.',
       object('One node.', { name: nodeName, reason: name('Stable code.'), message: text('Why.', { maxLength: 512 }) }),
       { maxItems: MAX_LISTED },
     ),
   ),
   preempted: optional(
-    list('Workloads whose pods were preempted by successors of evicted pods.', title, { maxItems: MAX_LISTED }),
+    list('Workloads whose pods were preempted by replacements of evicted pods.', title, { maxItems: MAX_LISTED }),
   ),
-  endedJobs: optional(list('Jobs and other pods that it ended while they ran.', title, { maxItems: MAX_LISTED })),
+  endedJobs: optional(list('Running Jobs and other pods that the operation ended.', title, { maxItems: MAX_LISTED })),
 })
 
-const GapSchema = object('One gap.', {
+const GapSchema = object('One outage of a workload or Service.', {
   uid: name('UID of the workload or Service.', { maxLength: 64 }),
   name: title,
   loses: choice(['EveryPod', 'Majority'], 'Whether it had no Ready pod, or no majority of Ready members.'),
-  majority: optional(count('`Majority`: how many Ready members make one.')),
-  workload: optional(name('A Service: the workload of the last pod that it had.', { maxLength: 400 })),
+  majority: optional(count('For `Majority`: how many Ready members form a majority.')),
+  workload: optional(name('For a Service: the workload of its last pod.', { maxLength: 400 })),
   since: timestamp('When it began.'),
-  seconds: optional(count('How long it lasted. Absent while both the gap and the operation go on.')),
-  ongoing: optional(flag('It was not over when Kobe last looked.')),
-  nodes: list('The first ten nodes that were in progress when it began.', nodeName, { maxItems: 10 }),
-  foreseen: optional(flag("Whether the plan at the operation's start named it. Absent if that plan is not known.")),
+  seconds: optional(count('How long the gap lasted. Absent until the gap or the operation ends.')),
+  ongoing: optional(flag('Whether the gap was still open when Kobe last checked.')),
+  nodes: list('The first ten nodes that were in progress when the gap began.', nodeName, { maxItems: 10 }),
+  foreseen: optional(flag("Whether the operation's initial plan predicted the gap. Absent if that plan is not known.")),
 })
 
 export const GapsSchema = object(
   'Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.',
   {
     items: optional(
-      list('The 50 longest gaps, and while the operation runs also those that go on.', GapSchema, {
+      list('The 50 longest gaps. While the operation runs, ongoing gaps are listed too.', GapSchema, {
         maxItems: MAX_RECORDED,
       }),
     ),
@@ -78,9 +78,9 @@ export const GapsSchema = object(
         { maxItems: MAX_LISTED },
       ),
     ),
-    watchedUntil: timestamp('Up to when this record is complete.'),
+    watchedUntil: timestamp('The time up to which this record is complete.'),
     forecast: optional(
-      list('While the operation runs: what its plan expects to have a gap.', title, { maxItems: MAX_RECORDED }),
+      list('Workloads and Services for which the plan predicts a gap. Set while the operation runs.', title, { maxItems: MAX_RECORDED }),
     ),
   },
 )
@@ -92,7 +92,7 @@ export type OperationResult = Static<typeof ResultSchema>
 
 export const MAX_CAUSE_OBJECTS = 3
 
-export const NodeCauseSchema = object('What holds up its drain most, or why it failed.', {
+export const NodeCauseSchema = object("The main obstacle to the node's drain, or why the node failed.", {
   reason: name('Stable code.'),
   objects: optional(
     list('The first pods or claims concerned.', text('`namespace/name`', { maxLength: 317 }), {

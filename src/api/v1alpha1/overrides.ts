@@ -3,10 +3,10 @@ import type { Static } from '@sinclair/typebox'
 import { flag, list, name, object, optional } from '../field.ts'
 
 export const OverridesSchema = object(
-  'Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.',
+  'Safety rules that this operation turns off. The plan and an Event name each one. A forced drain turns off none of them.',
   {
     acceptDamage: optional(
-      flag('Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.'),
+      flag('Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.'),
     ),
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
     allowPendingPods: optional(
@@ -32,7 +32,7 @@ export const OverridesSchema = object(
       ),
     ),
     ignoreLocks: optional(
-      flag('Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.'),
+      flag('For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.'),
     ),
     skipHealthChecks: optional(
       list('Health checks of the cluster that need not pass.', name('Name of a health check.', { maxLength: 63 }), {

@@ -92,7 +92,7 @@ const FailureBackoffSchema = object('How long creation pauses after failures.', 
 })
 
 export const ScalingSchema = object('Sizes the pool by demand. When set, `size` is ignored.', {
-  minReady: defaulted(count('Members kept Ready; 0 scales to zero.'), 1),
+  minReady: defaulted(count('Number of members to keep Ready; 0 scales to zero.'), 1),
   maxClusters: defaulted(count('Maximum number of members, in any state.'), 8),
   scaleUpThreshold: defaulted(
     count(
@@ -113,7 +113,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
     ),
     1,
   ),
-  maxSurge: defaulted(count('Members above the warm target while an outdated Ready member remains.'), 1),
+  maxSurge: defaulted(count('How many extra members the pool may create while an outdated Ready member remains.'), 1),
   minReadyDuringUpgrade: optional(
     count(
       'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`.',
@@ -127,7 +127,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   ),
   keptTemplates: optional(
     count(
-      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or a pin needs. Default: 10.',
+      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or an active undo needs. Default: 10.',
       { maximum: MAX_REVISIONS },
     ),
   ),
@@ -168,10 +168,10 @@ export const DiagnosticsSchema = withRules(
 )
 
 export const SnapshotSchema = object(
-  'Restores new members from a snapshot of a golden member, without the addon phase.',
+  'Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.',
   {
     enabled: defaulted(
-      flag('Whether snapshots are used. A backend without snapshots makes every member fresh.'),
+      flag('Whether snapshots are used. A backend that does not support them builds every member from scratch.'),
       false,
     ),
     veleroNamespace: defaulted(

@@ -26,60 +26,60 @@ const digest = (description: string) => text(description, SPEC_HASH)
  */
 export const SpecHashSourcesSchema = object('A digest of each source of the spec hash.', {
   version: count('Version of the digest algorithm; digests of different versions are not comparable.', { minimum: 1 }),
-  spec: digest("The pool's cluster template."),
-  operator: digest('Operator settings that affect members; backend vkobe only.'),
-  bootstraps: digest('Content of the BootstrapConfigs that the pool names.'),
-  workload: digest('What the backend would create now.'),
+  spec: digest("Digest of the pool's cluster template."),
+  operator: digest('Digest of the operator settings that affect members; backend vkobe only.'),
+  bootstraps: digest('Digest of the BootstrapConfigs that the pool names.'),
+  workload: digest('Digest of what the backend would create now.'),
 })
 
 export type SpecHashSources = Static<typeof SpecHashSourcesSchema>
 
 const UpgradeStatusSchema = object('The upgrade in progress.', {
   startedAt: timestamp('When it began.'),
-  oldHash: optional(text('Spec hash most members had when it began.', SPEC_HASH)),
+  oldHash: optional(text('Spec hash that most members had when the upgrade began.', SPEC_HASH)),
   newHash: text('Target spec hash.', SPEC_HASH),
   remaining: count('Outdated members that are left, leased ones included.'),
 })
 
 const CreationFailureSchema = object('One member that could not be created.', {
-  uid: name('UID of the ClusterInstance: each is counted once.'),
+  uid: name('UID of the ClusterInstance, so that it is counted only once.'),
   name: name('Name of the ClusterInstance.'),
   reason: name('Stable reason code.'),
   message: optional(text('Human-readable message.', { maxLength: 4096 })),
   at: timestamp('When it failed.'),
-  specHash: optional(text('Its spec hash; a changed template is retried immediately.', SPEC_HASH)),
+  specHash: optional(text("The member's spec hash. After a template change, Kobe retries immediately.", SPEC_HASH)),
 })
 
 const FallbackStatusSchema = object(
   'Set while the pool is refilled from an earlier revision, because of `upgradePolicy.fallback` or a pause.',
   {
-    revision: optional(count('Its number.')),
-    specHash: text('Spec hash of the members that are made from it.', SPEC_HASH),
-    consecutiveFailures: count('Creation failures of such members since one last became Ready.'),
-    failures: keyedList('Those failures, oldest first.', CreationFailureSchema, ['uid'], { maxItems: 64 }),
-    nextAttemptAt: optional(timestamp('No such member is created before this time.')),
+    revision: optional(count('Number of the earlier revision.')),
+    specHash: text('Spec hash of the members built from the earlier revision.', SPEC_HASH),
+    consecutiveFailures: count('Creation failures of the earlier revision since one of its members last became Ready.'),
+    failures: keyedList("The earlier revision's creation failures, oldest first.", CreationFailureSchema, ['uid'], { maxItems: 64 }),
+    nextAttemptAt: optional(timestamp('No member of the earlier revision is created before this time.')),
     lastFailureReason: optional(text('The most recent failure.')),
   },
 )
 
-const SnapshotStatusSchema = object('The snapshot that members are restored from, and what it saves.', {
+const SnapshotStatusSchema = object('The snapshot that members are restored from, and the time that it saves.', {
   message: text('Human-readable status.'),
   savedAt: optional(timestamp('When the snapshot in `goldenBackup` was saved.')),
-  freshMillis: optional(longCount('Milliseconds from creation to Ready of the latest fresh member of this template.')),
-  restoredMillis: optional(longCount('The same time of the latest restored member.')),
-  failures: count('Snapshots that could not be saved, and members that could not be restored.'),
-  consecutiveFailures: count('Such failures since a member was last restored.'),
+  freshMillis: optional(longCount("Milliseconds that this template's latest member without a snapshot took to become Ready.")),
+  restoredMillis: optional(longCount('Milliseconds that the latest restored member took to become Ready.')),
+  failures: count('Number of failures to save a snapshot or to restore a member.'),
+  consecutiveFailures: count('Failures to save or restore since a member was last restored.'),
   lastFailure: optional(text('The most recent failure.', { maxLength: 4096 })),
-  nextAttemptAt: optional(timestamp('No golden member is created before this time.')),
+  nextAttemptAt: optional(timestamp('No new snapshot is begun before this time.')),
   failed: optional(list('The failed members and snapshots that still exist; each is counted once.', name('A UID.'))),
   request: optional(text('Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.')),
-  requestedAfter: optional(longCount('Set while a refresh is due: a golden member with a higher number fulfils it.')),
+  requestedAfter: optional(longCount('Set while a refresh is due. The new snapshot must come from a member with a higher number than this.')),
 })
 
 export const PoolStatusSchema = object('Observed state of the pool.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(POOL_PHASES, 'Summary of the state, for display.')),
-  ready: defaulted(count('Members that are warm and free.'), 0),
+  ready: defaulted(count('Members that are Ready and not leased.'), 0),
   leased: defaulted(count('Members that are bound to a lease.'), 0),
   creating: defaulted(count('Members being created.'), 0),
   recycling: defaulted(count('Members that are being destroyed.'), 0),
@@ -95,24 +95,24 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     text('Spec hash of the last template with a Ready member whose addons started.', SPEC_HASH),
   ),
   excusedWorkloads: optional(
-    list('Workloads that hold no upgrade, because they did not start in earlier members either.', name('A workload.')),
+    list('Workloads that an upgrade does not wait for, because they did not start in earlier members either.', name('A workload.')),
   ),
   fallback: optional(FallbackStatusSchema),
   revision: optional(count('Number of the current revision.')),
-  revisions: optional(list('The history, oldest first.', RevisionSchema)),
+  revisions: optional(list("The pool's revisions, oldest first.", RevisionSchema)),
   trial: optional(TrialSchema),
   pin: optional(PinSchema),
   pause: optional(PauseSchema),
-  restart: optional(count('Set by `kobe pool restart`. It is part of the spec hash.')),
+  restart: optional(count('A number that `kobe pool restart` sets to change the spec hash.')),
   queueTimeouts: optional(
     object('The latest series of leases that timed out in the queue, each within an hour of the one before.', {
-      count: longCount('How many there were.'),
+      count: longCount('Number of leases that timed out.'),
       since: timestamp('When the first timed out.'),
       lastAt: timestamp('When the last timed out.'),
     }),
   ),
   highestIndex: defaulted(longCount('Highest number ever given to a member; numbers are never used again.'), 0),
-  effectiveSurge: optional(count('Surge that fits under the pool limit right now.')),
+  effectiveSurge: optional(count("How much of `maxSurge` fits under the pool's member limit right now.")),
   upgrade: optional(UpgradeStatusSchema),
   consecutiveFailures: defaulted(count('Creation failures since a member last became Ready.'), 0),
   failures: defaulted(

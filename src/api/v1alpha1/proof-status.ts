@@ -10,28 +10,28 @@ const SuspicionSchema = object('Set once the change seems to have broken nodes. 
   raisedBy: optional(
     choice(
       ['Node', 'ServiceCheck'],
-      '`Node` if the nodes take no pods or fail their own check, `ServiceCheck` if such a check fails. Absent if moved pods fail.',
+      'What raised the suspicion. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if moved pods fail.',
     ),
   ),
   nodes: list('The suspect nodes.', nodeName, LIMIT),
-  controllers: uids('The controllers of the pods that Kobe moves off those nodes.'),
+  controllers: uids('The controllers of the pods that Kobe moves off the suspect nodes.'),
   cause: text('What failed, and how.', { maxLength: 512 }),
-  pods: optional(count('`ServiceCheck`: how many moved pods those nodes had.')),
-  movedAt: optional(timestamp('`ServiceCheck`: when Kobe had moved all the pods that it could.')),
+  pods: optional(count('For `ServiceCheck`: how many moved pods the suspect nodes had.')),
+  movedAt: optional(timestamp('For `ServiceCheck`: when Kobe had moved all the pods that it could.')),
   waitUntil: optional(
     timestamp(
-      'Until when those pods may recover in place, because pods that they may need were waiting for a drained node.',
+      'Deadline for the failing pods to recover in place. Set if they may depend on pods that were waiting for a drained node.',
     ),
   ),
-  movingSince: optional(timestamp('When Kobe began to move those pods to other nodes.')),
+  movingSince: optional(timestamp('When Kobe began to move the failing pods to other nodes.')),
   culprit: optional(
     choice(
       ['Nodes', 'Workloads', 'Drain'],
-      '`Nodes` if their successors run, `Workloads` if those fail too, `Drain` if the pods recovered in place.',
+      'The likely cause. `Nodes`: the failing pods run on other nodes. `Workloads`: they fail there too. `Drain`: they recovered in place.',
     ),
   ),
-  culpritSince: optional(timestamp('Since when the successors have pointed to that culprit.')),
-  concluded: optional(flag('The culprit is final.')),
+  culpritSince: optional(timestamp('When `culprit` got its current value.')),
+  concluded: optional(flag('Whether `culprit` is final.')),
 })
 
 /** The maximum number of taints that are recorded for one node. */
@@ -42,43 +42,43 @@ const WatchedNodeSchema = object('One node.', {
   claimedAt: timestamp('When its batch began.'),
   taints: optional(
     list(
-      'The taints and conditions that kept pods away from it before the change.',
+      'The taints and conditions that kept pods off the node before the change.',
       name('`key:effect`.', { maxLength: 334 }),
       { maxItems: MAX_TAINTS },
     ),
   ),
-  verified: optional(flag('It has taken pods, and passed its checks, since the change.')),
+  verified: optional(flag('Whether the node has taken pods and passed its checks since the change.')),
 })
 
 /** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
   changed: optional(list('The latest nodes that this operation has changed in place.', nodeName, LIMIT)),
   soakingPod: optional(name('UID of the moved pod that is Ready on a changed node.', { maxLength: 64 })),
-  soakUntil: optional(timestamp("Until when `soakingPod`, or the pods of a rotation's first batch, must stay Ready.")),
-  proven: optional(flag('A moved pod has stayed Ready on a changed node for the soak time.')),
+  soakUntil: optional(timestamp('The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.')),
+  proven: optional(flag('Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.')),
   watched: optional(
     keyedList(
-      'The nodes of the current and the last batch that change in place. Until the proof, it also has earlier ones.',
+      'Nodes changed in place by the current and the last batch. Earlier nodes stay listed until `proven` is true.',
       WatchedNodeSchema,
       ['name'],
       { maxItems: MAX_EVICTED },
     ),
   ),
   serviceSoak: optional(
-    object('The time for which the service checks must pass.', {
-      stage: choice(['Trial', 'Drain'], 'Whether it follows the trial pod, or the rest of that drain.'),
-      since: timestamp('When it began, or began again after a failure.'),
-      passed: optional(flag('It is over.')),
+    object('The soak: a period throughout which the `Service` health checks must pass.', {
+      stage: choice(['Trial', 'Drain'], '`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain.'),
+      since: timestamp('When the soak began, or began again after a failure.'),
+      passed: optional(flag('Whether the soak has passed.')),
     }),
   ),
   serviceFailures: optional(
-    object('The failures of service checks during those soaks.', {
-      count: count('How many there were.'),
-      lastAt: timestamp('When the last one happened.'),
-      cause: text('The last one.', { maxLength: 512 }),
+    object('Failures of `Service` health checks during `serviceSoak`.', {
+      count: count('Number of failures.'),
+      lastAt: timestamp('When the last failure happened.'),
+      cause: text('Cause of the last failure.', { maxLength: 512 }),
     }),
   ),
-  serviceProven: optional(flag('The service checks have passed both soaks.')),
+  serviceProven: optional(flag('Whether the `Service` checks have passed both stages of `serviceSoak`.')),
   failingSince: optional(timestamp('Since when moved pods have been failing on changed nodes.')),
   suspicion: optional(SuspicionSchema),
 }
@@ -94,7 +94,7 @@ export const UNPROVEN_FIELDS = {
     ),
   ),
   unprovenNodes: optional(
-    list('Nodes that got new settings or a new version, which no moved pod has proven.', nodeName, LIMIT),
+    list('Nodes with new settings or a new version that no moved pod has yet shown to work.', nodeName, LIMIT),
   ),
 }
 

@@ -36,14 +36,14 @@ export const RebootSettingsSchema = object(
     ),
     timeout: defaulted(
       duration(
-        'How long the Job may take to start, and then the node to go down; after the Job of an upgrade, how long the kubelet may take to report its version. The boot itself counts towards `nodeTimeout`.',
+        'Timeout for each of these steps: the Job starts, the node goes down, and, after an upgrade Job, the kubelet reports its version. The boot itself counts towards `nodeTimeout`.',
       ),
       DEFAULT_REBOOT_TIMEOUT,
     ),
     upgrade: optional(UpgradeJobSchema),
     markerFile: optional(
       name(
-        'A node on which this file exists asks for a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.',
+        'A file whose presence on a node requests a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.',
         { pattern: '^(/[^/]+)+$', maxLength: 1024 },
       ),
     ),
@@ -64,7 +64,7 @@ export const WebhookSettingsSchema = object(
       'Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed.',
     ),
     secretRef: secretKey(
-      'Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. With several, one per line, each signs.',
+      'Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If it has several, one per line, each is used to sign.',
       'secret',
     ),
     caSecretRef: optional(

@@ -7,7 +7,7 @@ export const REPLACE_FIELDS = {
   maxSurge: optional(
     Type.Unsafe<number | string>({
       ...amount(
-        'Replace: how many new nodes per group join before their predecessors are drained: a number or a percentage. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`.',
+        'For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`.',
       ),
       minimum: 0,
       pattern: '^(0|[1-9][0-9]{0,4}|([1-9]?[0-9]|100)%)$',
@@ -15,9 +15,9 @@ export const REPLACE_FIELDS = {
   ),
   drainTimeout: optional(
     duration(
-      'Replace: after this long, the remaining pods are deleted regardless of disruption budgets. Default: `drain` of the cluster applies.',
+      "For Replace: how long a drain may take before its remaining pods are deleted despite disruption budgets. By default, the cluster's `spec.drain` applies.",
     ),
   ),
-  cordonAllOld: optional(flag('Replace: cordon every outdated node from the start, not just the current batch.')),
-  createdBefore: optional(timestamp('Replace: also replace machines created before this instant.')),
+  cordonAllOld: optional(flag('For Replace: cordon every outdated node from the start, not just the current batch.')),
+  createdBefore: optional(timestamp('For Replace: also replace machines created before this instant.')),
 }

@@ -15,26 +15,26 @@ const taints = (description: string) =>
 
 export const ReplacementSchema = object('A machine that Kobe creates in place of another.', {
   name: name('Name of the new machine.', { maxLength: 253 }),
-  replaces: name('Name of its predecessor.', { maxLength: 253 }),
+  replaces: name('Name of the old machine.', { maxLength: 253 }),
   group: name('Name of the group.'),
-  zone: optional(name('Zone of its predecessor.')),
+  zone: optional(name('Zone of the old machine.')),
   settings: NodeSettingsSchema,
-  kubernetesVersion: optional(name('Kubernetes version of its predecessor.')),
-  providerData: optional(stringMap('What the provider copies from its predecessor, such as networks.')),
-  labels: optional(stringMap('Labels that it takes over from its predecessor.')),
-  taints: optional(taints('Taints of its predecessor. With any other that repels pods, it is not in service.')),
+  kubernetesVersion: optional(name('Kubernetes version of the old machine.')),
+  providerData: optional(stringMap('What the provider copies from the old machine, such as networks.')),
+  labels: optional(stringMap('Labels to copy from the old node.')),
+  taints: optional(taints('Taints of the old node. The new node is not in service while another taint repels pods from it.')),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {
   group: name('Name of the group.'),
   size: count('The size to return to.'),
-  peak: count('The size it was grown to.'),
+  peak: count('The size to which the group was grown.'),
   grownByOthers: optional(
-    flag('Somebody else has also added machines, so Kobe cannot tell which new ones are its own.'),
+    flag('Whether somebody else has also added machines, so Kobe cannot tell which new ones are its own.'),
   ),
-  startedAt: timestamp('Machines launched since then are replacements.'),
+  startedAt: timestamp('Machines launched after this time count as replacements.'),
   taints: optional(
-    taints('Taints of its earlier nodes. With any other that repels pods, a replacement is not in service.'),
+    taints("Taints of the group's old nodes. A new node is not in service while another taint repels pods from it."),
   ),
 })
 

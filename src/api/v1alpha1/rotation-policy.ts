@@ -35,9 +35,9 @@ const WindowSchema = object('A weekly maintenance window, in local time.', {
 
 const ExceptionSchema = withRules(
   object('A period without maintenance.', {
-    start: timestamp('Its first instant, in RFC 3339 with an offset.'),
+    start: timestamp('When the period begins, in RFC 3339 with an offset.'),
     end: timestamp('When maintenance is allowed again.'),
-    reason: optional(name('Shown in the status while it applies.', { maxLength: 256 })),
+    reason: optional(name('A reason, shown in the status during the period.', { maxLength: 256 })),
   }),
   [
     {
@@ -54,7 +54,7 @@ const SIGNAL_KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
 
 const RestartsSchema = object('Restarts that nodes request, as after a kernel update. Independent of `mode`.', {
   enabled: flag(
-    'Restart them inside the windows. A node requests it through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
+    'Whether Kobe restarts nodes that request it, within the maintenance windows. A node asks through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
   ),
   conditions: optional(
     list('Further Node conditions that request a restart when True.', name('Condition type.', SIGNAL_KEY), SIGNALS),
@@ -81,7 +81,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
     ),
   ),
   version: optional(
-    name('Automatic mode upgrades nodes that run an older Kubernetes version.', {
+    name('The desired Kubernetes version. Automatic mode upgrades nodes that run an older one.', {
       pattern: '^v?[0-9]+\\.[0-9]+\\.[0-9]+([-+][-+.0-9A-Za-z]+)?$',
       maxLength: 64,
     }),
@@ -96,7 +96,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   windows: optional(
     list(
-      'An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',
+      'Maintenance windows. An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',
       WindowSchema,
       { maxItems: 32 },
     ),
@@ -107,7 +107,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   bakeTime: optional(
     duration(
-      'How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m.',
+      'How long an earlier wave must be up to date and healthy before a later one starts. If two clusters differ, the longer value applies. Default: 1m.',
     ),
   ),
   maxUnavailableClusters: optional(
@@ -118,13 +118,13 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   blockedAfter: optional(
     duration(
-      'Due work that finishes no node for this long, or for a whole window, is reported as blocked. Default: 12h.',
+      'Automatic work is reported as blocked if it finishes no node for this long, or for a whole window. Default: 12h.',
     ),
   ),
 })
 
 export const FreezesStatusSchema = list(
-  'The freeze objects of this cluster.',
+  'The ConfigMaps that freeze this cluster.',
   object('One freeze object.', {
     name: name('Name of the ConfigMap.', { maxLength: 253 }),
     reason: text('Reason for the freeze.', { maxLength: 1024 }),
@@ -141,9 +141,9 @@ const WaitingSchema = object('Automatic work that is due. Also present while the
     object('The time without progress. It begins while a window is open, and ends when a node is finished.', {
       since: timestamp('When it began.'),
       reason: name('What the work last waited for while a window was open.', { maxLength: 64 }),
-      message: text('The details of that reason.', { maxLength: 2048 }),
+      message: text('Details of `reason`.', { maxLength: 2048 }),
       spansOpening: optional(flag('Whether a window has opened in this time.')),
-      blocked: optional(flag('Whether it has lasted for a whole window or for `policy.blockedAfter`.')),
+      blocked: optional(flag('Whether the stall has lasted for a whole window or for `policy.blockedAfter`.')),
     }),
   ),
 })
@@ -155,13 +155,13 @@ export const PolicyStatusSchema = object(
     reason: name('Stable reason code.', { maxLength: 64 }),
     message: text('What is outdated, and what the next operation waits for.', { maxLength: 2048 }),
     target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
-    targetSince: timestamp('When that target was first seen.'),
-    settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
+    targetSince: timestamp('When `target` was first seen.'),
+    settledSince: optional(timestamp('Since when the cluster has been up to date and healthy.')),
     fleetState: optional(
-      choice(FLEET_STATES, 'In a fleet: every state but `Healthy` counts against `maxUnavailableClusters`.'),
+      choice(FLEET_STATES, "The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`."),
     ),
     restarting: optional(
-      flag('In a fleet: whether a restart is due or running, which holds the restarts of later waves.'),
+      flag('In a fleet: whether a restart is due or running, which delays the restarts of later waves.'),
     ),
     restartedAt: optional(timestamp('In a fleet: when the last restart was finished.')),
     waiting: optional(WaitingSchema),
@@ -170,9 +170,9 @@ export const PolicyStatusSchema = object(
       object('The latest automatic operation for this target.', {
         number: count('Sequence number, which is part of its name.'),
         failures: count('Consecutive operations that failed or changed nothing.'),
-        retryAt: optional(timestamp('Set when it has ended: the earliest start of another for the same target.')),
+        retryAt: optional(timestamp('Earliest start of the next operation for the same target. Set when this one has ended.')),
         reading: optional(
-          name('Set if a machine did not take its settings: hash of what the provider reported then.', {
+          name('Hash of what the provider reported when a machine failed to apply its settings.', {
             maxLength: 64,
           }),
         ),
