@@ -93,7 +93,7 @@ spec:
                       type: object
                       properties:
                         image:
-                          description: "Image repository, without a tag: the tag is `cluster.version` with `-` for `+`."
+                          description: Image repository, without a tag. The tag is `cluster.version`, with `+` replaced by `-`.
                           minLength: 1
                           type: string
                           default: rancher/k3s
@@ -120,7 +120,7 @@ spec:
                             required:
                               - name
                         namespace:
-                          description: Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.
+                          description: "Namespace of the members' pods, which must allow privileged pods. Default: the pool's namespace."
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxLength: 63
@@ -146,7 +146,7 @@ spec:
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -155,13 +155,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -171,7 +171,7 @@ spec:
                                   maximum: 65535
                                   type: integer
                         blockEgress:
-                          description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                          description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -277,7 +277,7 @@ spec:
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of that kind. If set, it must be the one that the host serves.
+                          description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
                           minLength: 1
                           type: string
                         infrastructureSpec:
@@ -289,7 +289,7 @@ spec:
                           minLength: 1
                           type: string
                         controlPlaneKind:
-                          description: Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.
+                          description: Kind of the control plane object. If it equals `infrastructureKind`, one object has both roles.
                           minLength: 1
                           type: string
                         controlPlaneSpec:
@@ -301,7 +301,7 @@ spec:
                           description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                           x-kubernetes-preserve-unknown-fields: true
                         namespacePerMember:
-                          description: "Creates each Cluster in a namespace of its own, which is deleted with it, instead of in the pool's. Providers that run pods beside the Cluster need that. Default: false."
+                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -322,7 +322,7 @@ spec:
                           enum:
                             - upstream
                             - embedded
-                          description: "What serves a member: upstream's etcd, API server and controller manager, or Kobe's own, which is smaller and starts sooner. Default: upstream."
+                          description: "The member's control plane. `upstream`: etcd, kube-apiserver and kube-controller-manager. `embedded`: Kobe's own, which is smaller and starts sooner. Default: upstream."
                         dataStoreRef:
                           description: "A KobeStore that keeps the data of the members. Default: each member has its own etcd."
                           type: object
@@ -334,7 +334,7 @@ spec:
                           required:
                             - name
                         version:
-                          description: Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.
+                          description: Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.
                           minLength: 1
                           type: string
                         syncers:
@@ -370,7 +370,7 @@ spec:
                           type: object
                           properties:
                             controllers:
-                              description: Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.
+                              description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -419,12 +419,12 @@ spec:
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
                         guests:
-                          description: Where and how the pods of a guest run on the host.
+                          description: How the pods of a guest, the cluster that a member serves, run on the host.
                           type: object
                           properties:
                             nodeSelector:
@@ -433,7 +433,7 @@ spec:
                               additionalProperties:
                                 type: string
                             tolerations:
-                              description: Added to every pod. A guest's own tolerations open no tainted node.
+                              description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -486,10 +486,10 @@ spec:
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: Makes every pod prove that it may pull its images, even if its node has them.
+                              description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
                               type: boolean
                             hostsImage:
-                              description: "An image with `sh` that nodes can pull without a secret. It writes a pod's full name into /etc/hosts. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                               minLength: 1
                               type: string
                         ingress:
@@ -503,11 +503,11 @@ spec:
                               maxLength: 189
                               type: string
                             className:
-                              description: IngressClass of the host that serves them. Set either this or `gateway`.
+                              description: The host's IngressClass for the guest's Ingresses. Set either this or `gateway`.
                               minLength: 1
                               type: string
                             gateway:
-                              description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                              description: The host's Gateway that serves the guest's Ingresses as HTTPRoutes. It must allow routes from the namespaces of guests.
                               type: object
                               properties:
                                 name:
@@ -530,7 +530,7 @@ spec:
                                 - name
                                 - namespace
                             allowFrom:
-                              description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
+                              description: Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -553,7 +553,7 @@ spec:
                               enum:
                                 - https
                                 - http
-                              description: With `https`, the controller needs a certificate for `*.DOMAIN`.
+                              description: Scheme of the URL. With `https`, the controller needs a certificate for `*.DOMAIN`.
                               default: https
                             port:
                               description: "Port in the URL. Default: that of the scheme."
@@ -563,7 +563,7 @@ spec:
                               type: integer
                             annotations:
                               type: object
-                              description: Set on every Ingress or HTTPRoute on the host.
+                              description: Annotations for every Ingress or HTTPRoute on the host.
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
@@ -575,7 +575,7 @@ spec:
                                 minLength: 1
                                 type: string
                             ignoredAnnotations:
-                              description: Annotations that stay in the guest. An Ingress with one that the pool does not name is refused.
+                              description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -628,11 +628,11 @@ spec:
                           type: boolean
                           default: true
                         allowEgress:
-                          description: Further destinations for the guest's pods.
+                          description: Further destinations that the guest's pods may reach.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -641,13 +641,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -657,11 +657,11 @@ spec:
                                   maximum: 65535
                                   type: integer
                         allowControlPlaneEgress:
-                          description: Further destinations for the member's pod.
+                          description: Further destinations that the control plane pod may reach.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -670,13 +670,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -686,7 +686,7 @@ spec:
                                   maximum: 65535
                                   type: integer
                         blockEgress:
-                          description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                          description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -729,15 +729,15 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         controlPlane:
                           type: string
                           enum:
                             - embedded
                             - upstream
-                          description: "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
+                          description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                         nodes:
-                          description: "Number of nodes; 1 when left out. With containers, more than one need `controlPlane: upstream`, the first is then a tainted control node, and the limit is 5."
+                          description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
                           format: int32
                           minimum: 1
                           maximum: 100
@@ -750,7 +750,7 @@ spec:
                           description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
                         nodeResources:
                           type: object
-                          description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
+                          description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf:
@@ -785,10 +785,10 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.
+                          description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
                           type: boolean
                         failOnReferences:
-                          description: If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.
+                          description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
                           type: boolean
                         unservedWebhooks:
                           type: string
@@ -810,7 +810,7 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports."
+                      description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -1020,15 +1020,15 @@ spec:
                           description: URL of a mirror, without a login.
                           type: string
                     kubeletSharedMount:
-                      description: Makes the kubelet directory a shared mount, for storage drivers. On when left out.
+                      description: Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.
                       type: object
                       properties:
                         server:
-                          description: For the servers.
+                          description: Whether servers get the shared mount.
                           type: boolean
                           default: true
                         agents:
-                          description: For the agents.
+                          description: Whether agents get the shared mount.
                           type: boolean
                           default: true
                         hostPathRoot:
@@ -1039,7 +1039,7 @@ spec:
                   required:
                     - version
                 addons:
-                  description: Installed into each member, in this order.
+                  description: Addons to install into each member, in this order.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1053,12 +1053,12 @@ spec:
                         minLength: 1
                         type: string
                       namespace:
-                        description: "Namespace of the release, or of objects that name none. It is created. Default: `default`."
+                        description: "Namespace of the release, or of objects that name none. Kobe creates it. Default: `default`."
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         maxLength: 63
                         type: string
                       chart:
-                        description: A Helm chart, installed as a release with the name of the addon; wins over `manifest` and `url`.
+                        description: A Helm chart, installed as a release named after the addon. It takes precedence over `manifest` and `url`.
                         type: object
                         properties:
                           repository:
@@ -1071,7 +1071,7 @@ spec:
                             pattern: ^[A-Za-z0-9][-A-Za-z0-9._]*$
                             type: string
                           version:
-                            description: Its exact version, so that all members are alike.
+                            description: Exact version of the chart, so that all members are alike.
                             pattern: ^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$
                             type: string
                           secretRef:
@@ -1087,14 +1087,14 @@ spec:
                             minLength: 1
                             type: string
                           valuesYaml:
-                            description: The text of a values file; wins over `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
+                            description: The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
                             type: string
                           values:
                             type: object
-                            description: Values; they win over `valuesYaml`. Holders of leases can read all values.
+                            description: Helm values, which override `valuesYaml`. Lease holders can read all values.
                             x-kubernetes-preserve-unknown-fields: true
                           wait:
-                            description: "A member is Ready only when all pods of the release's workloads are. Default: false."
+                            description: "If true, a member becomes Ready only when all pods of the release's workloads are Ready. Default: false."
                             type: boolean
                         x-kubernetes-validations:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
@@ -1103,7 +1103,7 @@ spec:
                         description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
                         type: boolean
                       manifest:
-                        description: Kubernetes manifests as YAML text; wins over `url`.
+                        description: Kubernetes manifests as YAML text. Takes precedence over `url`.
                         type: string
                       url:
                         description: https URL of the manifests. Private, loopback and link-local addresses are refused.
@@ -1113,7 +1113,7 @@ spec:
                       - name
                   default: []
                 bootstraps:
-                  description: Run in each new member, in this order.
+                  description: BootstrapConfigs to run in each new member, in this order.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1133,7 +1133,7 @@ spec:
                           type: string
                         default: {}
                       everyMember:
-                        description: Runs it also in members that are restored from a snapshot, for example because it generates Secrets.
+                        description: Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.
                         type: boolean
                     required:
                       - name
@@ -1260,11 +1260,11 @@ spec:
                       - type
                   default: []
                 snapshot:
-                  description: "Not implemented: only a pool has snapshots. Restores new members from a snapshot of a golden member, without the addon phase."
+                  description: "Not implemented: only a pool has snapshots. Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased."
                   type: object
                   properties:
                     enabled:
-                      description: Not implemented. Whether snapshots are used. A backend without snapshots makes every member fresh.
+                      description: Not implemented. Whether snapshots are used. A backend that does not support them builds every member from scratch.
                       type: boolean
                       default: false
                     veleroNamespace:
@@ -1353,19 +1353,19 @@ spec:
                       maximum: 2147483647
                       type: integer
                     spec:
-                      description: The pool's cluster template.
+                      description: Digest of the pool's cluster template.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     operator:
-                      description: Operator settings that affect members; backend vkobe only.
+                      description: Digest of the operator settings that affect members; backend vkobe only.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
-                      description: Content of the BootstrapConfigs that the pool names.
+                      description: Digest of the BootstrapConfigs that the pool names.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: What the backend would create now.
+                      description: Digest of what the backend would create now.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -1375,7 +1375,7 @@ spec:
                     - bootstraps
                     - workload
                 gates:
-                  description: Digest of the readiness gates that it was created for, or that it has passed.
+                  description: Digest of the readiness gates that the instance was created for or has passed.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 leaseRef:
@@ -1393,7 +1393,7 @@ spec:
                   required:
                     - name
                 binding:
-                  description: The pairing of one lease with one instance; the same on both.
+                  description: The pairing of one lease with one instance. Both objects store the same value.
                   type: object
                   properties:
                     bindingId:
@@ -1529,7 +1529,7 @@ spec:
                   minimum: 0
                   type: integer
                 workloads:
-                  description: The last check of the workloads, before any lease. Only while a template is unproven.
+                  description: The last check of the workloads, before any lease. Set only until the template is known to work.
                   type: object
                   properties:
                     notStarted:
@@ -1553,7 +1553,7 @@ spec:
                             minLength: 1
                             type: string
                           reason:
-                            description: Why, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.
+                            description: Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.
                             minLength: 1
                             type: string
                           message:
@@ -1571,11 +1571,11 @@ spec:
                   type: object
                   properties:
                     settings:
-                      description: Restores new members from a snapshot of a golden member, without the addon phase.
+                      description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
                       type: object
                       properties:
                         enabled:
-                          description: Whether snapshots are used. A backend without snapshots makes every member fresh.
+                          description: Whether snapshots are used. A backend that does not support them builds every member from scratch.
                           type: boolean
                           default: false
                         veleroNamespace:
@@ -1617,7 +1617,7 @@ spec:
                   type: object
                   properties:
                     from:
-                      description: The golden member whose snapshot it is.
+                      description: The member from which the snapshot was made.
                       type: object
                       properties:
                         name:
@@ -1632,11 +1632,11 @@ spec:
                         - name
                         - uid
                     settings:
-                      description: Restores new members from a snapshot of a golden member, without the addon phase.
+                      description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
                       type: object
                       properties:
                         enabled:
-                          description: Whether snapshots are used. A backend without snapshots makes every member fresh.
+                          description: Whether snapshots are used. A backend that does not support them builds every member from scratch.
                           type: boolean
                           default: false
                         veleroNamespace:
@@ -1675,15 +1675,15 @@ spec:
                     - from
                     - settings
                 fork:
-                  description: Set once the member has been loaded for a lease with `spec.from`, or could not be.
+                  description: The result of copying another cluster into this member, for a lease with `spec.from`.
                   type: object
                   properties:
                     loadedAt:
-                      description: When it was loaded.
+                      description: When the copy was loaded.
                       format: date-time
                       type: string
                     failure:
-                      description: Why it could not be loaded.
+                      description: Why the copy could not be loaded.
                       maxLength: 4096
                       type: string
                 healthFailures:
@@ -1780,7 +1780,7 @@ spec:
                           type: object
                           properties:
                             image:
-                              description: "Image repository, without a tag: the tag is `cluster.version` with `-` for `+`."
+                              description: Image repository, without a tag. The tag is `cluster.version`, with `+` replaced by `-`.
                               minLength: 1
                               type: string
                               default: rancher/k3s
@@ -1807,7 +1807,7 @@ spec:
                                 required:
                                   - name
                             namespace:
-                              description: Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.
+                              description: "Namespace of the members' pods, which must allow privileged pods. Default: the pool's namespace."
                               minLength: 1
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               maxLength: 63
@@ -1833,7 +1833,7 @@ spec:
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: One destination. Without `cidr` and `namespace` it is every address.
+                                description: One destination. Without `cidr` and `namespace`, it matches every address.
                                 minProperties: 1
                                 type: object
                                 properties:
@@ -1842,13 +1842,13 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: Namespace of the host whose pods may be reached, except other members.
+                                    description: A host namespace whose pods may be reached. Other members stay blocked.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
                                     type: string
                                   ports:
-                                    description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                    description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -1858,7 +1858,7 @@ spec:
                                       maximum: 65535
                                       type: integer
                             blockEgress:
-                              description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                              description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -1964,7 +1964,7 @@ spec:
                               minLength: 1
                               type: string
                             infrastructurePlural:
-                              description: Plural resource name of that kind. If set, it must be the one that the host serves.
+                              description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
                               minLength: 1
                               type: string
                             infrastructureSpec:
@@ -1976,7 +1976,7 @@ spec:
                               minLength: 1
                               type: string
                             controlPlaneKind:
-                              description: Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.
+                              description: Kind of the control plane object. If it equals `infrastructureKind`, one object has both roles.
                               minLength: 1
                               type: string
                             controlPlaneSpec:
@@ -1988,7 +1988,7 @@ spec:
                               description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                               x-kubernetes-preserve-unknown-fields: true
                             namespacePerMember:
-                              description: "Creates each Cluster in a namespace of its own, which is deleted with it, instead of in the pool's. Providers that run pods beside the Cluster need that. Default: false."
+                              description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
                               type: boolean
                           x-kubernetes-validations:
                             - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -2009,7 +2009,7 @@ spec:
                               enum:
                                 - upstream
                                 - embedded
-                              description: "What serves a member: upstream's etcd, API server and controller manager, or Kobe's own, which is smaller and starts sooner. Default: upstream."
+                              description: "The member's control plane. `upstream`: etcd, kube-apiserver and kube-controller-manager. `embedded`: Kobe's own, which is smaller and starts sooner. Default: upstream."
                             dataStoreRef:
                               description: "A KobeStore that keeps the data of the members. Default: each member has its own etcd."
                               type: object
@@ -2021,7 +2021,7 @@ spec:
                               required:
                                 - name
                             version:
-                              description: Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.
+                              description: Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.
                               minLength: 1
                               type: string
                             syncers:
@@ -2057,7 +2057,7 @@ spec:
                               type: object
                               properties:
                                 controllers:
-                                  description: Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.
+                                  description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2106,12 +2106,12 @@ spec:
                               type: string
                               default: 512Mi
                             serviceCidr:
-                              description: "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                              description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                               minLength: 1
                               pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                               type: string
                             guests:
-                              description: Where and how the pods of a guest run on the host.
+                              description: How the pods of a guest, the cluster that a member serves, run on the host.
                               type: object
                               properties:
                                 nodeSelector:
@@ -2120,7 +2120,7 @@ spec:
                                   additionalProperties:
                                     type: string
                                 tolerations:
-                                  description: Added to every pod. A guest's own tolerations open no tainted node.
+                                  description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2173,10 +2173,10 @@ spec:
                                   additionalProperties:
                                     type: string
                                 alwaysPullImages:
-                                  description: Makes every pod prove that it may pull its images, even if its node has them.
+                                  description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
                                   type: boolean
                                 hostsImage:
-                                  description: "An image with `sh` that nodes can pull without a secret. It writes a pod's full name into /etc/hosts. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                                  description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                                   minLength: 1
                                   type: string
                             ingress:
@@ -2190,11 +2190,11 @@ spec:
                                   maxLength: 189
                                   type: string
                                 className:
-                                  description: IngressClass of the host that serves them. Set either this or `gateway`.
+                                  description: The host's IngressClass for the guest's Ingresses. Set either this or `gateway`.
                                   minLength: 1
                                   type: string
                                 gateway:
-                                  description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                                  description: The host's Gateway that serves the guest's Ingresses as HTTPRoutes. It must allow routes from the namespaces of guests.
                                   type: object
                                   properties:
                                     name:
@@ -2217,7 +2217,7 @@ spec:
                                     - name
                                     - namespace
                                 allowFrom:
-                                  description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
+                                  description: Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2240,7 +2240,7 @@ spec:
                                   enum:
                                     - https
                                     - http
-                                  description: With `https`, the controller needs a certificate for `*.DOMAIN`.
+                                  description: Scheme of the URL. With `https`, the controller needs a certificate for `*.DOMAIN`.
                                   default: https
                                 port:
                                   description: "Port in the URL. Default: that of the scheme."
@@ -2250,7 +2250,7 @@ spec:
                                   type: integer
                                 annotations:
                                   type: object
-                                  description: Set on every Ingress or HTTPRoute on the host.
+                                  description: Annotations for every Ingress or HTTPRoute on the host.
                                   additionalProperties:
                                     type: string
                                 allowedAnnotations:
@@ -2262,7 +2262,7 @@ spec:
                                     minLength: 1
                                     type: string
                                 ignoredAnnotations:
-                                  description: Annotations that stay in the guest. An Ingress with one that the pool does not name is refused.
+                                  description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2315,11 +2315,11 @@ spec:
                               type: boolean
                               default: true
                             allowEgress:
-                              description: Further destinations for the guest's pods.
+                              description: Further destinations that the guest's pods may reach.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: One destination. Without `cidr` and `namespace` it is every address.
+                                description: One destination. Without `cidr` and `namespace`, it matches every address.
                                 minProperties: 1
                                 type: object
                                 properties:
@@ -2328,13 +2328,13 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: Namespace of the host whose pods may be reached, except other members.
+                                    description: A host namespace whose pods may be reached. Other members stay blocked.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
                                     type: string
                                   ports:
-                                    description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                    description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -2344,11 +2344,11 @@ spec:
                                       maximum: 65535
                                       type: integer
                             allowControlPlaneEgress:
-                              description: Further destinations for the member's pod.
+                              description: Further destinations that the control plane pod may reach.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
-                                description: One destination. Without `cidr` and `namespace` it is every address.
+                                description: One destination. Without `cidr` and `namespace`, it matches every address.
                                 minProperties: 1
                                 type: object
                                 properties:
@@ -2357,13 +2357,13 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: Namespace of the host whose pods may be reached, except other members.
+                                    description: A host namespace whose pods may be reached. Other members stay blocked.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
                                     type: string
                                   ports:
-                                    description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                    description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                     x-kubernetes-list-type: atomic
                                     type: array
                                     items:
@@ -2373,7 +2373,7 @@ spec:
                                       maximum: 65535
                                       type: integer
                             blockEgress:
-                              description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                              description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -2416,15 +2416,15 @@ spec:
                                 - none
                                 - simulated
                                 - containers
-                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                              description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                             controlPlane:
                               type: string
                               enum:
                                 - embedded
                                 - upstream
-                              description: "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
+                              description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                             nodes:
-                              description: "Number of nodes; 1 when left out. With containers, more than one need `controlPlane: upstream`, the first is then a tainted control node, and the limit is 5."
+                              description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
                               format: int32
                               minimum: 1
                               maximum: 100
@@ -2437,7 +2437,7 @@ spec:
                               description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
                             nodeResources:
                               type: object
-                              description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
+                              description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
                               additionalProperties:
                                 x-kubernetes-int-or-string: true
                                 anyOf:
@@ -2472,10 +2472,10 @@ spec:
                                 maxLength: 253
                                 type: string
                             declaredOnly:
-                              description: If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.
+                              description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
                               type: boolean
                             failOnReferences:
-                              description: If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.
+                              description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
                               type: boolean
                             unservedWebhooks:
                               type: string
@@ -2501,7 +2501,7 @@ spec:
                       type: object
                       properties:
                         version:
-                          description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports."
+                          description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
                           minLength: 1
                           maxLength: 128
                           type: string
@@ -2711,15 +2711,15 @@ spec:
                               description: URL of a mirror, without a login.
                               type: string
                         kubeletSharedMount:
-                          description: Makes the kubelet directory a shared mount, for storage drivers. On when left out.
+                          description: Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.
                           type: object
                           properties:
                             server:
-                              description: For the servers.
+                              description: Whether servers get the shared mount.
                               type: boolean
                               default: true
                             agents:
-                              description: For the agents.
+                              description: Whether agents get the shared mount.
                               type: boolean
                               default: true
                             hostPathRoot:
@@ -2778,7 +2778,7 @@ spec:
                   required:
                     - operatorVersion
                 creationManifest:
-                  description: What the cluster consists of, complete before the instance is bound. A verified cleanup appends what has appeared since.
+                  description: The parts of the cluster, recorded before the instance is bound. A verified cleanup adds parts that appeared later.
                   x-kubernetes-list-type: atomic
                   maxItems: 1000
                   type: array
@@ -2801,11 +2801,11 @@ spec:
                         minLength: 1
                         type: string
                       uid:
-                        description: UID of the object; for a process its PID and start time, for a directory its path and the inode of its parent, for a port the fingerprint of its certificate.
+                        description: UID of the object. A process has its PID and start time here, a directory its path and its parent's inode, and a port its certificate's fingerprint.
                         minLength: 1
                         type: string
                       subject:
-                        description: Set on objects that the operator created rather than the backend, such as `connectTokenSecret`.
+                        description: The object's role, such as `connectTokenSecret`. Set only if the operator, not the backend, created it.
                         minLength: 1
                         type: string
                     required:

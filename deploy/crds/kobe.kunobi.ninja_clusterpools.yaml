@@ -37,7 +37,7 @@ spec:
               type: object
               properties:
                 size:
-                  description: Members kept Ready. Ignored when `scaling` is set.
+                  description: Number of members to keep Ready. Ignored when `scaling` is set.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -100,7 +100,7 @@ spec:
                       type: object
                       properties:
                         image:
-                          description: "Image repository, without a tag: the tag is `cluster.version` with `-` for `+`."
+                          description: Image repository, without a tag. The tag is `cluster.version`, with `+` replaced by `-`.
                           minLength: 1
                           type: string
                           default: rancher/k3s
@@ -127,7 +127,7 @@ spec:
                             required:
                               - name
                         namespace:
-                          description: Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.
+                          description: "Namespace of the members' pods, which must allow privileged pods. Default: the pool's namespace."
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxLength: 63
@@ -153,7 +153,7 @@ spec:
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -162,13 +162,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -178,7 +178,7 @@ spec:
                                   maximum: 65535
                                   type: integer
                         blockEgress:
-                          description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                          description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -284,7 +284,7 @@ spec:
                           minLength: 1
                           type: string
                         infrastructurePlural:
-                          description: Plural resource name of that kind. If set, it must be the one that the host serves.
+                          description: Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.
                           minLength: 1
                           type: string
                         infrastructureSpec:
@@ -296,7 +296,7 @@ spec:
                           minLength: 1
                           type: string
                         controlPlaneKind:
-                          description: Kind of the control plane object. With the kind of the infrastructure object, one object has both roles.
+                          description: Kind of the control plane object. If it equals `infrastructureKind`, one object has both roles.
                           minLength: 1
                           type: string
                         controlPlaneSpec:
@@ -308,7 +308,7 @@ spec:
                           description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                           x-kubernetes-preserve-unknown-fields: true
                         namespacePerMember:
-                          description: "Creates each Cluster in a namespace of its own, which is deleted with it, instead of in the pool's. Providers that run pods beside the Cluster need that. Default: false."
+                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -329,7 +329,7 @@ spec:
                           enum:
                             - upstream
                             - embedded
-                          description: "What serves a member: upstream's etcd, API server and controller manager, or Kobe's own, which is smaller and starts sooner. Default: upstream."
+                          description: "The member's control plane. `upstream`: etcd, kube-apiserver and kube-controller-manager. `embedded`: Kobe's own, which is smaller and starts sooner. Default: upstream."
                         dataStoreRef:
                           description: "A KobeStore that keeps the data of the members. Default: each member has its own etcd."
                           type: object
@@ -341,7 +341,7 @@ spec:
                           required:
                             - name
                         version:
-                          description: Kubernetes version. Any value but `1.32` overrides `cluster.version`; for that one, write `v1.32`.
+                          description: Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.
                           minLength: 1
                           type: string
                         syncers:
@@ -377,7 +377,7 @@ spec:
                           type: object
                           properties:
                             controllers:
-                              description: Controllers that run, besides those that the syncer needs. The default list stands for all of them. Those whose work the syncer does never run.
+                              description: Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -426,12 +426,12 @@ spec:
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "A range that holds the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
                         guests:
-                          description: Where and how the pods of a guest run on the host.
+                          description: How the pods of a guest, the cluster that a member serves, run on the host.
                           type: object
                           properties:
                             nodeSelector:
@@ -440,7 +440,7 @@ spec:
                               additionalProperties:
                                 type: string
                             tolerations:
-                              description: Added to every pod. A guest's own tolerations open no tainted node.
+                              description: Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -493,10 +493,10 @@ spec:
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: Makes every pod prove that it may pull its images, even if its node has them.
+                              description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
                               type: boolean
                             hostsImage:
-                              description: "An image with `sh` that nodes can pull without a secret. It writes a pod's full name into /etc/hosts. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                               minLength: 1
                               type: string
                         ingress:
@@ -510,11 +510,11 @@ spec:
                               maxLength: 189
                               type: string
                             className:
-                              description: IngressClass of the host that serves them. Set either this or `gateway`.
+                              description: The host's IngressClass for the guest's Ingresses. Set either this or `gateway`.
                               minLength: 1
                               type: string
                             gateway:
-                              description: Gateway of the host that serves them, as HTTPRoutes. It must allow routes from the namespaces of guests.
+                              description: The host's Gateway that serves the guest's Ingresses as HTTPRoutes. It must allow routes from the namespaces of guests.
                               type: object
                               properties:
                                 name:
@@ -537,7 +537,7 @@ spec:
                                 - name
                                 - namespace
                             allowFrom:
-                              description: Admitted to the guest's pods by their network policy. Required with `networkPolicy`.
+                              description: Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -560,7 +560,7 @@ spec:
                               enum:
                                 - https
                                 - http
-                              description: With `https`, the controller needs a certificate for `*.DOMAIN`.
+                              description: Scheme of the URL. With `https`, the controller needs a certificate for `*.DOMAIN`.
                               default: https
                             port:
                               description: "Port in the URL. Default: that of the scheme."
@@ -570,7 +570,7 @@ spec:
                               type: integer
                             annotations:
                               type: object
-                              description: Set on every Ingress or HTTPRoute on the host.
+                              description: Annotations for every Ingress or HTTPRoute on the host.
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
@@ -582,7 +582,7 @@ spec:
                                 minLength: 1
                                 type: string
                             ignoredAnnotations:
-                              description: Annotations that stay in the guest. An Ingress with one that the pool does not name is refused.
+                              description: Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -635,11 +635,11 @@ spec:
                           type: boolean
                           default: true
                         allowEgress:
-                          description: Further destinations for the guest's pods.
+                          description: Further destinations that the guest's pods may reach.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -648,13 +648,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -664,11 +664,11 @@ spec:
                                   maximum: 65535
                                   type: integer
                         allowControlPlaneEgress:
-                          description: Further destinations for the member's pod.
+                          description: Further destinations that the control plane pod may reach.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
-                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            description: One destination. Without `cidr` and `namespace`, it matches every address.
                             minProperties: 1
                             type: object
                             properties:
@@ -677,13 +677,13 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: Namespace of the host whose pods may be reached, except other members.
+                                description: A host namespace whose pods may be reached. Other members stay blocked.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
                                 type: string
                               ports:
-                                description: TCP ports, and for 53 also UDP; all traffic when left out.
+                                description: "Allowed TCP ports. Port 53 also allows UDP. Default: all traffic."
                                 x-kubernetes-list-type: atomic
                                 type: array
                                 items:
@@ -693,7 +693,7 @@ spec:
                                   maximum: 65535
                                   type: integer
                         blockEgress:
-                          description: Further ranges that do not count as public, such as those of a host whose pods or nodes have public addresses.
+                          description: Address ranges to block besides the private ones, such as public addresses of the host's pods or nodes.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -736,15 +736,15 @@ spec:
                             - none
                             - simulated
                             - containers
-                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
                         controlPlane:
                           type: string
                           enum:
                             - embedded
                             - upstream
-                          description: "With `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
+                          description: "The control plane for `workloads: containers`. `upstream`: etcd and Kubernetes' own programs, at `cluster.version`. `embedded`: Kobe's API server, controllers and scheduler, which start sooner. When left out: `embedded`."
                         nodes:
-                          description: "Number of nodes; 1 when left out. With containers, more than one need `controlPlane: upstream`, the first is then a tainted control node, and the limit is 5."
+                          description: "Number of nodes. Default: 1. With containers, several nodes need `controlPlane: upstream`, and the first of them is a tainted control node. Containers allow at most 5."
                           format: int32
                           minimum: 1
                           maximum: 100
@@ -757,7 +757,7 @@ spec:
                           description: "`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`."
                         nodeResources:
                           type: object
-                          description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. What is left out stays at 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
+                          description: "The capacity of each simulated node, such as `cpu: 4` or `nvidia.com/gpu: 1`. Defaults: 256 CPUs, 1Ti of memory, 10Ti of ephemeral storage and 1000 pods."
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf:
@@ -792,10 +792,10 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, only a declaration excuses a missing object. When left out, a hook or operator that may write it does too.
+                          description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
                           type: boolean
                         failOnReferences:
-                          description: If true, a reference that leads nowhere fails the job of a strict cluster. When left out, it causes a warning.
+                          description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
                           type: boolean
                         unservedWebhooks:
                           type: string
@@ -815,11 +815,11 @@ spec:
                   default:
                     type: k3s
                 cluster:
-                  description: The template for each member. Under `kobe up`, the default is the version that embedded members serve.
+                  description: The template for each member. Under `kobe up`, `version` defaults to the one that embedded members serve.
                   type: object
                   properties:
                     version:
-                      description: "Version of k3s, such as `v1.34.3+k3s1`; with the image `rancher/k3s`, `v1.34.3` means the same. For backend vkobe, a Kubernetes version such as `1.34` or `v1.34.3`. For backend capi, the Kubernetes version of the control plane and the workers. For backend embedded, a Kubernetes version such as `v1.36.3`: unless `controlPlane` is `upstream`, it only sets what `/version` reports."
+                      description: Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.
                       minLength: 1
                       maxLength: 128
                       type: string
@@ -1029,15 +1029,15 @@ spec:
                           description: URL of a mirror, without a login.
                           type: string
                     kubeletSharedMount:
-                      description: Makes the kubelet directory a shared mount, for storage drivers. On when left out.
+                      description: Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.
                       type: object
                       properties:
                         server:
-                          description: For the servers.
+                          description: Whether servers get the shared mount.
                           type: boolean
                           default: true
                         agents:
-                          description: For the agents.
+                          description: Whether agents get the shared mount.
                           type: boolean
                           default: true
                         hostPathRoot:
@@ -1050,7 +1050,7 @@ spec:
                   required:
                     - version
                 addons:
-                  description: Installed into each member, in this order.
+                  description: Addons to install into each member, in this order.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1064,12 +1064,12 @@ spec:
                         minLength: 1
                         type: string
                       namespace:
-                        description: "Namespace of the release, or of objects that name none. It is created. Default: `default`."
+                        description: "Namespace of the release, or of objects that name none. Kobe creates it. Default: `default`."
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         maxLength: 63
                         type: string
                       chart:
-                        description: A Helm chart, installed as a release with the name of the addon; wins over `manifest` and `url`.
+                        description: A Helm chart, installed as a release named after the addon. It takes precedence over `manifest` and `url`.
                         type: object
                         properties:
                           repository:
@@ -1082,7 +1082,7 @@ spec:
                             pattern: ^[A-Za-z0-9][-A-Za-z0-9._]*$
                             type: string
                           version:
-                            description: Its exact version, so that all members are alike.
+                            description: Exact version of the chart, so that all members are alike.
                             pattern: ^v?[0-9]+[.][0-9]+[.][0-9]+([-+][-+.A-Za-z0-9]+)?$
                             type: string
                           secretRef:
@@ -1098,14 +1098,14 @@ spec:
                             minLength: 1
                             type: string
                           valuesYaml:
-                            description: The text of a values file; wins over `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
+                            description: The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
                             type: string
                           values:
                             type: object
-                            description: Values; they win over `valuesYaml`. Holders of leases can read all values.
+                            description: Helm values, which override `valuesYaml`. Lease holders can read all values.
                             x-kubernetes-preserve-unknown-fields: true
                           wait:
-                            description: "A member is Ready only when all pods of the release's workloads are. Default: false."
+                            description: "If true, a member becomes Ready only when all pods of the release's workloads are Ready. Default: false."
                             type: boolean
                         x-kubernetes-validations:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
@@ -1114,7 +1114,7 @@ spec:
                         description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
                         type: boolean
                       manifest:
-                        description: Kubernetes manifests as YAML text; wins over `url`.
+                        description: Kubernetes manifests as YAML text. Takes precedence over `url`.
                         type: string
                       url:
                         description: https URL of the manifests. Private, loopback and link-local addresses are refused.
@@ -1124,7 +1124,7 @@ spec:
                       - name
                   default: []
                 bootstraps:
-                  description: Run in each new member, in this order.
+                  description: BootstrapConfigs to run in each new member, in this order.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1144,7 +1144,7 @@ spec:
                           type: string
                         default: {}
                       everyMember:
-                        description: Runs it also in members that are restored from a snapshot, for example because it generates Secrets.
+                        description: Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.
                         type: boolean
                     required:
                       - name
@@ -1296,7 +1296,7 @@ spec:
                   type: object
                   properties:
                     minReady:
-                      description: Members kept Ready; 0 scales to zero.
+                      description: Number of members to keep Ready; 0 scales to zero.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1400,7 +1400,7 @@ spec:
                       type: integer
                       default: 1
                     maxSurge:
-                      description: Members above the warm target while an outdated Ready member remains.
+                      description: How many extra members the pool may create while an outdated Ready member remains.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1419,14 +1419,14 @@ spec:
                         - LastWorking
                       description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
                     keptTemplates:
-                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or a pin needs. Default: 10."
+                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or an active undo needs. Default: 10."
                       format: int32
                       minimum: 0
                       maximum: 10
                       type: integer
                   default: {}
                 maxConcurrentCreates:
-                  description: "Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and for `embedded` 2 per core, or 16 in a shared process."
+                  description: "Maximum concurrent member creations. Default: 4 for `k3s` and `vkobe`, 8 for `capi`, and 2 per core for `embedded` (1 per core with containers, 16 in a shared process)."
                   format: int32
                   minimum: 1
                   maximum: 2147483647
@@ -1471,11 +1471,11 @@ spec:
                       reason: FieldValueForbidden
                       fieldPath: .includeSecrets
                 snapshot:
-                  description: Restores new members from a snapshot of a golden member, without the addon phase.
+                  description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
                   type: object
                   properties:
                     enabled:
-                      description: Whether snapshots are used. A backend without snapshots makes every member fresh.
+                      description: Whether snapshots are used. A backend that does not support them builds every member from scratch.
                       type: boolean
                       default: false
                     veleroNamespace:
@@ -1529,7 +1529,7 @@ spec:
                     - Quarantined
                   description: Summary of the state, for display.
                 ready:
-                  description: Members that are warm and free.
+                  description: Members that are Ready and not leased.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1609,19 +1609,19 @@ spec:
                       maximum: 2147483647
                       type: integer
                     spec:
-                      description: The pool's cluster template.
+                      description: Digest of the pool's cluster template.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     operator:
-                      description: Operator settings that affect members; backend vkobe only.
+                      description: Digest of the operator settings that affect members; backend vkobe only.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
-                      description: Content of the BootstrapConfigs that the pool names.
+                      description: Digest of the BootstrapConfigs that the pool names.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: What the backend would create now.
+                      description: Digest of what the backend would create now.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -1635,7 +1635,7 @@ spec:
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 excusedWorkloads:
-                  description: Workloads that hold no upgrade, because they did not start in earlier members either.
+                  description: Workloads that an upgrade does not wait for, because they did not start in earlier members either.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -1647,23 +1647,23 @@ spec:
                   type: object
                   properties:
                     revision:
-                      description: Its number.
+                      description: Number of the earlier revision.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     specHash:
-                      description: Spec hash of the members that are made from it.
+                      description: Spec hash of the members built from the earlier revision.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     consecutiveFailures:
-                      description: Creation failures of such members since one last became Ready.
+                      description: Creation failures of the earlier revision since one of its members last became Ready.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     failures:
-                      description: Those failures, oldest first.
+                      description: The earlier revision's creation failures, oldest first.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -1674,7 +1674,7 @@ spec:
                         type: object
                         properties:
                           uid:
-                            description: "UID of the ClusterInstance: each is counted once."
+                            description: UID of the ClusterInstance, so that it is counted only once.
                             minLength: 1
                             type: string
                           name:
@@ -1694,7 +1694,7 @@ spec:
                             format: date-time
                             type: string
                           specHash:
-                            description: Its spec hash; a changed template is retried immediately.
+                            description: The member's spec hash. After a template change, Kobe retries immediately.
                             pattern: ^[0-9a-f]{16}$
                             type: string
                         required:
@@ -1703,7 +1703,7 @@ spec:
                           - reason
                           - at
                     nextAttemptAt:
-                      description: No such member is created before this time.
+                      description: No member of the earlier revision is created before this time.
                       format: date-time
                       type: string
                     lastFailureReason:
@@ -1720,7 +1720,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 revisions:
-                  description: The history, oldest first.
+                  description: The pool's revisions, oldest first.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -1728,7 +1728,7 @@ spec:
                     type: object
                     properties:
                       number:
-                        description: Its number, which is never used again.
+                        description: Number of the revision. Numbers are never reused.
                         format: int32
                         minimum: 1
                         maximum: 2147483647
@@ -1754,7 +1754,7 @@ spec:
                           description: The path of a field, without its value.
                           type: string
                       version:
-                        description: Set if it changed the Kubernetes version. No other value of a template is recorded.
+                        description: Set if the revision changed the Kubernetes version. No other value of a template is recorded.
                         type: object
                         properties:
                           from:
@@ -1771,7 +1771,7 @@ spec:
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       template:
-                        description: Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+                        description: Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       gates:
@@ -1792,15 +1792,15 @@ spec:
                           - Complete
                           - Failed
                           - Superseded
-                        description: The result of the upgrade to it.
+                        description: The result of the upgrade to this revision.
                       worked:
                         description: Whether one of its members has been Ready with its addons started.
                         type: boolean
                       undone:
-                        description: Whether it was undone. Its idle members are not handed out.
+                        description: Whether the revision was undone. If so, its idle members are not leased.
                         type: boolean
                       reapplied:
-                        description: The undone changes that it has brought back.
+                        description: Undone changes that this revision has applied again.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -1835,7 +1835,7 @@ spec:
                   type: object
                   properties:
                     unstartedSince:
-                      description: When its addons were first seen not to have started.
+                      description: When Kobe first saw that the template's addons had not started.
                       format: date-time
                       type: string
                     failure:
@@ -1848,7 +1848,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                 pin:
-                  description: "Set by `kobe pool undo`: the pool uses `status.revision` in place of its spec."
+                  description: Set by `kobe pool undo`, which pins the pool to `status.revision` in place of its spec.
                   type: object
                   properties:
                     since:
@@ -1866,15 +1866,15 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     spec:
-                      description: Digest of that manifest's own template. The pin ends when it changes.
+                      description: Digest of the undone manifest's template alone. The pin ends when it changes.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     gates:
-                      description: Digest of that manifest's readiness gates. The pin ends when it changes.
+                      description: Digest of the undone manifest's readiness gates. The pin ends when it changes.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
-                      description: The BootstrapConfigs of that manifest.
+                      description: The BootstrapConfigs of the undone manifest.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1890,10 +1890,10 @@ spec:
                             pattern: ^[0-9a-f]{16}$
                             type: string
                           undone:
-                            description: Whether the undo took that content back. An edit of it then ends the pin.
+                            description: Whether the undo reverted this BootstrapConfig. If so, editing it ends the pin.
                             type: boolean
                           waiting:
-                            description: Whether it has been edited since. The edit waits until the pin ends.
+                            description: Whether the BootstrapConfig was edited after the undo. The edit applies when the pin ends.
                             type: boolean
                         required:
                           - name
@@ -1916,13 +1916,13 @@ spec:
                       maximum: 2147483647
                       type: integer
                     problem:
-                      description: Why that revision cannot be built. The pool then serves the current one.
+                      description: Why `revision` cannot be built. The pool then serves the current revision.
                       type: string
                   required:
                     - since
                     - revision
                 restart:
-                  description: Set by `kobe pool restart`. It is part of the spec hash.
+                  description: A number that `kobe pool restart` sets to change the spec hash.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1932,7 +1932,7 @@ spec:
                   type: object
                   properties:
                     count:
-                      description: How many there were.
+                      description: Number of leases that timed out.
                       format: int64
                       minimum: 0
                       type: integer
@@ -1955,7 +1955,7 @@ spec:
                   type: integer
                   default: 0
                 effectiveSurge:
-                  description: Surge that fits under the pool limit right now.
+                  description: How much of `maxSurge` fits under the pool's member limit right now.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1969,7 +1969,7 @@ spec:
                       format: date-time
                       type: string
                     oldHash:
-                      description: Spec hash most members had when it began.
+                      description: Spec hash that most members had when the upgrade began.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     newHash:
@@ -2005,7 +2005,7 @@ spec:
                     type: object
                     properties:
                       uid:
-                        description: "UID of the ClusterInstance: each is counted once."
+                        description: UID of the ClusterInstance, so that it is counted only once.
                         minLength: 1
                         type: string
                       name:
@@ -2025,7 +2025,7 @@ spec:
                         format: date-time
                         type: string
                       specHash:
-                        description: Its spec hash; a changed template is retried immediately.
+                        description: The member's spec hash. After a template change, Kobe retries immediately.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                     required:
@@ -2042,7 +2042,7 @@ spec:
                   description: The most recent failure.
                   type: string
                 snapshot:
-                  description: The snapshot that members are restored from, and what it saves.
+                  description: The snapshot that members are restored from, and the time that it saves.
                   type: object
                   properties:
                     message:
@@ -2053,23 +2053,23 @@ spec:
                       format: date-time
                       type: string
                     freshMillis:
-                      description: Milliseconds from creation to Ready of the latest fresh member of this template.
+                      description: Milliseconds that this template's latest member without a snapshot took to become Ready.
                       format: int64
                       minimum: 0
                       type: integer
                     restoredMillis:
-                      description: The same time of the latest restored member.
+                      description: Milliseconds that the latest restored member took to become Ready.
                       format: int64
                       minimum: 0
                       type: integer
                     failures:
-                      description: Snapshots that could not be saved, and members that could not be restored.
+                      description: Number of failures to save a snapshot or to restore a member.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     consecutiveFailures:
-                      description: Such failures since a member was last restored.
+                      description: Failures to save or restore since a member was last restored.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -2079,7 +2079,7 @@ spec:
                       maxLength: 4096
                       type: string
                     nextAttemptAt:
-                      description: No golden member is created before this time.
+                      description: No new snapshot is begun before this time.
                       format: date-time
                       type: string
                     failed:
@@ -2094,7 +2094,7 @@ spec:
                       description: Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.
                       type: string
                     requestedAfter:
-                      description: "Set while a refresh is due: a golden member with a higher number fulfils it."
+                      description: Set while a refresh is due. The new snapshot must come from a member with a higher number than this.
                       format: int64
                       minimum: 0
                       type: integer
@@ -2207,7 +2207,7 @@ spec:
         - name: Ready
           type: integer
           jsonPath: .status.ready
-          description: Members that are warm and free.
+          description: Members that are Ready and not leased.
         - name: Leased
           type: integer
           jsonPath: .status.leased

@@ -104,7 +104,7 @@ spec:
                         minLength: 1
                         type: string
                 groups:
-                  description: "Rollout: only the nodes of these groups."
+                  description: Limits a Rollout to the nodes of these groups.
                   x-kubernetes-list-type: atomic
                   minItems: 1
                   maxItems: 64
@@ -115,11 +115,11 @@ spec:
                     maxLength: 63
                     type: string
                 overrides:
-                  description: Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.
+                  description: Safety rules that this operation turns off. The plan and an Event name each one. A forced drain turns off none of them.
                   type: object
                   properties:
                     acceptDamage:
-                      description: Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+                      description: "Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks."
                       type: boolean
                     allowNoRoom:
                       description: Evict pods even if they fit on no node.
@@ -150,7 +150,7 @@ spec:
                         maxLength: 253
                         type: string
                     ignoreLocks:
-                      description: "Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock."
+                      description: "For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock."
                       type: boolean
                     skipHealthChecks:
                       description: Health checks of the cluster that need not pass.
@@ -164,7 +164,7 @@ spec:
                         maxLength: 63
                         type: string
                 restart:
-                  description: "Rollout: also restart nodes whose settings are up to date."
+                  description: "For a Rollout: also restart nodes whose settings are up to date."
                   type: object
                   properties:
                     when:
@@ -196,7 +196,7 @@ spec:
                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
                         type: string
                     id:
-                      description: "Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation."
+                      description: "An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation."
                       minLength: 1
                       maxLength: 63
                       pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
@@ -209,59 +209,59 @@ spec:
                   minimum: 0
                   pattern: ^(0|[1-9][0-9]{0,4}|([1-9]?[0-9]|100)%)$
                   maxLength: 5
-                  description: "Replace: how many new nodes per group join before their predecessors are drained: a number or a percentage. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`."
+                  description: "For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`."
                 drainTimeout:
-                  description: "Replace: after this long, the remaining pods are deleted regardless of disruption budgets. Default: `drain` of the cluster applies."
+                  description: "For Replace: how long a drain may take before its remaining pods are deleted despite disruption budgets. By default, the cluster's `spec.drain` applies."
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 cordonAllOld:
-                  description: "Replace: cordon every outdated node from the start, not just the current batch."
+                  description: "For Replace: cordon every outdated node from the start, not just the current batch."
                   type: boolean
                 createdBefore:
-                  description: "Replace: also replace machines created before this instant."
+                  description: "For Replace: also replace machines created before this instant."
                   format: date-time
                   type: string
                 supersededBy:
-                  description: The operation that takes over. This one ends as Superseded after the nodes in progress.
+                  description: Name of the operation that takes over. This one finishes the nodes in progress and ends as Superseded.
                   minLength: 1
                   maxLength: 253
                   type: string
                 settingsStored:
-                  description: While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
+                  description: While false, the operation locks the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
                   type: boolean
                   default: true
                 cancel:
-                  description: Stops the operation after the nodes in progress.
+                  description: Stops the operation once the nodes in progress are finished.
                   type: boolean
                   default: false
                 version:
-                  description: "The Kubernetes version to upgrade to. Replace: also replace nodes that run an older one."
+                  description: The Kubernetes version to upgrade to. With strategy Replace, nodes on an older version are replaced too.
                   minLength: 1
                   maxLength: 64
                   type: string
                 allowApiDowntime:
-                  description: "Upgrade: allow upgrading a control plane that is too small to stay available meanwhile."
+                  description: Allows upgrading a control plane that is too small to stay available meanwhile.
                   type: boolean
                 allowRemovedApis:
-                  description: "Upgrade: skip the check for API versions that the target no longer serves."
+                  description: Skips an Upgrade's check for APIs that the target version no longer serves.
                   type: boolean
                 allowNewTarget:
-                  description: "Upgrade: abandon the target of an unfinished upgrade for this version."
+                  description: Lets `version` replace the target of an unfinished upgrade.
                   type: boolean
                 group:
-                  description: "Scale: the worker group. Required with `size` if there are several."
+                  description: The worker group to scale. Required with `size` if there are several.
                   minLength: 1
                   maxLength: 63
                   type: string
                 size:
-                  description: "Scale: the desired number of workers in the group."
+                  description: "For a Scale: the desired number of workers in the group."
                   format: int32
                   minimum: 1
                   maximum: 2147483647
                   type: integer
                 nodes:
-                  description: "Scale: names of the workers to remove."
+                  description: "For a Scale: names of the workers to remove."
                   x-kubernetes-list-type: atomic
                   minItems: 1
                   maxItems: 512
@@ -466,7 +466,7 @@ spec:
                     - Failed
                     - Cancelled
                     - Superseded
-                  description: Summary, for display.
+                  description: Phase of the operation, for display.
                 state:
                   type: string
                   enum:
@@ -484,7 +484,7 @@ spec:
                     - Destroying
                   description: The cluster's state during the operation.
                 startedAt:
-                  description: When it acquired the cluster.
+                  description: When the operation locked the cluster.
                   format: date-time
                   type: string
                 finishedAt:
@@ -598,13 +598,13 @@ spec:
                         maxLength: 512
                         type: string
                       podsLeft:
-                        description: The pods that its drain has yet to move.
+                        description: Number of pods that the drain has yet to move.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
                         type: integer
                       cause:
-                        description: What holds up its drain most, or why it failed.
+                        description: The main obstacle to the node's drain, or why the node failed.
                         type: object
                         properties:
                           reason:
@@ -650,13 +650,13 @@ spec:
                         - WaitingForJobs
                         - Paused
                         - Frozen
-                      description: "`Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it."
+                      description: "`Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it."
                     cause:
-                      description: What it waits for.
+                      description: What the operation waits for.
                       maxLength: 4096
                       type: string
                     since:
-                      description: When a hold of this kind began.
+                      description: When this kind of wait began.
                       format: date-time
                       type: string
                   required:
@@ -668,12 +668,12 @@ spec:
                   type: object
                   properties:
                     items:
-                      description: The 50 longest gaps, and while the operation runs also those that go on.
+                      description: The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
                       items:
-                        description: One gap.
+                        description: One outage of a workload or Service.
                         type: object
                         properties:
                           uid:
@@ -693,13 +693,13 @@ spec:
                               - Majority
                             description: Whether it had no Ready pod, or no majority of Ready members.
                           majority:
-                            description: "`Majority`: how many Ready members make one."
+                            description: "For `Majority`: how many Ready members form a majority."
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           workload:
-                            description: "A Service: the workload of the last pod that it had."
+                            description: "For a Service: the workload of its last pod."
                             minLength: 1
                             maxLength: 400
                             type: string
@@ -708,16 +708,16 @@ spec:
                             format: date-time
                             type: string
                           seconds:
-                            description: How long it lasted. Absent while both the gap and the operation go on.
+                            description: How long the gap lasted. Absent until the gap or the operation ends.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           ongoing:
-                            description: It was not over when Kobe last looked.
+                            description: Whether the gap was still open when Kobe last checked.
                             type: boolean
                           nodes:
-                            description: The first ten nodes that were in progress when it began.
+                            description: The first ten nodes that were in progress when the gap began.
                             x-kubernetes-list-type: atomic
                             maxItems: 10
                             type: array
@@ -727,7 +727,7 @@ spec:
                               maxLength: 253
                               type: string
                           foreseen:
-                            description: Whether the plan at the operation's start named it. Absent if that plan is not known.
+                            description: Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
                             type: boolean
                         required:
                           - uid
@@ -762,11 +762,11 @@ spec:
                           - since
                           - until
                     watchedUntil:
-                      description: Up to when this record is complete.
+                      description: The time up to which this record is complete.
                       format: date-time
                       type: string
                     forecast:
-                      description: "While the operation runs: what its plan expects to have a gap."
+                      description: Workloads and Services for which the plan predicts a gap. Set while the operation runs.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -812,19 +812,19 @@ spec:
                   type: object
                   properties:
                     summary:
-                      description: The outcome alone. If `message` differs, there is more to know.
+                      description: The outcome in brief. `status.message` may add details.
                       maxLength: 4096
                       type: string
                     cause:
-                      description: "Unless it succeeded: its message without the headline and the listed gaps."
+                      description: "Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`."
                       maxLength: 4096
                       type: string
                     headline:
-                      description: What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+                      description: Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
                       maxLength: 4096
                       type: string
                     judgedBy:
-                      description: "After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone."
+                      description: The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -844,7 +844,7 @@ spec:
                         maxLength: 253
                         type: string
                     leftOut:
-                      description: Nodes that it left out.
+                      description: Nodes that the operation left out.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -870,7 +870,7 @@ spec:
                           - reason
                           - message
                     preempted:
-                      description: Workloads whose pods were preempted by successors of evicted pods.
+                      description: Workloads whose pods were preempted by replacements of evicted pods.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -880,7 +880,7 @@ spec:
                         maxLength: 400
                         type: string
                     endedJobs:
-                      description: Jobs and other pods that it ended while they ran.
+                      description: Running Jobs and other pods that the operation ended.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array

@@ -27,7 +27,9 @@ function npmCommands(): string[] {
 
 /** A guide may shorten a path, so it is enough that some file or folder ends in it. */
 function pathsInGuides(): string[] {
-  const known = globSync('{src,test,scripts,docs,deploy,action,bench,bin}/**', { cwd: ROOT }).map((path) => `/${path.replaceAll('\\', '/')}`)
+  const known = globSync('{src,test,scripts,docs,deploy,action,bench,bin}/**', { cwd: ROOT }).map(
+    (path) => `/${path.replaceAll('\\', '/')}`,
+  )
   const exists = (page: string, path: string): boolean =>
     existsSync(join(ROOT, dirname(page), path)) || known.some((one) => one.endsWith(`/${path.replace(/\/$/, '')}`))
   return globSync(['AGENTS.md', 'src/**/README.md'], { cwd: ROOT }).flatMap((page) =>

@@ -24,7 +24,9 @@ const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'P
 const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.', {
   issuer: name('Issuer URL; must equal the `iss` claim. It must be https, except on loopback or with `jwksUrl`.'),
   jwksUrl: optional(
-    name("URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`."),
+    name(
+      "URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`.",
+    ),
   ),
   certificateAuthority: optional(name("PEM of the CA behind the issuer's https URLs. Default: the system's CAs.")),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),

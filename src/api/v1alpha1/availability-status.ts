@@ -32,12 +32,18 @@ const IDENTITY = {
     }),
   ),
   services: optional(
-    list("Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.", uid, {
-      maxItems: MAX_SERVICES,
-    }),
+    list(
+      "Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.",
+      uid,
+      {
+        maxItems: MAX_SERVICES,
+      },
+    ),
   ),
   primaryOf: optional(
-    list('Services whose primary pod was evicted. Each must select a Ready pod again.', uid, { maxItems: MAX_SERVICES }),
+    list('Services whose primary pod was evicted. Each must select a Ready pod again.', uid, {
+      maxItems: MAX_SERVICES,
+    }),
   ),
 }
 
@@ -45,9 +51,17 @@ const WorkloadSchema = object('One workload.', {
   uid,
   ready: count('How many Ready pods the workload must have again.'),
   revision: optional(revision('Its revision before the eviction, or when it recovered.')),
-  recovered: optional(flag('Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.')),
-  recoveredAt: optional(timestamp('When the workload recovered. Pods created later are not attributed to the eviction.')),
-  shortSince: optional(timestamp('When the operation began to wait because the recovered workload lost Ready pods again.')),
+  recovered: optional(
+    flag(
+      'Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.',
+    ),
+  ),
+  recoveredAt: optional(
+    timestamp('When the workload recovered. Pods created later are not attributed to the eviction.'),
+  ),
+  shortSince: optional(
+    timestamp('When the operation began to wait because the recovered workload lost Ready pods again.'),
+  ),
   sick: optional(flag('Whether a pod was already failing before its eviction. Its replacement need not become Ready.')),
   flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
   ...IDENTITY,
@@ -171,9 +185,7 @@ export const BATCH_FIELDS = {
       workload: name('UID of its workload.', { maxLength: 64 }),
     }),
   ),
-  soakSeconds: optional(
-    count("Seconds added to the batch's deadline because `pace.soakTime` began during the batch."),
-  ),
+  soakSeconds: optional(count("Seconds added to the batch's deadline because `pace.soakTime` began during the batch.")),
   movedClaims: optional(
     list(
       "For Replace: volume claims of Ready pods on the batch's nodes. Drains wait until each moved claim has a Ready pod again.",

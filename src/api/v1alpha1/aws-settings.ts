@@ -20,7 +20,9 @@ export const AwsSettingsSchema = object(
   'Instances of EC2 Auto Scaling groups: docs/guides/aws.md.',
   {
     region: optional(text('Required. The AWS region, such as `eu-west-1`.')),
-    groupNames: optional(stringMap('Required. Maps the name of each node group to the name of its Auto Scaling group.')),
+    groupNames: optional(
+      stringMap('Required. Maps the name of each node group to the name of its Auto Scaling group.'),
+    ),
     credentialsSecretRef: optional(
       object(
         "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Default: the operator's own credentials.",

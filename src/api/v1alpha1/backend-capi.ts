@@ -28,7 +28,9 @@ export const CapiSchema = withRules(
     ),
     infrastructureKind: optional(name('Kind of the infrastructure object, such as `AWSCluster`.')),
     infrastructurePlural: optional(
-      name('Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.'),
+      name(
+        'Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.',
+      ),
     ),
     infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
     controlPlaneApiVersion: optional(name('apiVersion of the control plane object.')),

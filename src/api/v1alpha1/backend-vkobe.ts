@@ -45,7 +45,12 @@ const PORT = { minimum: 1, maximum: 65_535 }
 
 const GuestsSchema = object('How the pods of a guest, the cluster that a member serves, run on the host.', {
   nodeSelector: optional(stringMap('Labels of the host nodes that guests see and run on. Default: all nodes.')),
-  tolerations: optional(list("Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.", TolerationSchema)),
+  tolerations: optional(
+    list(
+      "Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.",
+      TolerationSchema,
+    ),
+  ),
   priorityClassName: optional(name('PriorityClass of the host for every pod.')),
   runtimeClassName: optional(name('RuntimeClass of the host for every pod.')),
   storageClasses: optional(
@@ -55,7 +60,9 @@ const GuestsSchema = object('How the pods of a guest, the cluster that a member 
     ),
   ),
   loadBalancerAnnotations: optional(stringMap("Annotations of the host's Service for each load balancer of a guest.")),
-  alwaysPullImages: optional(flag('Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it.')),
+  alwaysPullImages: optional(
+    flag('Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it.'),
+  ),
   hostsImage: optional(
     name(
       "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture.",
@@ -99,7 +106,10 @@ const IngressSchema = object(
       ),
     ),
     allowFrom: optional(
-      list("Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.", ControllerSchema),
+      list(
+        "Sources that the NetworkPolicy lets reach the guest's pods. Required with `networkPolicy`.",
+        ControllerSchema,
+      ),
     ),
     scheme: defaulted(
       choice(['https', 'http'], 'Scheme of the URL. With `https`, the controller needs a certificate for `*.DOMAIN`.'),
@@ -130,7 +140,9 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     }),
   ),
   version: optional(
-    name('Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.'),
+    name(
+      'Kubernetes version, which overrides `cluster.version`. The value `1.32` counts as unset, so write `v1.32` for that version.',
+    ),
   ),
   syncers: defaulted(
     notImplemented(
@@ -182,7 +194,9 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     VKOBE_DEFAULTS.networkPolicy,
   ),
   allowEgress: optional(list("Further destinations that the guest's pods may reach.", EgressRuleSchema)),
-  allowControlPlaneEgress: optional(list('Further destinations that the control plane pod may reach.', EgressRuleSchema)),
+  allowControlPlaneEgress: optional(
+    list('Further destinations that the control plane pod may reach.', EgressRuleSchema),
+  ),
   blockEgress: optional(BlockEgressSchema),
 })
 

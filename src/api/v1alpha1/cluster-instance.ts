@@ -157,7 +157,9 @@ const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
   workload: name('Its kind, namespace and name, such as `Deployment shop/web`.'),
   addon: optional(name('The addon that installed it.')),
   pod: optional(name('A pod that is not ready.')),
-  reason: optional(name('Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.')),
+  reason: optional(
+    name('Why the pod is not ready, such as `ImagePullBackOff`. Absent while nothing is known to be wrong.'),
+  ),
   message: optional(text('Human-readable cause.')),
 })
 

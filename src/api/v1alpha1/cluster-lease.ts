@@ -79,7 +79,9 @@ const NEW_LEASE = 'release this lease and request another'
 const LeaseSpecSchema = withRules(
   object('The request.', {
     poolRef: text('Name of the pool in the same namespace.', { minLength: 1, maxLength: 63, pattern: DNS_LABEL }),
-    ttl: duration('How long the cluster is kept once it is bound. Extensions change `status.expiresAt`, and leave this field unchanged.'),
+    ttl: duration(
+      'How long the cluster is kept once it is bound. Extensions change `status.expiresAt`, and leave this field unchanged.',
+    ),
     requester: RequesterSchema,
     priority: defaulted(count('Queue priority; higher goes first.'), 50),
     cleanupMode: defaulted(

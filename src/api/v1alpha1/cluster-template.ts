@@ -89,14 +89,17 @@ const PlacementSchema = object('Where in the host cluster the pods of a member r
   ),
 })
 
-const SharedMountSchema = object('Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.', {
-  server: defaulted(flag('Whether servers get the shared mount.'), true),
-  agents: defaulted(flag('Whether agents get the shared mount.'), true),
-  hostPathRoot: defaulted(
-    notImplemented(name('Directory on the host.'), 'no host path is mounted'),
-    '/var/lib/kobe/leases',
-  ),
-})
+const SharedMountSchema = object(
+  'Makes the kubelet directory a shared mount, which storage drivers need. Enabled by default.',
+  {
+    server: defaulted(flag('Whether servers get the shared mount.'), true),
+    agents: defaulted(flag('Whether agents get the shared mount.'), true),
+    hostPathRoot: defaulted(
+      notImplemented(name('Directory on the host.'), 'no host path is mounted'),
+      '/var/lib/kobe/leases',
+    ),
+  },
+)
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
@@ -168,7 +171,9 @@ const ChartSchema = withRules(
       ),
     ),
     values: optional(anyObject('Helm values, which override `valuesYaml`. Lease holders can read all values.')),
-    wait: optional(flag("If true, a member becomes Ready only when all pods of the release's workloads are Ready. Default: false.")),
+    wait: optional(
+      flag("If true, a member becomes Ready only when all pods of the release's workloads are Ready. Default: false."),
+    ),
   }),
   [
     {
@@ -208,7 +213,11 @@ const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   ),
 })
 
-export const BootstrapsSchema = keyedList('BootstrapConfigs to run in each new member, in this order.', BootstrapRefSchema, ['name'])
+export const BootstrapsSchema = keyedList(
+  'BootstrapConfigs to run in each new member, in this order.',
+  BootstrapRefSchema,
+  ['name'],
+)
 
 export type ClusterTemplate = Static<typeof ClusterTemplateSchema>
 export type Resources = Static<typeof ResourcesSchema>

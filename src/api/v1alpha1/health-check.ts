@@ -104,7 +104,10 @@ const JobSchema = object(
 
 export const WORKLOAD_SELECTOR = {
   namespaces: optional(
-    list('Namespaces of the workloads.', name('Name of a namespace.', { maxLength: 63 }), { minItems: 1, maxItems: 64 }),
+    list('Namespaces of the workloads.', name('Name of a namespace.', { maxLength: 63 }), {
+      minItems: 1,
+      maxItems: 64,
+    }),
   ),
   matchLabels: optional(stringMap('Labels that the workloads must have.')),
 }
@@ -179,7 +182,10 @@ export const HealthChecksSchema = keyedList(
 
 export const HealthCheckStatusSchema = object('The last result of one check.', {
   name: name('Name of the check.', { maxLength: 63 }),
-  result: choice(['Passing', 'Failing', 'Unknown'] as const, "The check's result, or `Unknown` if it has no recent one."),
+  result: choice(
+    ['Passing', 'Failing', 'Unknown'] as const,
+    "The check's result, or `Unknown` if it has no recent one.",
+  ),
   message: optional(text('Why it is not passing.', { maxLength: 512 })),
   since: timestamp('When `result` last changed, or when the current leader first reported it.'),
   specHash: name('Hash of the check that gave the result. Previews ignore the result once the check is edited.', {

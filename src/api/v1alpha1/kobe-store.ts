@@ -14,7 +14,9 @@ const StoreSpecSchema = object('Where the store is, and how many members it take
       secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
     }),
   ),
-  capacity: object('Limits of the store.', { maxClusters: count('Maximum number of members in the store. Further members wait.') }),
+  capacity: object('Limits of the store.', {
+    maxClusters: count('Maximum number of members in the store. Further members wait.'),
+  }),
   replicas: optional(notImplemented(count('Number of servers.'), 'Kobe does not run the store')),
 })
 

@@ -37,19 +37,22 @@ const ProvenanceSchema = object('The backend and configuration that created the 
   ),
 })
 
-export const LeaseBindingSchema = object('The pairing of one lease with one instance. Both objects store the same value.', {
-  bindingId: text('UUID of this pairing.', { minLength: 1, maxLength: 128 }),
-  lease: exactRef('The lease.'),
-  instance: object('The instance.', {
-    name: name('Name of the instance.'),
-    uid: name('UID of the instance.'),
-    observedGeneration: longCount('Generation of the instance when it was bound.', 1),
-  }),
-  pool: exactRef('The pool of the instance.'),
-  backend: ProvenanceSchema,
-  instanceSpecDigest: text('Spec hash of the instance when it was bound.', SPEC_DIGEST),
-  cleanupMode: optional(choice(['VerifiedDestroy'], 'Set if the destruction of the instance has to be proven.')),
-})
+export const LeaseBindingSchema = object(
+  'The pairing of one lease with one instance. Both objects store the same value.',
+  {
+    bindingId: text('UUID of this pairing.', { minLength: 1, maxLength: 128 }),
+    lease: exactRef('The lease.'),
+    instance: object('The instance.', {
+      name: name('Name of the instance.'),
+      uid: name('UID of the instance.'),
+      observedGeneration: longCount('Generation of the instance when it was bound.', 1),
+    }),
+    pool: exactRef('The pool of the instance.'),
+    backend: ProvenanceSchema,
+    instanceSpecDigest: text('Spec hash of the instance when it was bound.', SPEC_DIGEST),
+    cleanupMode: optional(choice(['VerifiedDestroy'], 'Set if the destruction of the instance has to be proven.')),
+  },
+)
 
 const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
 
@@ -66,28 +69,31 @@ const TeardownCheckSchema = object('Verification result for one subject.', {
   how: optional(text('How its absence was proven, or what was found instead.')),
 })
 
-export const TeardownReceiptSchema = object('The record of a verified cleanup: what is proven to be gone, and what is not.', {
-  schemaVersion: defaulted(count('Schema version of the receipt.', { minimum: 1 }), 1),
-  attemptId: name('UUID of the cleanup; equals the `bindingId` of the lease.'),
-  lease: exactRef('The lease whose cleanup this is.'),
-  instance: exactRef('The instance that was destroyed.'),
-  pool: exactRef('The pool of the instance.'),
-  backendType: choice(BACKEND_TYPES, 'Type of the backend.'),
-  configDigest: text('SHA-256 of the backend block, in hex.', SHA256),
-  instanceSpecDigest: text('Spec hash of the instance.', SPEC_DIGEST),
-  startedAt: timestamp('When the first attempt began.'),
-  completedAt: optional(timestamp('When every subject was verified.')),
-  checks: defaulted(list('One entry for each subject.', TeardownCheckSchema), []),
-  retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
-  outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
-  abandoned: optional(
-    object('Set if the cleanup was given up without proof. The receipt is then final.', {
-      at: timestamp('When it was given up.'),
-      reason: text('Why.'),
-      by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),
-    }),
-  ),
-})
+export const TeardownReceiptSchema = object(
+  'The record of a verified cleanup: what is proven to be gone, and what is not.',
+  {
+    schemaVersion: defaulted(count('Schema version of the receipt.', { minimum: 1 }), 1),
+    attemptId: name('UUID of the cleanup; equals the `bindingId` of the lease.'),
+    lease: exactRef('The lease whose cleanup this is.'),
+    instance: exactRef('The instance that was destroyed.'),
+    pool: exactRef('The pool of the instance.'),
+    backendType: choice(BACKEND_TYPES, 'Type of the backend.'),
+    configDigest: text('SHA-256 of the backend block, in hex.', SHA256),
+    instanceSpecDigest: text('Spec hash of the instance.', SPEC_DIGEST),
+    startedAt: timestamp('When the first attempt began.'),
+    completedAt: optional(timestamp('When every subject was verified.')),
+    checks: defaulted(list('One entry for each subject.', TeardownCheckSchema), []),
+    retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
+    outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
+    abandoned: optional(
+      object('Set if the cleanup was given up without proof. The receipt is then final.', {
+        at: timestamp('When it was given up.'),
+        reason: text('Why.'),
+        by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),
+      }),
+    ),
+  },
+)
 
 export type LeaseBinding = Static<typeof LeaseBindingSchema>
 export type TeardownCheck = Static<typeof TeardownCheckSchema>

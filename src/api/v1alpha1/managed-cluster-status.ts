@@ -36,21 +36,31 @@ const FAILURE = {
 
 const BatchNodeSchema = object('One node of the batch.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
-  bootId: optional(name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 })),
+  bootId: optional(
+    name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 }),
+  ),
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
-  stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine. Stored before the provider is asked.')),
-  terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.')),
+  stopRequestedAt: optional(
+    timestamp('When Kobe decided to stop or restart the machine. Stored before the provider is asked.'),
+  ),
+  terminateRequestedAt: optional(
+    timestamp('When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.'),
+  ),
   withdrawn: optional(flag('Whether the node returns to service unchanged. A later batch may pick it again.')),
   surplus: optional(
-    flag('For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress.'),
+    flag(
+      'For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress.',
+    ),
   ),
   stopped: optional(flag('Whether the machine was seen stopped, so that Kobe does not stop it again.')),
   upgrade: optional(
     choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
   ),
   restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
-  restoring: optional(flag('Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.')),
+  restoring: optional(
+    flag('Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.'),
+  ),
   failed: optional(object('Why it failed.', FAILURE)),
   skipped: optional(text('Why it is skipped for the rest of this operation.', { maxLength: 512 })),
 })
@@ -59,14 +69,18 @@ const BatchSchema = object('The nodes that are being changed together. All are r
   startedAt: timestamp('When the batch began. Its deadline is `nodeTimeout` later.'),
   group: name("The group of the batch's nodes, or the first of several groups."),
   surge: optional(flag('For Replace: whether the new nodes must be Ready before these nodes are cordoned.')),
-  paused: optional(flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.')),
+  paused: optional(
+    flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.'),
+  ),
   drainStartedAt: optional(
     timestamp('For Replace: start of the drain timeout, when the new nodes became Ready or a pause ended.'),
   ),
   awaitsSuccessors: optional(
     flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
   ),
-  successorsReadyAt: optional(timestamp('When the wait for replacement pods ended and the drain timeout started again.')),
+  successorsReadyAt: optional(
+    timestamp('When the wait for replacement pods ended and the drain timeout started again.'),
+  ),
   ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
   outdated: optional(count("For Replace: number of the group's outdated nodes outside the batch. It must not grow.")),
@@ -90,7 +104,9 @@ const ScaleSchema = object('The plan of a Scale operation, fixed when it locked 
   settings: optional(NodeSettingsSchema),
   creatingSince: optional(timestamp('When the creation of machines began.')),
   joined: optional(list('New machines whose Node has become Ready.', name('Machine name.'), { maxItems: MAX_BATCH })),
-  removingSince: optional(timestamp('When the removal of machines began. From then on, the operation cannot be cancelled.')),
+  removingSince: optional(
+    timestamp('When the removal of machines began. From then on, the operation cannot be cancelled.'),
+  ),
   aborted: optional(
     object('Why a scale-up was given up. Its machines that never joined are being removed.', {
       reason: name('Stable reason code.', { maxLength: 64 }),
@@ -105,7 +121,9 @@ const LockSchema = object('The current operation, which locks the cluster agains
   type: choice(OPERATION_TYPES, 'Operation type.'),
   startedAt: timestamp('When the operation locked the cluster.'),
   from: choice(CLUSTER_STATES, "The cluster's previous state, restored if the operation never starts."),
-  entered: optional(choice(CLUSTER_STATES, 'The cluster state that the operation set. Absent if it did not change the state.')),
+  entered: optional(
+    choice(CLUSTER_STATES, 'The cluster state that the operation set. Absent if it did not change the state.'),
+  ),
   wanted: optional(
     keyedList(
       'Target settings, fixed when the work began. Later spec changes wait for the next operation.',
@@ -251,7 +269,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   jobWaits: optional(JobWaitsSchema),
   lastOperation: optional(endedOperation('The previous operation, not counting refused requests.')),
   lastRefused: optional(
-    endedOperation('A request after `lastOperation` that touched no node, because its settings were refused or never stored.'),
+    endedOperation(
+      'A request after `lastOperation` that touched no node, because its settings were refused or never stored.',
+    ),
   ),
   rotation: optional(
     choice(ROTATIONS, '`Rotate` while nodes are being changed; otherwise `Freeze`, which here only means idle.'),
@@ -272,7 +292,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
     object('An upgrade that is running or unfinished.', {
       version: name('Its target version.', { maxLength: 64 }),
       clusterStepDone: optional(
-        flag('Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.'),
+        flag(
+          'Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.',
+        ),
       ),
     }),
   ),

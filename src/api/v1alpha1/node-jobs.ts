@@ -48,16 +48,17 @@ const CONTAINER_FIELDS = {
 export const UpgradeJobSchema = object(
   'Upgrades each drained node with a privileged Job, whose container is set up as by system-upgrade-controller.',
   {
-    image: name('Container image. If it has no tag or digest, the tag is the target version, with `+` replaced by `-`.', { maxLength: 512 }),
+    image: name(
+      'Container image. If it has no tag or digest, the tag is the target version, with `+` replaced by `-`.',
+      { maxLength: 512 },
+    ),
     ...CONTAINER_FIELDS,
     checkArgs: optional(
       words(
         'Arguments for a check that runs before the first cordon, on every control node that is to be upgraded. A failure stops the upgrade.',
       ),
     ),
-    clusterArgs: optional(
-      words('Arguments that replace `args` for one initial run on the first control node.'),
-    ),
+    clusterArgs: optional(words('Arguments that replace `args` for one initial run on the first control node.')),
   },
 )
 export type UpgradeJob = Static<typeof UpgradeJobSchema>

@@ -150,9 +150,7 @@ const NodeOperationSpecSchema = withRules(
         maxLength: 64,
       }),
     ),
-    allowApiDowntime: optional(
-      flag('Allows upgrading a control plane that is too small to stay available meanwhile.'),
-    ),
+    allowApiDowntime: optional(flag('Allows upgrading a control plane that is too small to stay available meanwhile.')),
     allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
     allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
     group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),

@@ -38,7 +38,9 @@ const ReceiverSchema = withRules(
     url: optional(url(`The URL, if it is not secret. Default for \`pagerDuty\`: ${PAGERDUTY_URL}.`)),
     urlSecretRef: optional(secretKey('Secret with the URL. Required for `slack`, whose URL is a credential.', 'url')),
     routingKeySecretRef: optional(secretKey('For `pagerDuty`: Secret with the integration key.', 'routingKey')),
-    signingSecretRef: optional(secretKey('For `webhook`: Secret with a `whsec_` secret to sign requests with.', 'secret')),
+    signingSecretRef: optional(
+      secretKey('For `webhook`: Secret with a `whsec_` secret to sign requests with.', 'secret'),
+    ),
     caSecretRef: optional(
       secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
     ),

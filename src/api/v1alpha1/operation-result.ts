@@ -21,12 +21,17 @@ export const HoldSchema = object('Set while the operation takes no further node 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(
-    text('Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.', { maxLength: 4096 }),
-  ),
-  headline: optional(
-    text('Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.', {
+    text('Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.', {
       maxLength: 4096,
     }),
+  ),
+  headline: optional(
+    text(
+      'Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.',
+      {
+        maxLength: 4096,
+      },
+    ),
   ),
   judgedBy: optional(
     list(
@@ -80,7 +85,9 @@ export const GapsSchema = object(
     ),
     watchedUntil: timestamp('The time up to which this record is complete.'),
     forecast: optional(
-      list('Workloads and Services for which the plan predicts a gap. Set while the operation runs.', title, { maxItems: MAX_RECORDED }),
+      list('Workloads and Services for which the plan predicts a gap. Set while the operation runs.', title, {
+        maxItems: MAX_RECORDED,
+      }),
     ),
   },
 )

@@ -6,7 +6,9 @@ export const OverridesSchema = object(
   'Safety rules that this operation turns off. The plan and an Event name each one. A forced drain turns off none of them.',
   {
     acceptDamage: optional(
-      flag('Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.'),
+      flag(
+        'Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.',
+      ),
     ),
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
     allowPendingPods: optional(

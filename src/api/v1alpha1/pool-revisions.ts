@@ -27,7 +27,10 @@ export const RevisionSchema = object('One change of the spec hash or of the read
     }),
   ),
   specHash: text('Spec hash of its members.', SPEC_HASH),
-  template: text('Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.', SPEC_HASH),
+  template: text(
+    'Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.',
+    SPEC_HASH,
+  ),
   gates: optional(text('Digest of its readiness gates.', SPEC_HASH)),
   restart: optional(count('The value that `status.restart` has with this revision.')),
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to this revision.'),
@@ -42,24 +45,29 @@ export const RevisionSchema = object('One change of the spec hash or of the read
   ),
 })
 
-export const PinSchema = object('Set by `kobe pool undo`, which pins the pool to `status.revision` in place of its spec.', {
-  since: timestamp('When it was set.'),
-  from: count('The revision that the pool returns to when the pin is cleared.'),
-  template: optional(text('Digest of the undone manifest, with its BootstrapConfigs.', SPEC_HASH)),
-  spec: optional(text("Digest of the undone manifest's template alone. The pin ends when it changes.", SPEC_HASH)),
-  gates: optional(text("Digest of the undone manifest's readiness gates. The pin ends when it changes.", SPEC_HASH)),
-  bootstraps: optional(
-    list(
-      'The BootstrapConfigs of the undone manifest.',
-      object('One BootstrapConfig.', {
-        name: name('Its name.'),
-        digest: text('Digest of its content at the time of the undo.', SPEC_HASH),
-        undone: optional(flag('Whether the undo reverted this BootstrapConfig. If so, editing it ends the pin.')),
-        waiting: optional(flag('Whether the BootstrapConfig was edited after the undo. The edit applies when the pin ends.')),
-      }),
+export const PinSchema = object(
+  'Set by `kobe pool undo`, which pins the pool to `status.revision` in place of its spec.',
+  {
+    since: timestamp('When it was set.'),
+    from: count('The revision that the pool returns to when the pin is cleared.'),
+    template: optional(text('Digest of the undone manifest, with its BootstrapConfigs.', SPEC_HASH)),
+    spec: optional(text("Digest of the undone manifest's template alone. The pin ends when it changes.", SPEC_HASH)),
+    gates: optional(text("Digest of the undone manifest's readiness gates. The pin ends when it changes.", SPEC_HASH)),
+    bootstraps: optional(
+      list(
+        'The BootstrapConfigs of the undone manifest.',
+        object('One BootstrapConfig.', {
+          name: name('Its name.'),
+          digest: text('Digest of its content at the time of the undo.', SPEC_HASH),
+          undone: optional(flag('Whether the undo reverted this BootstrapConfig. If so, editing it ends the pin.')),
+          waiting: optional(
+            flag('Whether the BootstrapConfig was edited after the undo. The edit applies when the pin ends.'),
+          ),
+        }),
+      ),
     ),
-  ),
-})
+  },
+)
 
 export const PauseSchema = object('Set by `kobe pool pause`.', {
   since: timestamp('When it was set.'),

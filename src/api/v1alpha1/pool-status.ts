@@ -56,7 +56,9 @@ const FallbackStatusSchema = object(
     revision: optional(count('Number of the earlier revision.')),
     specHash: text('Spec hash of the members built from the earlier revision.', SPEC_HASH),
     consecutiveFailures: count('Creation failures of the earlier revision since one of its members last became Ready.'),
-    failures: keyedList("The earlier revision's creation failures, oldest first.", CreationFailureSchema, ['uid'], { maxItems: 64 }),
+    failures: keyedList("The earlier revision's creation failures, oldest first.", CreationFailureSchema, ['uid'], {
+      maxItems: 64,
+    }),
     nextAttemptAt: optional(timestamp('No member of the earlier revision is created before this time.')),
     lastFailureReason: optional(text('The most recent failure.')),
   },
@@ -65,7 +67,9 @@ const FallbackStatusSchema = object(
 const SnapshotStatusSchema = object('The snapshot that members are restored from, and the time that it saves.', {
   message: text('Human-readable status.'),
   savedAt: optional(timestamp('When the snapshot in `goldenBackup` was saved.')),
-  freshMillis: optional(longCount("Milliseconds that this template's latest member without a snapshot took to become Ready.")),
+  freshMillis: optional(
+    longCount("Milliseconds that this template's latest member without a snapshot took to become Ready."),
+  ),
   restoredMillis: optional(longCount('Milliseconds that the latest restored member took to become Ready.')),
   failures: count('Number of failures to save a snapshot or to restore a member.'),
   consecutiveFailures: count('Failures to save or restore since a member was last restored.'),
@@ -73,7 +77,9 @@ const SnapshotStatusSchema = object('The snapshot that members are restored from
   nextAttemptAt: optional(timestamp('No new snapshot is begun before this time.')),
   failed: optional(list('The failed members and snapshots that still exist; each is counted once.', name('A UID.'))),
   request: optional(text('Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.')),
-  requestedAfter: optional(longCount('Set while a refresh is due. The new snapshot must come from a member with a higher number than this.')),
+  requestedAfter: optional(
+    longCount('Set while a refresh is due. The new snapshot must come from a member with a higher number than this.'),
+  ),
 })
 
 export const PoolStatusSchema = object('Observed state of the pool.', {
@@ -95,7 +101,10 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     text('Spec hash of the last template with a Ready member whose addons started.', SPEC_HASH),
   ),
   excusedWorkloads: optional(
-    list('Workloads that an upgrade does not wait for, because they did not start in earlier members either.', name('A workload.')),
+    list(
+      'Workloads that an upgrade does not wait for, because they did not start in earlier members either.',
+      name('A workload.'),
+    ),
   ),
   fallback: optional(FallbackStatusSchema),
   revision: optional(count('Number of the current revision.')),

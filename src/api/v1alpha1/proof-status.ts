@@ -54,7 +54,11 @@ const WatchedNodeSchema = object('One node.', {
 export const PROOF_FIELDS = {
   changed: optional(list('The latest nodes that this operation has changed in place.', nodeName, LIMIT)),
   soakingPod: optional(name('UID of the moved pod that is Ready on a changed node.', { maxLength: 64 })),
-  soakUntil: optional(timestamp('The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.')),
+  soakUntil: optional(
+    timestamp(
+      'The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.',
+    ),
+  ),
   proven: optional(flag('Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.')),
   watched: optional(
     keyedList(
@@ -66,7 +70,10 @@ export const PROOF_FIELDS = {
   ),
   serviceSoak: optional(
     object('The soak: a period throughout which the `Service` health checks must pass.', {
-      stage: choice(['Trial', 'Drain'], '`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain.'),
+      stage: choice(
+        ['Trial', 'Drain'],
+        '`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain.',
+      ),
       since: timestamp('When the soak began, or began again after a failure.'),
       passed: optional(flag('Whether the soak has passed.')),
     }),

@@ -22,7 +22,9 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   kubernetesVersion: optional(name('Kubernetes version of the old machine.')),
   providerData: optional(stringMap('What the provider copies from the old machine, such as networks.')),
   labels: optional(stringMap('Labels to copy from the old node.')),
-  taints: optional(taints('Taints of the old node. The new node is not in service while another taint repels pods from it.')),
+  taints: optional(
+    taints('Taints of the old node. The new node is not in service while another taint repels pods from it.'),
+  ),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {

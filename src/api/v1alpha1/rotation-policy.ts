@@ -158,7 +158,10 @@ export const PolicyStatusSchema = object(
     targetSince: timestamp('When `target` was first seen.'),
     settledSince: optional(timestamp('Since when the cluster has been up to date and healthy.')),
     fleetState: optional(
-      choice(FLEET_STATES, "The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`."),
+      choice(
+        FLEET_STATES,
+        "The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`.",
+      ),
     ),
     restarting: optional(
       flag('In a fleet: whether a restart is due or running, which delays the restarts of later waves.'),
@@ -170,7 +173,9 @@ export const PolicyStatusSchema = object(
       object('The latest automatic operation for this target.', {
         number: count('Sequence number, which is part of its name.'),
         failures: count('Consecutive operations that failed or changed nothing.'),
-        retryAt: optional(timestamp('Earliest start of the next operation for the same target. Set when this one has ended.')),
+        retryAt: optional(
+          timestamp('Earliest start of the next operation for the same target. Set when this one has ended.'),
+        ),
         reading: optional(
           name('Hash of what the provider reported when a machine failed to apply its settings.', {
             maxLength: 64,

@@ -1207,7 +1207,7 @@ export interface Operations {
        */
       acknowledged: boolean
       /**
-       * Proof of a verified cleanup, or of what is missing from it.
+       * The record of a verified cleanup: what is proven to be gone, and what is not.
        */
       receipt?: {
         /**
@@ -1288,7 +1288,7 @@ export interface Operations {
            */
           subject: string
           /**
-           * `unknown` keeps the instance quarantined.
+           * Result of the check. `unknown` keeps the instance quarantined.
            */
           result: 'verified' | 'notApplicable' | 'unknown'
           /**
@@ -1302,7 +1302,7 @@ export interface Operations {
            */
           verified: string[]
           /**
-           * Kind of the object, for one that is known by UID.
+           * Kind of the object, if it is identified by UID.
            */
           kind?: string
           /**
@@ -1335,7 +1335,7 @@ export interface Operations {
          */
         outcome: 'verified' | 'quarantined'
         /**
-         * Set if the cleanup was given up without proof. The receipt is final then.
+         * Set if the cleanup was given up without proof. The receipt is then final.
          */
         abandoned?: {
           /**
@@ -2325,7 +2325,7 @@ export interface Operations {
        */
       revision?: number
       /**
-       * Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+       * Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
        */
       template?: string
       /**
@@ -2456,7 +2456,7 @@ export interface Operations {
      */
     answer: {
       /**
-       * Its number, which is never used again.
+       * Number of the revision. Numbers are never reused.
        */
       number: number
       /**
@@ -2474,7 +2474,7 @@ export interface Operations {
        */
       changes: string[]
       /**
-       * Set if it changed the Kubernetes version. No other value of a template is recorded.
+       * Set if the revision changed the Kubernetes version. No other value of a template is recorded.
        */
       version?: {
         /**
@@ -2491,7 +2491,7 @@ export interface Operations {
        */
       specHash: string
       /**
-       * Digest of the template and its BootstrapConfigs. A restart or a new Kobe keeps it.
+       * Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.
        */
       template: string
       /**
@@ -2503,7 +2503,7 @@ export interface Operations {
        */
       restart?: number
       /**
-       * The result of the upgrade to it.
+       * The result of the upgrade to this revision.
        */
       outcome: 'Progressing' | 'Untried' | 'Complete' | 'Failed' | 'Superseded'
       /**
@@ -2511,11 +2511,11 @@ export interface Operations {
        */
       worked?: boolean
       /**
-       * Whether it was undone. Its idle members are not handed out.
+       * Whether the revision was undone. If so, its idle members are not leased.
        */
       undone?: boolean
       /**
-       * The undone changes that it has brought back.
+       * Undone changes that this revision has applied again.
        *
        * Items: The path of a field.
        */
@@ -3310,7 +3310,7 @@ export interface Operations {
            */
           name: string
           /**
-           * `Unknown` if the check has no recent result.
+           * The check's result, or `Unknown` if it has no recent one.
            */
           result: 'Passing' | 'Failing' | 'Unknown'
           /**
@@ -3815,7 +3815,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -4133,7 +4133,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -4525,7 +4525,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -5030,7 +5030,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -5042,7 +5042,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -5098,7 +5098,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -5649,7 +5649,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -5978,7 +5978,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -6093,7 +6093,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -6105,7 +6105,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -6265,15 +6265,15 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
-         * What it waits for.
+         * What the operation waits for.
          */
         cause: string
         /**
-         * When a hold of this kind began.
+         * When this kind of wait began.
          */
         since: string
       }
@@ -6282,11 +6282,11 @@ export interface Operations {
        */
       gaps?: {
         /**
-         * The 50 longest gaps, and while the operation runs also those that go on.
+         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
          *
          * @maxItems 500
          *
-         * Items: One gap.
+         * Items: One outage of a workload or Service.
          */
         items?: {
           /**
@@ -6302,11 +6302,11 @@ export interface Operations {
            */
           loses: 'EveryPod' | 'Majority'
           /**
-           * `Majority`: how many Ready members make one.
+           * For `Majority`: how many Ready members form a majority.
            */
           majority?: number
           /**
-           * A Service: the workload of the last pod that it had.
+           * For a Service: the workload of its last pod.
            */
           workload?: string
           /**
@@ -6314,15 +6314,15 @@ export interface Operations {
            */
           since: string
           /**
-           * How long it lasted. Absent while both the gap and the operation go on.
+           * How long the gap lasted. Absent until the gap or the operation ends.
            */
           seconds?: number
           /**
-           * It was not over when Kobe last looked.
+           * Whether the gap was still open when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when it began.
+           * The first ten nodes that were in progress when the gap began.
            *
            * @maxItems 10
            *
@@ -6330,7 +6330,7 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
@@ -6356,7 +6356,7 @@ export interface Operations {
           until: string
         }[]
         /**
-         * Up to when this record is complete.
+         * The time up to which this record is complete.
          */
         watchedUntil: string
       }
@@ -6386,19 +6386,19 @@ export interface Operations {
        */
       result?: {
         /**
-         * The outcome alone. If `message` differs, there is more to know.
+         * The outcome in brief. `status.message` may add details.
          */
         summary: string
         /**
-         * Unless it succeeded: its message without the headline and the listed gaps.
+         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
          */
         cause?: string
         /**
-         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
         headline?: string
         /**
-         * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
          *
          * @maxItems 50
          *
@@ -6414,7 +6414,7 @@ export interface Operations {
          */
         suspects?: string[]
         /**
-         * Nodes that it left out.
+         * Nodes that the operation left out.
          *
          * @maxItems 50
          *
@@ -6435,7 +6435,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by successors of evicted pods.
+         * Workloads whose pods were preempted by replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -6443,7 +6443,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Jobs and other pods that it ended while they ran.
+         * Running Jobs and other pods that the operation ended.
          *
          * @maxItems 50
          *
@@ -6548,7 +6548,7 @@ export interface Operations {
          */
         podsLeft?: number
         /**
-         * What holds up its drain most, or why it failed.
+         * The main obstacle to the node's drain, or why the node failed.
          */
         cause?: {
           /**
@@ -6618,7 +6618,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -6663,7 +6663,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -6675,7 +6675,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -6768,7 +6768,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -6780,7 +6780,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -7395,7 +7395,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -7715,7 +7715,7 @@ export interface Operations {
          */
         name: string
         /**
-         * `Unknown` if the check has no recent result.
+         * The check's result, or `Unknown` if it has no recent one.
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
@@ -7906,15 +7906,15 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
-           * What it waits for.
+           * What the operation waits for.
            */
           cause: string
           /**
-           * When a hold of this kind began.
+           * When this kind of wait began.
            */
           since: string
         }
@@ -7923,11 +7923,11 @@ export interface Operations {
          */
         gaps?: {
           /**
-           * The 50 longest gaps, and while the operation runs also those that go on.
+           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
            *
            * @maxItems 500
            *
-           * Items: One gap.
+           * Items: One outage of a workload or Service.
            */
           items?: {
             /**
@@ -7943,11 +7943,11 @@ export interface Operations {
              */
             loses: 'EveryPod' | 'Majority'
             /**
-             * `Majority`: how many Ready members make one.
+             * For `Majority`: how many Ready members form a majority.
              */
             majority?: number
             /**
-             * A Service: the workload of the last pod that it had.
+             * For a Service: the workload of its last pod.
              */
             workload?: string
             /**
@@ -7955,15 +7955,15 @@ export interface Operations {
              */
             since: string
             /**
-             * How long it lasted. Absent while both the gap and the operation go on.
+             * How long the gap lasted. Absent until the gap or the operation ends.
              */
             seconds?: number
             /**
-             * It was not over when Kobe last looked.
+             * Whether the gap was still open when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when it began.
+             * The first ten nodes that were in progress when the gap began.
              *
              * @maxItems 10
              *
@@ -7971,7 +7971,7 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
@@ -7997,7 +7997,7 @@ export interface Operations {
             until: string
           }[]
           /**
-           * Up to when this record is complete.
+           * The time up to which this record is complete.
            */
           watchedUntil: string
         }
@@ -8027,19 +8027,19 @@ export interface Operations {
          */
         result?: {
           /**
-           * The outcome alone. If `message` differs, there is more to know.
+           * The outcome in brief. `status.message` may add details.
            */
           summary: string
           /**
-           * Unless it succeeded: its message without the headline and the listed gaps.
+           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
            */
           cause?: string
           /**
-           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
           headline?: string
           /**
-           * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
            *
            * @maxItems 50
            *
@@ -8055,7 +8055,7 @@ export interface Operations {
            */
           suspects?: string[]
           /**
-           * Nodes that it left out.
+           * Nodes that the operation left out.
            *
            * @maxItems 50
            *
@@ -8076,7 +8076,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by successors of evicted pods.
+           * Workloads whose pods were preempted by replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -8084,7 +8084,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Jobs and other pods that it ended while they ran.
+           * Running Jobs and other pods that the operation ended.
            *
            * @maxItems 50
            *
@@ -8189,7 +8189,7 @@ export interface Operations {
            */
           podsLeft?: number
           /**
-           * What holds up its drain most, or why it failed.
+           * The main obstacle to the node's drain, or why the node failed.
            */
           cause?: {
             /**
@@ -8259,7 +8259,7 @@ export interface Operations {
            */
           annotations?: string[]
           /**
-           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
         }
@@ -8304,7 +8304,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
            */
           acceptDamage?: boolean
           /**
@@ -8316,7 +8316,7 @@ export interface Operations {
            */
           allowPendingPods?: boolean
           /**
-           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
           /**
@@ -8475,7 +8475,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -8487,7 +8487,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -8543,7 +8543,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -8658,15 +8658,15 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
-         * What it waits for.
+         * What the operation waits for.
          */
         cause: string
         /**
-         * When a hold of this kind began.
+         * When this kind of wait began.
          */
         since: string
       }
@@ -8675,11 +8675,11 @@ export interface Operations {
        */
       gaps?: {
         /**
-         * The 50 longest gaps, and while the operation runs also those that go on.
+         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
          *
          * @maxItems 500
          *
-         * Items: One gap.
+         * Items: One outage of a workload or Service.
          */
         items?: {
           /**
@@ -8695,11 +8695,11 @@ export interface Operations {
            */
           loses: 'EveryPod' | 'Majority'
           /**
-           * `Majority`: how many Ready members make one.
+           * For `Majority`: how many Ready members form a majority.
            */
           majority?: number
           /**
-           * A Service: the workload of the last pod that it had.
+           * For a Service: the workload of its last pod.
            */
           workload?: string
           /**
@@ -8707,15 +8707,15 @@ export interface Operations {
            */
           since: string
           /**
-           * How long it lasted. Absent while both the gap and the operation go on.
+           * How long the gap lasted. Absent until the gap or the operation ends.
            */
           seconds?: number
           /**
-           * It was not over when Kobe last looked.
+           * Whether the gap was still open when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when it began.
+           * The first ten nodes that were in progress when the gap began.
            *
            * @maxItems 10
            *
@@ -8723,7 +8723,7 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
@@ -8749,7 +8749,7 @@ export interface Operations {
           until: string
         }[]
         /**
-         * Up to when this record is complete.
+         * The time up to which this record is complete.
          */
         watchedUntil: string
       }
@@ -8779,19 +8779,19 @@ export interface Operations {
        */
       result?: {
         /**
-         * The outcome alone. If `message` differs, there is more to know.
+         * The outcome in brief. `status.message` may add details.
          */
         summary: string
         /**
-         * Unless it succeeded: its message without the headline and the listed gaps.
+         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
          */
         cause?: string
         /**
-         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
         headline?: string
         /**
-         * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
          *
          * @maxItems 50
          *
@@ -8807,7 +8807,7 @@ export interface Operations {
          */
         suspects?: string[]
         /**
-         * Nodes that it left out.
+         * Nodes that the operation left out.
          *
          * @maxItems 50
          *
@@ -8828,7 +8828,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by successors of evicted pods.
+         * Workloads whose pods were preempted by replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -8836,7 +8836,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Jobs and other pods that it ended while they ran.
+         * Running Jobs and other pods that the operation ended.
          *
          * @maxItems 50
          *
@@ -8941,7 +8941,7 @@ export interface Operations {
          */
         podsLeft?: number
         /**
-         * What holds up its drain most, or why it failed.
+         * The main obstacle to the node's drain, or why the node failed.
          */
         cause?: {
           /**
@@ -9011,7 +9011,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -9056,7 +9056,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -9068,7 +9068,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -9214,15 +9214,15 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
-         * What it waits for.
+         * What the operation waits for.
          */
         cause: string
         /**
-         * When a hold of this kind began.
+         * When this kind of wait began.
          */
         since: string
       }
@@ -9231,11 +9231,11 @@ export interface Operations {
        */
       gaps?: {
         /**
-         * The 50 longest gaps, and while the operation runs also those that go on.
+         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
          *
          * @maxItems 500
          *
-         * Items: One gap.
+         * Items: One outage of a workload or Service.
          */
         items?: {
           /**
@@ -9251,11 +9251,11 @@ export interface Operations {
            */
           loses: 'EveryPod' | 'Majority'
           /**
-           * `Majority`: how many Ready members make one.
+           * For `Majority`: how many Ready members form a majority.
            */
           majority?: number
           /**
-           * A Service: the workload of the last pod that it had.
+           * For a Service: the workload of its last pod.
            */
           workload?: string
           /**
@@ -9263,15 +9263,15 @@ export interface Operations {
            */
           since: string
           /**
-           * How long it lasted. Absent while both the gap and the operation go on.
+           * How long the gap lasted. Absent until the gap or the operation ends.
            */
           seconds?: number
           /**
-           * It was not over when Kobe last looked.
+           * Whether the gap was still open when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when it began.
+           * The first ten nodes that were in progress when the gap began.
            *
            * @maxItems 10
            *
@@ -9279,7 +9279,7 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
@@ -9305,7 +9305,7 @@ export interface Operations {
           until: string
         }[]
         /**
-         * Up to when this record is complete.
+         * The time up to which this record is complete.
          */
         watchedUntil: string
       }
@@ -9335,19 +9335,19 @@ export interface Operations {
        */
       result?: {
         /**
-         * The outcome alone. If `message` differs, there is more to know.
+         * The outcome in brief. `status.message` may add details.
          */
         summary: string
         /**
-         * Unless it succeeded: its message without the headline and the listed gaps.
+         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
          */
         cause?: string
         /**
-         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
         headline?: string
         /**
-         * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
          *
          * @maxItems 50
          *
@@ -9363,7 +9363,7 @@ export interface Operations {
          */
         suspects?: string[]
         /**
-         * Nodes that it left out.
+         * Nodes that the operation left out.
          *
          * @maxItems 50
          *
@@ -9384,7 +9384,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by successors of evicted pods.
+         * Workloads whose pods were preempted by replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -9392,7 +9392,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Jobs and other pods that it ended while they ran.
+         * Running Jobs and other pods that the operation ended.
          *
          * @maxItems 50
          *
@@ -9497,7 +9497,7 @@ export interface Operations {
          */
         podsLeft?: number
         /**
-         * What holds up its drain most, or why it failed.
+         * The main obstacle to the node's drain, or why the node failed.
          */
         cause?: {
           /**
@@ -9567,7 +9567,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -9612,7 +9612,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -9624,7 +9624,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -9768,15 +9768,15 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
-           * What it waits for.
+           * What the operation waits for.
            */
           cause: string
           /**
-           * When a hold of this kind began.
+           * When this kind of wait began.
            */
           since: string
         }
@@ -9785,11 +9785,11 @@ export interface Operations {
          */
         gaps?: {
           /**
-           * The 50 longest gaps, and while the operation runs also those that go on.
+           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
            *
            * @maxItems 500
            *
-           * Items: One gap.
+           * Items: One outage of a workload or Service.
            */
           items?: {
             /**
@@ -9805,11 +9805,11 @@ export interface Operations {
              */
             loses: 'EveryPod' | 'Majority'
             /**
-             * `Majority`: how many Ready members make one.
+             * For `Majority`: how many Ready members form a majority.
              */
             majority?: number
             /**
-             * A Service: the workload of the last pod that it had.
+             * For a Service: the workload of its last pod.
              */
             workload?: string
             /**
@@ -9817,15 +9817,15 @@ export interface Operations {
              */
             since: string
             /**
-             * How long it lasted. Absent while both the gap and the operation go on.
+             * How long the gap lasted. Absent until the gap or the operation ends.
              */
             seconds?: number
             /**
-             * It was not over when Kobe last looked.
+             * Whether the gap was still open when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when it began.
+             * The first ten nodes that were in progress when the gap began.
              *
              * @maxItems 10
              *
@@ -9833,7 +9833,7 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
@@ -9859,7 +9859,7 @@ export interface Operations {
             until: string
           }[]
           /**
-           * Up to when this record is complete.
+           * The time up to which this record is complete.
            */
           watchedUntil: string
         }
@@ -9889,19 +9889,19 @@ export interface Operations {
          */
         result?: {
           /**
-           * The outcome alone. If `message` differs, there is more to know.
+           * The outcome in brief. `status.message` may add details.
            */
           summary: string
           /**
-           * Unless it succeeded: its message without the headline and the listed gaps.
+           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
            */
           cause?: string
           /**
-           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
           headline?: string
           /**
-           * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
            *
            * @maxItems 50
            *
@@ -9917,7 +9917,7 @@ export interface Operations {
            */
           suspects?: string[]
           /**
-           * Nodes that it left out.
+           * Nodes that the operation left out.
            *
            * @maxItems 50
            *
@@ -9938,7 +9938,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by successors of evicted pods.
+           * Workloads whose pods were preempted by replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -9946,7 +9946,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Jobs and other pods that it ended while they ran.
+           * Running Jobs and other pods that the operation ended.
            *
            * @maxItems 50
            *
@@ -10051,7 +10051,7 @@ export interface Operations {
            */
           podsLeft?: number
           /**
-           * What holds up its drain most, or why it failed.
+           * The main obstacle to the node's drain, or why the node failed.
            */
           cause?: {
             /**
@@ -10121,7 +10121,7 @@ export interface Operations {
            */
           annotations?: string[]
           /**
-           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
         }
@@ -10166,7 +10166,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
            */
           acceptDamage?: boolean
           /**
@@ -10178,7 +10178,7 @@ export interface Operations {
            */
           allowPendingPods?: boolean
           /**
-           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
           /**
@@ -10350,15 +10350,15 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
-           * What it waits for.
+           * What the operation waits for.
            */
           cause: string
           /**
-           * When a hold of this kind began.
+           * When this kind of wait began.
            */
           since: string
         }
@@ -10367,11 +10367,11 @@ export interface Operations {
          */
         gaps?: {
           /**
-           * The 50 longest gaps, and while the operation runs also those that go on.
+           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
            *
            * @maxItems 500
            *
-           * Items: One gap.
+           * Items: One outage of a workload or Service.
            */
           items?: {
             /**
@@ -10387,11 +10387,11 @@ export interface Operations {
              */
             loses: 'EveryPod' | 'Majority'
             /**
-             * `Majority`: how many Ready members make one.
+             * For `Majority`: how many Ready members form a majority.
              */
             majority?: number
             /**
-             * A Service: the workload of the last pod that it had.
+             * For a Service: the workload of its last pod.
              */
             workload?: string
             /**
@@ -10399,15 +10399,15 @@ export interface Operations {
              */
             since: string
             /**
-             * How long it lasted. Absent while both the gap and the operation go on.
+             * How long the gap lasted. Absent until the gap or the operation ends.
              */
             seconds?: number
             /**
-             * It was not over when Kobe last looked.
+             * Whether the gap was still open when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when it began.
+             * The first ten nodes that were in progress when the gap began.
              *
              * @maxItems 10
              *
@@ -10415,7 +10415,7 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
@@ -10441,7 +10441,7 @@ export interface Operations {
             until: string
           }[]
           /**
-           * Up to when this record is complete.
+           * The time up to which this record is complete.
            */
           watchedUntil: string
         }
@@ -10471,19 +10471,19 @@ export interface Operations {
          */
         result?: {
           /**
-           * The outcome alone. If `message` differs, there is more to know.
+           * The outcome in brief. `status.message` may add details.
            */
           summary: string
           /**
-           * Unless it succeeded: its message without the headline and the listed gaps.
+           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
            */
           cause?: string
           /**
-           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
           headline?: string
           /**
-           * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
            *
            * @maxItems 50
            *
@@ -10499,7 +10499,7 @@ export interface Operations {
            */
           suspects?: string[]
           /**
-           * Nodes that it left out.
+           * Nodes that the operation left out.
            *
            * @maxItems 50
            *
@@ -10520,7 +10520,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by successors of evicted pods.
+           * Workloads whose pods were preempted by replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -10528,7 +10528,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Jobs and other pods that it ended while they ran.
+           * Running Jobs and other pods that the operation ended.
            *
            * @maxItems 50
            *
@@ -10633,7 +10633,7 @@ export interface Operations {
            */
           podsLeft?: number
           /**
-           * What holds up its drain most, or why it failed.
+           * The main obstacle to the node's drain, or why the node failed.
            */
           cause?: {
             /**
@@ -10703,7 +10703,7 @@ export interface Operations {
            */
           annotations?: string[]
           /**
-           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
         }
@@ -10748,7 +10748,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
            */
           acceptDamage?: boolean
           /**
@@ -10760,7 +10760,7 @@ export interface Operations {
            */
           allowPendingPods?: boolean
           /**
-           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
           /**
@@ -10912,7 +10912,7 @@ export interface Operations {
        */
       holds: {
         /**
-         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
@@ -11042,15 +11042,15 @@ export interface Operations {
        */
       hold?: {
         /**
-         * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+         * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
          */
         kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
         /**
-         * What it waits for.
+         * What the operation waits for.
          */
         cause: string
         /**
-         * When a hold of this kind began.
+         * When this kind of wait began.
          */
         since: string
       }
@@ -11059,11 +11059,11 @@ export interface Operations {
        */
       gaps?: {
         /**
-         * The 50 longest gaps, and while the operation runs also those that go on.
+         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
          *
          * @maxItems 500
          *
-         * Items: One gap.
+         * Items: One outage of a workload or Service.
          */
         items?: {
           /**
@@ -11079,11 +11079,11 @@ export interface Operations {
            */
           loses: 'EveryPod' | 'Majority'
           /**
-           * `Majority`: how many Ready members make one.
+           * For `Majority`: how many Ready members form a majority.
            */
           majority?: number
           /**
-           * A Service: the workload of the last pod that it had.
+           * For a Service: the workload of its last pod.
            */
           workload?: string
           /**
@@ -11091,15 +11091,15 @@ export interface Operations {
            */
           since: string
           /**
-           * How long it lasted. Absent while both the gap and the operation go on.
+           * How long the gap lasted. Absent until the gap or the operation ends.
            */
           seconds?: number
           /**
-           * It was not over when Kobe last looked.
+           * Whether the gap was still open when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when it began.
+           * The first ten nodes that were in progress when the gap began.
            *
            * @maxItems 10
            *
@@ -11107,7 +11107,7 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the plan at the operation's start named it. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
@@ -11133,7 +11133,7 @@ export interface Operations {
           until: string
         }[]
         /**
-         * Up to when this record is complete.
+         * The time up to which this record is complete.
          */
         watchedUntil: string
       }
@@ -11163,19 +11163,19 @@ export interface Operations {
        */
       result?: {
         /**
-         * The outcome alone. If `message` differs, there is more to know.
+         * The outcome in brief. `status.message` may add details.
          */
         summary: string
         /**
-         * Unless it succeeded: its message without the headline and the listed gaps.
+         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
          */
         cause?: string
         /**
-         * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+         * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
          */
         headline?: string
         /**
-         * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
          *
          * @maxItems 50
          *
@@ -11191,7 +11191,7 @@ export interface Operations {
          */
         suspects?: string[]
         /**
-         * Nodes that it left out.
+         * Nodes that the operation left out.
          *
          * @maxItems 50
          *
@@ -11212,7 +11212,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by successors of evicted pods.
+         * Workloads whose pods were preempted by replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -11220,7 +11220,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Jobs and other pods that it ended while they ran.
+         * Running Jobs and other pods that the operation ended.
          *
          * @maxItems 50
          *
@@ -11325,7 +11325,7 @@ export interface Operations {
          */
         podsLeft?: number
         /**
-         * What holds up its drain most, or why it failed.
+         * The main obstacle to the node's drain, or why the node failed.
          */
         cause?: {
           /**
@@ -11395,7 +11395,7 @@ export interface Operations {
          */
         annotations?: string[]
         /**
-         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
       }
@@ -11440,7 +11440,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
          */
         acceptDamage?: boolean
         /**
@@ -11452,7 +11452,7 @@ export interface Operations {
          */
         allowPendingPods?: boolean
         /**
-         * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+         * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
          */
         ignoreLocks?: boolean
         /**
@@ -12561,7 +12561,7 @@ export interface Operations {
            */
           name: string
           /**
-           * `Unknown` if the check has no recent result.
+           * The check's result, or `Unknown` if it has no recent one.
            */
           result: 'Passing' | 'Failing' | 'Unknown'
           /**
@@ -12716,15 +12716,15 @@ export interface Operations {
          */
         hold?: {
           /**
-           * `Waiting` and `WaitingForJobs` hold the next batch, `Paused` holds the running one, and `Frozen` lasts until a person ends it.
+           * `Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.
            */
           kind: 'Waiting' | 'WaitingForJobs' | 'Paused' | 'Frozen'
           /**
-           * What it waits for.
+           * What the operation waits for.
            */
           cause: string
           /**
-           * When a hold of this kind began.
+           * When this kind of wait began.
            */
           since: string
         }
@@ -12733,11 +12733,11 @@ export interface Operations {
          */
         gaps?: {
           /**
-           * The 50 longest gaps, and while the operation runs also those that go on.
+           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
            *
            * @maxItems 500
            *
-           * Items: One gap.
+           * Items: One outage of a workload or Service.
            */
           items?: {
             /**
@@ -12753,11 +12753,11 @@ export interface Operations {
              */
             loses: 'EveryPod' | 'Majority'
             /**
-             * `Majority`: how many Ready members make one.
+             * For `Majority`: how many Ready members form a majority.
              */
             majority?: number
             /**
-             * A Service: the workload of the last pod that it had.
+             * For a Service: the workload of its last pod.
              */
             workload?: string
             /**
@@ -12765,15 +12765,15 @@ export interface Operations {
              */
             since: string
             /**
-             * How long it lasted. Absent while both the gap and the operation go on.
+             * How long the gap lasted. Absent until the gap or the operation ends.
              */
             seconds?: number
             /**
-             * It was not over when Kobe last looked.
+             * Whether the gap was still open when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when it began.
+             * The first ten nodes that were in progress when the gap began.
              *
              * @maxItems 10
              *
@@ -12781,7 +12781,7 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the plan at the operation's start named it. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
@@ -12807,7 +12807,7 @@ export interface Operations {
             until: string
           }[]
           /**
-           * Up to when this record is complete.
+           * The time up to which this record is complete.
            */
           watchedUntil: string
         }
@@ -12837,19 +12837,19 @@ export interface Operations {
          */
         result?: {
           /**
-           * The outcome alone. If `message` differs, there is more to know.
+           * The outcome in brief. `status.message` may add details.
            */
           summary: string
           /**
-           * Unless it succeeded: its message without the headline and the listed gaps.
+           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
            */
           cause?: string
           /**
-           * What is down, the suspect nodes, and the number of nodes left out. Absent if there is none of these.
+           * Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.
            */
           headline?: string
           /**
-           * After a success that took nodes down: the health checks that had to pass. If it is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
            *
            * @maxItems 50
            *
@@ -12865,7 +12865,7 @@ export interface Operations {
            */
           suspects?: string[]
           /**
-           * Nodes that it left out.
+           * Nodes that the operation left out.
            *
            * @maxItems 50
            *
@@ -12886,7 +12886,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by successors of evicted pods.
+           * Workloads whose pods were preempted by replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -12894,7 +12894,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Jobs and other pods that it ended while they ran.
+           * Running Jobs and other pods that the operation ended.
            *
            * @maxItems 50
            *
@@ -12999,7 +12999,7 @@ export interface Operations {
            */
           podsLeft?: number
           /**
-           * What holds up its drain most, or why it failed.
+           * The main obstacle to the node's drain, or why the node failed.
            */
           cause?: {
             /**
@@ -13065,7 +13065,7 @@ export interface Operations {
            */
           annotations?: string[]
           /**
-           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           * An ID that is recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
         }
@@ -13110,7 +13110,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Forget the short workloads and failed hooks that earlier operations have left, and do not wait for them.
+           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
            */
           acceptDamage?: boolean
           /**
@@ -13122,7 +13122,7 @@ export interface Operations {
            */
           allowPendingPods?: boolean
           /**
-           * Provider `reboot`: restart a node even while a package manager or an inhibitor of shutdown holds a lock.
+           * For provider `reboot`: restart a node even while a package manager or a shutdown inhibitor holds a lock.
            */
           ignoreLocks?: boolean
           /**

@@ -109,7 +109,9 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
       npm_config_prefix: project.dir,
       KOBE_REPOSITORY: `file://${source.dir}/kobe`,
     })
-    expect(await shellOk(project, 'kobe with-lease --local -- kubectl get nodes -o name', on(24, project))).toContain('node/')
+    expect(await shellOk(project, 'kobe with-lease --local -- kubectl get nodes -o name', on(24, project))).toContain(
+      'node/',
+    )
   })
 
   test.each([

@@ -54,7 +54,7 @@ spec:
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: "URL of its keys. Default: the one in its discovery document, else `<issuer>/.well-known/jwks.json`."
+                          description: "URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`."
                           minLength: 1
                           type: string
                         certificateAuthority:
@@ -97,7 +97,7 @@ spec:
                           default:
                             - RS256
                         clientId:
-                          description: ID of the public client with which `kobe login` and the web page log in. Only the first policy that has one is offered.
+                          description: ID of the public client with which `kobe login` and the web page log in. If several policies set it, only the first is offered.
                           minLength: 1
                           type: string
                         scopes:
@@ -110,11 +110,11 @@ spec:
                             minLength: 1
                             type: string
                         pageClientId:
-                          description: "A client of its own for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`."
+                          description: "ID of a separate client for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`."
                           minLength: 1
                           type: string
                         pageScopes:
-                          description: "The scopes that the web page asks for. Default: `scopes`, at Keycloak without `offline_access`."
+                          description: "The scopes that the web page asks for. Default: `scopes`, without `offline_access` if the issuer is Keycloak."
                           x-kubernetes-list-type: atomic
                           minItems: 1
                           type: array
@@ -129,7 +129,7 @@ spec:
                       type: object
                       properties:
                         secretRef:
-                          description: Name of the Secret that holds it under the key `token`.
+                          description: Name of the Secret that holds the token under the key `token`.
                           minLength: 1
                           type: string
                       required:
@@ -154,7 +154,7 @@ spec:
                             type: string
                           default: []
                         requireSignedBody:
-                          description: "Refuses to create or extend a lease if the signature leaves out the body, as that of the published client does. Other requests always need a signed body. Default: false."
+                          description: "If true, a request to create or extend a lease must sign its body, which the published client does not do. Other requests always need a signed body. Default: false."
                           type: boolean
                       required:
                         - authorizedKeys
@@ -194,7 +194,7 @@ spec:
                       required:
                         - secretRef
                 identity:
-                  description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims."
+                  description: Template for a requester's identity, in which `{claim}` stands for the value of that claim. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.
                   minLength: 1
                   type: string
                   default: "{sub}"
@@ -219,7 +219,7 @@ spec:
                             type: string
                           claims:
                             type: object
-                            description: Claims by name. Every one must have one of its values.
+                            description: Accepted values by claim name. Every listed claim must match.
                             additionalProperties:
                               description: Accepted values.
                               x-kubernetes-list-type: atomic
@@ -261,7 +261,7 @@ spec:
                         type: integer
                         default: 2
                       quarantine:
-                        description: "Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: give up the proof. Default: none."
+                        description: "Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:

@@ -37,7 +37,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The files and job. `{{ "{{" }}name}}` is replaced with the parameter of that name. Without one it stays, and an Event reports it.
+              description: The files and job. `{{ "{{" }}name}}` is replaced with the parameter of that name. A placeholder without a parameter is left as it is, and an Event reports it.
               type: object
               properties:
                 files:
@@ -84,7 +84,7 @@ spec:
                         type: string
                       default: {}
                     runAsUser:
-                      description: "User ID. With it, the pod meets the `restricted` Pod Security Standard. Default: the image's user, and `baseline`."
+                      description: "User ID. If set, the pod meets the `restricted` Pod Security Standard, and otherwise `baseline`. Default: the image's user."
                       format: int32
                       minimum: 1
                       maximum: 2147483647

@@ -47,12 +47,12 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   type: string
                 ttl:
-                  description: How long the cluster is kept once it is bound. Extensions move `status.expiresAt`, never this.
+                  description: How long the cluster is kept once it is bound. Extensions change `status.expiresAt`, and leave this field unchanged.
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
                 requester:
-                  description: Who asks.
+                  description: Who requests the cluster.
                   type: object
                   properties:
                     type:
@@ -194,7 +194,7 @@ spec:
                 - ttl
                 - requester
             status:
-              description: The answer.
+              description: Observed state of the lease.
               type: object
               properties:
                 observedGeneration:
@@ -217,11 +217,11 @@ spec:
                   description: Name of the ClusterInstance.
                   type: string
                 url:
-                  description: "While Bound: where the cluster's Ingresses are served, if its pool gives it a name."
+                  description: The URL of the cluster's Ingresses while the lease is Bound, if the pool provides one.
                   pattern: ^https?://
                   type: string
                 binding:
-                  description: The pairing of one lease with one instance; the same on both.
+                  description: The pairing of one lease with one instance. Both objects store the same value.
                   type: object
                   properties:
                     bindingId:
@@ -345,7 +345,7 @@ spec:
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.
+                  description: Time of the last heartbeat. With `idleTimeout`, use of the cluster counts as one, and is recorded at most four times per timeout.
                   format: date-time
                   type: string
                 job:
@@ -355,7 +355,7 @@ spec:
                     - failed
                   description: The result of the command that used the cluster, as its holder reported it.
                 keptAt:
-                  description: When its holder left the cluster for inspection. From then on, `idleTimeout` does not apply.
+                  description: When the holder chose to keep the cluster for inspection. From then on, `idleTimeout` does not apply.
                   format: date-time
                   type: string
                 endedAt:
@@ -390,7 +390,7 @@ spec:
                   description: Human-readable status.
                   type: string
                 teardownReceipt:
-                  description: Proof of a verified cleanup, or of what is missing from it.
+                  description: "The record of a verified cleanup: what is proven to be gone, and what is not."
                   type: object
                   properties:
                     schemaVersion:
@@ -493,7 +493,7 @@ spec:
                               - verified
                               - notApplicable
                               - unknown
-                            description: "`unknown` keeps the instance quarantined."
+                            description: Result of the check. `unknown` keeps the instance quarantined.
                           reason:
                             description: Reason code if it is not verified.
                             type: string
@@ -506,7 +506,7 @@ spec:
                               type: string
                             default: []
                           kind:
-                            description: Kind of the object, for one that is known by UID.
+                            description: Kind of the object, if it is identified by UID.
                             type: string
                           namespace:
                             description: Namespace of the object.
@@ -542,7 +542,7 @@ spec:
                         - quarantined
                       description: Whether everything is proven to be gone.
                     abandoned:
-                      description: Set if the cleanup was given up without proof. The receipt is final then.
+                      description: Set if the cleanup was given up without proof. The receipt is then final.
                       type: object
                       properties:
                         at:

@@ -71,7 +71,7 @@ spec:
                   type: object
                   properties:
                     maxClusters:
-                      description: Members beyond this number wait.
+                      description: Maximum number of members in the store. Further members wait.
                       format: int32
                       minimum: 0
                       maximum: 2147483647

@@ -58,7 +58,7 @@ spec:
                       description: Manage the cluster that the operator runs in.
                       type: boolean
                     endpoints:
-                      description: Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it sends nothing for 4 s, or is not ready while another is. The last one gets 20 s. While none responds, the state of the nodes is unknown.
+                      description: Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and fails over if it is silent for 4 s, or is not ready while another is. With no other server to use, Kobe waits 20 s. While none responds, the state of the nodes is unknown.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -126,7 +126,7 @@ spec:
                           type: string
                           default: kube-system
                         timeout:
-                          description: How long the Job may take to start, and then the node to go down; after the Job of an upgrade, how long the kubelet may take to report its version. The boot itself counts towards `nodeTimeout`.
+                          description: "Timeout for each of these steps: the Job starts, the node goes down, and, after an upgrade Job, the kubelet reports its version. The boot itself counts towards `nodeTimeout`."
                           pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
@@ -136,7 +136,7 @@ spec:
                           type: object
                           properties:
                             image:
-                              description: Without a tag or digest, the target version is the tag, with `-` for `+`.
+                              description: Container image. If it has no tag or digest, the tag is the target version, with `+` replaced by `-`.
                               minLength: 1
                               maxLength: 512
                               type: string
@@ -185,7 +185,7 @@ spec:
                                     maxLength: 253
                                     type: string
                                   path:
-                                    description: "Where to mount it: absolute, or below `/run/system-upgrade/secrets`. Default: its name."
+                                    description: "Mount path, absolute or relative to `/run/system-upgrade/secrets`. Default: the Secret's name."
                                     minLength: 1
                                     maxLength: 1024
                                     type: string
@@ -208,7 +208,7 @@ spec:
                               type: string
                               default: 10m
                             checkArgs:
-                              description: If set, the container runs with these on every control node that is to be upgraded, before the first cordon. A failure stops the upgrade.
+                              description: Arguments for a check that runs before the first cordon, on every control node that is to be upgraded. A failure stops the upgrade.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -217,7 +217,7 @@ spec:
                                 maxLength: 16384
                                 type: string
                             clusterArgs:
-                              description: If set, the container first runs with these instead of `args`, once, on the first control node.
+                              description: Arguments that replace `args` for one initial run on the first control node.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -228,7 +228,7 @@ spec:
                           required:
                             - image
                         markerFile:
-                          description: A node on which this file exists asks for a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.
+                          description: A file whose presence on a node requests a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.
                           minLength: 1
                           pattern: ^(/[^/]+)+$
                           maxLength: 1024
@@ -244,7 +244,7 @@ spec:
                           pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
                           type: string
                         secretRef:
-                          description: "Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. With several, one per line, each signs."
+                          description: "Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If it has several, one per line, each is used to sign."
                           type: object
                           properties:
                             name:
@@ -253,7 +253,7 @@ spec:
                               maxLength: 253
                               type: string
                             key:
-                              description: Key in it.
+                              description: Key in the Secret.
                               minLength: 1
                               maxLength: 253
                               type: string
@@ -270,7 +270,7 @@ spec:
                               maxLength: 253
                               type: string
                             key:
-                              description: Key in it.
+                              description: Key in the Secret.
                               minLength: 1
                               maxLength: 253
                               type: string
@@ -304,11 +304,11 @@ spec:
                         - url
                         - secretRef
                     simulated:
-                      description: Simulated machines, stored in a ConfigMap, behind simulated nodes.
+                      description: Simulated machines for simulated nodes, stored in a ConfigMap.
                       type: object
                       properties:
                         configMap:
-                          description: Name of the ConfigMap that holds them.
+                          description: Name of the ConfigMap that holds the machines.
                           minLength: 1
                           maxLength: 253
                           type: string
@@ -346,7 +346,7 @@ spec:
                               maxLength: 253
                               type: string
                             key:
-                              description: Key in it.
+                              description: Key in the Secret.
                               minLength: 1
                               maxLength: 253
                               type: string
@@ -359,7 +359,7 @@ spec:
                           pattern: ^[-A-Za-z0-9]+$
                           type: string
                         projectId:
-                          description: ID of the project that owns it.
+                          description: ID of the project that owns the cluster.
                           minLength: 1
                           maxLength: 64
                           pattern: ^[-A-Za-z0-9]+$
@@ -429,7 +429,7 @@ spec:
                               type: string
                               default: /etc/kubernetes/pki/etcd
                             upgradeCommand:
-                              description: "Enables upgrades of an ExternalManaged cluster. Runs as root with two more arguments: `cluster` or `node`, and the version."
+                              description: "Command that upgrades an ExternalManaged cluster. It runs as root, with two more arguments: `cluster` or `node`, and the version."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               maxItems: 64
@@ -451,7 +451,7 @@ spec:
                               pattern: ^[-A-Za-z0-9]+$
                               type: string
                             networkIds:
-                              description: "A VM gets those that lie in its zone. Default: the networks of the VM that it replaces, or of another in its zone."
+                              description: "Networks for new VMs. A VM gets those in its zone. Default: the networks of the VM that it replaces, or of another VM in its zone."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               maxItems: 16
@@ -478,7 +478,7 @@ spec:
                                   type: string
                               x-kubernetes-preserve-unknown-fields: true
                             expunge:
-                              description: Expunge destroyed VMs at once. Turn it off if the account may not.
+                              description: Expunge destroyed VMs at once. Turn it off if the account may not expunge.
                               type: boolean
                               default: true
                           x-kubernetes-preserve-unknown-fields: true
@@ -506,11 +506,11 @@ spec:
                       type: object
                       properties:
                         region:
-                          description: Required. Such as `eu-west-1`.
+                          description: Required. The AWS region, such as `eu-west-1`.
                           type: string
                         groupNames:
                           type: object
-                          description: Required. The name of the Auto Scaling group, by the name of its node group.
+                          description: Required. Maps the name of each node group to the name of its Auto Scaling group.
                           additionalProperties:
                             type: string
                         credentialsSecretRef:
@@ -559,7 +559,7 @@ spec:
                           type: string
                         machineDeployments:
                           type: object
-                          description: Required. The name of the MachineDeployment, by the name of its node group. Under a ClusterClass, its name in the Cluster's topology works too.
+                          description: Required. Maps the name of each node group to the name of its MachineDeployment. With a ClusterClass, the name in the Cluster's topology works too.
                           additionalProperties:
                             type: string
                   x-kubernetes-validations:
@@ -743,13 +743,13 @@ spec:
                           additionalProperties:
                             type: string
                         timeout:
-                          description: Time from the start of the first operation that waited for the node, after which long jobs are evicted like other pods.
+                          description: How long Kobe waits for long jobs before it evicts them. Counted from the start of the first operation that waited for the node.
                           pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                           maxLength: 64
                           type: string
                           default: 24h
                     loadBalancerDelay:
-                      description: "Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
+                      description: "Minimum time between cordoning a node, which removes it from load balancers, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string
@@ -759,7 +759,7 @@ spec:
                         - Fail
                         - Skip
                         - Force
-                      description: "`Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets."
+                      description: "What happens when a drain times out. `Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets."
                       default: Fail
                   default: {}
                 nodeTimeout:
@@ -809,7 +809,7 @@ spec:
                         enum:
                           - Service
                           - Recovery
-                        description: A `Service` check, such as an error rate, should never fail, and takes part in the proof of a change. A `Recovery` check, such as the health of storage, may fail during a node's turn, and must pass between batches.
+                        description: A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime`. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.
                       recoveryTimeout:
                         description: "How long an operation waits for a `Recovery` check to pass. Default: 1h."
                         pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -820,7 +820,7 @@ spec:
                         type: object
                         properties:
                           namespaces:
-                            description: Their namespaces.
+                            description: Namespaces of the workloads.
                             x-kubernetes-list-type: atomic
                             minItems: 1
                             maxItems: 64
@@ -832,7 +832,7 @@ spec:
                               type: string
                           matchLabels:
                             type: object
-                            description: Labels that they must have.
+                            description: Labels that the workloads must have.
                             additionalProperties:
                               type: string
                           tolerateUnavailable:
@@ -865,7 +865,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key in the Secret.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -882,7 +882,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key in the Secret.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -897,7 +897,7 @@ spec:
                         required:
                           - url
                       prometheus:
-                        description: A query whose single value is compared. No value, NaN and more than one value are unhealthy.
+                        description: Compares a query's result with a threshold. The check fails if the result is empty, NaN or several values.
                         type: object
                         properties:
                           url:
@@ -933,7 +933,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key in the Secret.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -950,7 +950,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               key:
-                                description: Key in it.
+                                description: Key in the Secret.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
@@ -995,7 +995,7 @@ spec:
                         type: object
                         properties:
                           expression:
-                            description: "CEL over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Cut off after 250 ms."
+                            description: "A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Evaluation stops after 250 ms."
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -1056,7 +1056,7 @@ spec:
                           - AfterNode
                         description: "`BeforeOperation`: once, before the first change. `BeforeDrain`: before a node is cordoned. `AfterDrain`: before it goes down. `AfterNode`: when its batch is over, also after a failure or a cancellation."
                       operations:
-                        description: "The operations that run it. Default: all of these."
+                        description: "The operations that run the hook. Default: all."
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 4
@@ -1070,7 +1070,7 @@ spec:
                             - ScaleDown
                           description: A strategy of a rollout, or another operation.
                       groups:
-                        description: "The nodes that it is for; `BeforeOperation` runs on one of them. Default: all."
+                        description: "The node groups that the hook applies to. A `BeforeOperation` hook runs on one of their nodes. Default: all."
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1130,7 +1130,7 @@ spec:
                               maxLength: 253
                               type: string
                             path:
-                              description: "Where to mount it: absolute, or below `/run/system-upgrade/secrets`. Default: its name."
+                              description: "Mount path, absolute or relative to `/run/system-upgrade/secrets`. Default: the Secret's name."
                               minLength: 1
                               maxLength: 1024
                               type: string
@@ -1178,7 +1178,7 @@ spec:
                         - One
                         - OnePerZone
                         - "Off"
-                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also removes the trial pod and the soak."
+                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also skips `soakTime` and the trial move of a single pod to a changed node."
                       default: One
                     consecutive:
                       description: How many times in a row each health check has to pass.
@@ -1188,7 +1188,7 @@ spec:
                       type: integer
                       default: 1
                     soakTime:
-                      description: "Restarts and upgrades: how long a moved pod must stay Ready on a changed node before others follow. A `Service` check must pass for as long. Default: a minute with such a check, otherwise a tenth of the time of a batch and at most 30 seconds."
+                      description: "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s."
                       pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
                       maxLength: 15
                       type: string
@@ -1199,7 +1199,7 @@ spec:
                       type: string
                   default: {}
                 order:
-                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Entries of the form `label=value` are service tiers: within a group, a node goes with the last listed tier that it runs a pod of."
+                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Pod labels, written as `label=value`, order the nodes within a group: the last listed label that one of its pods has gives a node its position."
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
@@ -1217,7 +1217,7 @@ spec:
                   type: object
                   properties:
                     deadAfter:
-                      description: "A node that has not been Ready for this long is dead: it is replaced or removed without waiting for healthy neighbours. Default: 10m."
+                      description: "A node that has not been Ready for this long counts as dead. Kobe replaces or removes it without waiting for other nodes to be healthy. Default: 10m."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -1249,7 +1249,7 @@ spec:
                         - Automatic
                       description: "`Manual` (default): operations start on request only. `Automatic`: also when nodes are outdated by their settings, image, `version` or `maxNodeAge`."
                     version:
-                      description: Automatic mode upgrades nodes that run an older Kubernetes version.
+                      description: The desired Kubernetes version. Automatic mode upgrades nodes that run an older one.
                       minLength: 1
                       pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+([-+][-+.0-9A-Za-z]+)?$
                       maxLength: 64
@@ -1264,7 +1264,7 @@ spec:
                       type: object
                       properties:
                         enabled:
-                          description: Restart them inside the windows. A node requests it through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+                          description: Whether Kobe restarts nodes that request it, within the maintenance windows. A node asks through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
                           type: boolean
                         conditions:
                           description: Further Node conditions that request a restart when True.
@@ -1295,7 +1295,7 @@ spec:
                       type: object
                       properties:
                         namespaces:
-                          description: Their namespaces.
+                          description: Namespaces of the workloads.
                           x-kubernetes-list-type: atomic
                           minItems: 1
                           maxItems: 64
@@ -1307,11 +1307,11 @@ spec:
                             type: string
                         matchLabels:
                           type: object
-                          description: Labels that they must have.
+                          description: Labels that the workloads must have.
                           additionalProperties:
                             type: string
                     windows:
-                      description: "An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
+                      description: "Maintenance windows. An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
                       x-kubernetes-list-type: atomic
                       maxItems: 32
                       type: array
@@ -1364,7 +1364,7 @@ spec:
                         type: object
                         properties:
                           start:
-                            description: Its first instant, in RFC 3339 with an offset.
+                            description: When the period begins, in RFC 3339 with an offset.
                             format: date-time
                             type: string
                           end:
@@ -1372,7 +1372,7 @@ spec:
                             format: date-time
                             type: string
                           reason:
-                            description: Shown in the status while it applies.
+                            description: A reason, shown in the status during the period.
                             minLength: 1
                             maxLength: 256
                             type: string
@@ -1391,7 +1391,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     bakeTime:
-                      description: "How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m."
+                      description: "How long an earlier wave must be up to date and healthy before a later one starts. If two clusters differ, the longer value applies. Default: 1m."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -1402,13 +1402,13 @@ spec:
                       maximum: 2147483647
                       type: integer
                     blockedAfter:
-                      description: "Due work that finishes no node for this long, or for a whole window, is reported as blocked. Default: 12h."
+                      description: "Automatic work is reported as blocked if it finishes no node for this long, or for a whole window. Default: 12h."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                   default: {}
                 notifications:
-                  description: Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when due work is blocked.
+                  description: Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when automatic work is blocked.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1432,7 +1432,7 @@ spec:
                           - pagerDuty
                         description: Message format.
                       events:
-                        description: "Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`; these four name no operation. Default: for `webhook`, all but these four; for `slack`, all but `Alert` and `Recovered`; for `pagerDuty`, `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts."
+                        description: Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1470,7 +1470,7 @@ spec:
                             maxLength: 253
                             type: string
                           key:
-                            description: Key in it.
+                            description: Key in the Secret.
                             minLength: 1
                             maxLength: 253
                             type: string
@@ -1478,7 +1478,7 @@ spec:
                         required:
                           - name
                       routingKeySecretRef:
-                        description: "`pagerDuty`: Secret with the integration key."
+                        description: "For `pagerDuty`: Secret with the integration key."
                         type: object
                         properties:
                           name:
@@ -1487,7 +1487,7 @@ spec:
                             maxLength: 253
                             type: string
                           key:
-                            description: Key in it.
+                            description: Key in the Secret.
                             minLength: 1
                             maxLength: 253
                             type: string
@@ -1495,7 +1495,7 @@ spec:
                         required:
                           - name
                       signingSecretRef:
-                        description: "`webhook`: Secret with a `whsec_` secret to sign requests with."
+                        description: "For `webhook`: Secret with a `whsec_` secret to sign requests with."
                         type: object
                         properties:
                           name:
@@ -1504,7 +1504,7 @@ spec:
                             maxLength: 253
                             type: string
                           key:
-                            description: Key in it.
+                            description: Key in the Secret.
                             minLength: 1
                             maxLength: 253
                             type: string
@@ -1521,7 +1521,7 @@ spec:
                             maxLength: 253
                             type: string
                           key:
-                            description: Key in it.
+                            description: Key in the Secret.
                             minLength: 1
                             maxLength: 253
                             type: string
@@ -1590,7 +1590,7 @@ spec:
                     - Destroying
                   description: Lifecycle state of the cluster. Changed only by compare-and-set.
                 operation:
-                  description: The operation that holds the cluster.
+                  description: The current operation, which locks the cluster against others.
                   type: object
                   properties:
                     name:
@@ -1612,7 +1612,7 @@ spec:
                         - Destroy
                       description: Operation type.
                     startedAt:
-                      description: When it acquired the cluster.
+                      description: When the operation locked the cluster.
                       format: date-time
                       type: string
                     from:
@@ -1646,7 +1646,7 @@ spec:
                         - Recovering
                         - Error
                         - Destroying
-                      description: State the operation set; absent when it runs without a change of state.
+                      description: The cluster state that the operation set. Absent if it did not change the state.
                     wanted:
                       description: Target settings, fixed when the work began. Later spec changes wait for the next operation.
                       x-kubernetes-list-type: map
@@ -1655,7 +1655,7 @@ spec:
                       maxItems: 64
                       type: array
                       items:
-                        description: Settings of one group as they were when the run began.
+                        description: Settings of one group as they were when the operation began.
                         type: object
                         properties:
                           name:
@@ -1696,7 +1696,7 @@ spec:
                           - name
                           - settings
                     scale:
-                      description: What a Scale does, fixed when it acquired the cluster.
+                      description: The plan of a Scale operation, fixed when it locked the cluster.
                       type: object
                       properties:
                         group:
@@ -1704,13 +1704,13 @@ spec:
                           minLength: 1
                           type: string
                         from:
-                          description: Its size before.
+                          description: The group's previous size.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         to:
-                          description: Its desired size.
+                          description: The group's desired size.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -1768,7 +1768,7 @@ spec:
                             minLength: 1
                             type: string
                         removingSince:
-                          description: When the removal of machines began. From then on it cannot be cancelled.
+                          description: When the removal of machines began. From then on, the operation cannot be cancelled.
                           format: date-time
                           type: string
                         aborted:
@@ -1793,32 +1793,32 @@ spec:
                         - to
                         - nodes
                     batch:
-                      description: The current batch. Its nodes are claimed together before any is touched.
+                      description: The nodes that are being changed together. All are recorded before any is touched.
                       type: object
                       properties:
                         startedAt:
-                          description: When it was claimed; its deadline is `nodeTimeout` later.
+                          description: When the batch began. Its deadline is `nodeTimeout` later.
                           format: date-time
                           type: string
                         group:
-                          description: The group of the batch's nodes, or the first if there are several.
+                          description: The group of the batch's nodes, or the first of several groups.
                           minLength: 1
                           type: string
                         surge:
-                          description: "Replace: the replacements must be Ready before these nodes are cordoned."
+                          description: "For Replace: whether the new nodes must be Ready before these nodes are cordoned."
                           type: boolean
                         paused:
-                          description: Its drains wait for the cluster to be healthy. Their timeout starts again afterwards.
+                          description: Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.
                           type: boolean
                         drainStartedAt:
-                          description: "Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here."
+                          description: "For Replace: start of the drain timeout, when the new nodes became Ready or a pause ended."
                           format: date-time
                           type: string
                         awaitsSuccessors:
-                          description: Its drains keep pods until their successors are Ready. The drain timeout is suspended.
+                          description: Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.
                           type: boolean
                         successorsReadyAt:
-                          description: When that wait ended; the drain timeout starts again from here.
+                          description: When the wait for replacement pods ended and the drain timeout started again.
                           format: date-time
                           type: string
                         trial:
@@ -1839,13 +1839,13 @@ spec:
                             - pod
                             - workload
                         soakSeconds:
-                          description: The length of a soak that began during this batch. It is added to the batch's deadline.
+                          description: Seconds added to the batch's deadline because `pace.soakTime` began during the batch.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         movedClaims:
-                          description: "Replace: volume claims of Ready pods on its nodes. A drain waits until each that has left has a Ready pod again."
+                          description: "For Replace: volume claims of Ready pods on the batch's nodes. Drains wait until each moved claim has a Ready pod again."
                           x-kubernetes-list-type: atomic
                           maxItems: 500
                           type: array
@@ -1891,7 +1891,7 @@ spec:
                               - replicaSet
                               - restartedAt
                         outdated:
-                          description: "Replace: outdated nodes of the group outside of the batch. It must not grow."
+                          description: "For Replace: number of the group's outdated nodes outside the batch. It must not grow."
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -1913,7 +1913,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               bootId:
-                                description: Its boot ID when it was claimed; a different one proves a restart.
+                                description: The node's boot ID when the batch began. A different ID proves a restart.
                                 minLength: 1
                                 maxLength: 64
                                 type: string
@@ -1952,21 +1952,21 @@ spec:
                                     maxLength: 512
                                     type: string
                               stopRequestedAt:
-                                description: Stored before the provider is asked to stop or restart the machine.
+                                description: When Kobe decided to stop or restart the machine. Stored before the provider is asked.
                                 format: date-time
                                 type: string
                               terminateRequestedAt:
-                                description: Stored before the machine leaves etcd or is terminated.
+                                description: When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.
                                 format: date-time
                                 type: string
                               withdrawn:
-                                description: It returns to service unchanged, and may be picked again.
+                                description: Whether the node returns to service unchanged. A later batch may pick it again.
                                 type: boolean
                               surplus:
-                                description: "Replace: it is a replacement that failed or is not needed, so it does not count as progress."
+                                description: "For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress."
                                 type: boolean
                               stopped:
-                                description: Its machine was seen stopped, so it is not stopped a second time.
+                                description: Whether the machine was seen stopped, so that Kobe does not stop it again.
                                 type: boolean
                               upgrade:
                                 type: string
@@ -1979,7 +1979,7 @@ spec:
                                 maxLength: 512
                                 type: string
                               restoring:
-                                description: It failed to start with the new settings, so the previous ones are restored, once.
+                                description: Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.
                                 type: boolean
                               failed:
                                 description: Why it failed.
@@ -2008,7 +2008,7 @@ spec:
                         - group
                         - nodes
                     freeze:
-                      description: "Replace: the failure that froze the operation."
+                      description: "For Replace: the failure that froze the operation."
                       type: object
                       properties:
                         reason:
@@ -2025,7 +2025,7 @@ spec:
                           format: date-time
                           type: string
                         created:
-                          description: "The freeze object was seen, so its absence now means: resume."
+                          description: Whether Kobe has seen the freeze ConfigMap. If so, deleting it resumes the operation.
                           type: boolean
                       required:
                         - reason
@@ -2038,10 +2038,10 @@ spec:
                       maximum: 2147483647
                       type: integer
                     retriedSkipped:
-                      description: "Replace: the skipped nodes have had their second turn."
+                      description: "For Replace: whether the skipped nodes have been retried."
                       type: boolean
                     lastBatchAt:
-                      description: When the last batch was done; `bakeTime` runs from here.
+                      description: When the last batch ended. `bakeTime` counts from this time.
                       format: date-time
                       type: string
                     holdSince:
@@ -2174,7 +2174,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           placed:
-                            description: How many of its pods had a node. Further pods need not get one.
+                            description: How many of its pods had a node. Pods beyond this number count as a scale-up.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2198,7 +2198,7 @@ spec:
                             maxLength: 64
                             type: string
                           ready:
-                            description: How many Ready pods it must have again.
+                            description: How many Ready pods the workload must have again.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2209,18 +2209,18 @@ spec:
                             maxLength: 317
                             type: string
                           recovered:
-                            description: It has had that many since its last eviction, so a later revision holds nothing.
+                            description: Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.
                             type: boolean
                           recoveredAt:
-                            description: When it recovered. Younger pods replace pods that somebody else deleted.
+                            description: When the workload recovered. Pods created later are not attributed to the eviction.
                             format: date-time
                             type: string
                           shortSince:
-                            description: When a shortage after its recovery began to hold the operation.
+                            description: When the operation began to wait because the recovered workload lost Ready pods again.
                             format: date-time
                             type: string
                           sick:
-                            description: A pod had failed to become Ready before its eviction, so its successor is not expected to.
+                            description: Whether a pod was already failing before its eviction. Its replacement need not become Ready.
                             type: boolean
                           flapping:
                             description: How many of its pods failed repeatedly before the first eviction.
@@ -2229,7 +2229,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           owner:
-                            description: Set for a controller other than a Deployment, StatefulSet or ReplicaSet.
+                            description: The workload's controller, unless it is a Deployment, StatefulSet or ReplicaSet.
                             type: object
                             properties:
                               apiVersion:
@@ -2252,7 +2252,7 @@ spec:
                               - kind
                               - name
                           services:
-                            description: Services that select its pods, if it has an `owner`, shares them, or serves a webhook.
+                            description: Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2262,7 +2262,7 @@ spec:
                               maxLength: 64
                               type: string
                           primaryOf:
-                            description: Services whose primary was evicted. Each must select a Ready pod again.
+                            description: Services whose primary pod was evicted. Each must select a Ready pod again.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2283,7 +2283,7 @@ spec:
                       type: object
                       properties:
                         sets:
-                          description: DaemonSets that had a Ready pod on one of them.
+                          description: DaemonSets that had a Ready pod on one of the nodes.
                           x-kubernetes-list-type: atomic
                           maxItems: 500
                           type: array
@@ -2293,7 +2293,7 @@ spec:
                             maxLength: 64
                             type: string
                         generations:
-                          description: Their generations when the last batch began.
+                          description: Generations of the DaemonSets when the last batch began.
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - uid
@@ -2333,7 +2333,7 @@ spec:
                                 maxLength: 253
                                 type: string
                               unready:
-                                description: DaemonSets that had no Ready pod on it.
+                                description: DaemonSets that had no Ready pod on the node.
                                 x-kubernetes-list-type: atomic
                                 maxItems: 500
                                 type: array
@@ -2343,7 +2343,7 @@ spec:
                                   maxLength: 64
                                   type: string
                               lastStart:
-                                description: The latest start of a container of its DaemonSets, by the node's clock.
+                                description: When a DaemonSet container last started on the node, by the node's clock.
                                 format: date-time
                                 type: string
                             required:
@@ -2373,11 +2373,11 @@ spec:
                             maxLength: 400
                             type: string
                           since:
-                            description: When its current gap began. Absent while it has a Ready pod.
+                            description: When the workload lost its last Ready pod. Absent while it has one.
                             format: date-time
                             type: string
                           seconds:
-                            description: Total length of its earlier gaps.
+                            description: Total seconds of its earlier periods without a Ready pod.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2441,7 +2441,7 @@ spec:
                           - name
                           - budget
                     preempted:
-                      description: The latest Ready pods that successors of evicted pods have preempted.
+                      description: The latest Ready pods that replacements of evicted pods have preempted.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2465,7 +2465,7 @@ spec:
                           - uid
                           - name
                     openBudgets:
-                      description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.
+                      description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2490,14 +2490,14 @@ spec:
                       maxLength: 64
                       type: string
                     soakUntil:
-                      description: Until when `soakingPod`, or the pods of a rotation's first batch, must stay Ready.
+                      description: The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.
                       format: date-time
                       type: string
                     proven:
-                      description: A moved pod has stayed Ready on a changed node for the soak time.
+                      description: Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.
                       type: boolean
                     watched:
-                      description: The nodes of the current and the last batch that change in place. Until the proof, it also has earlier ones.
+                      description: Nodes changed in place by the current and the last batch. Earlier nodes stay listed until `proven` is true.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -2517,7 +2517,7 @@ spec:
                             format: date-time
                             type: string
                           taints:
-                            description: The taints and conditions that kept pods away from it before the change.
+                            description: The taints and conditions that kept pods off the node before the change.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -2527,13 +2527,13 @@ spec:
                               maxLength: 334
                               type: string
                           verified:
-                            description: It has taken pods, and passed its checks, since the change.
+                            description: Whether the node has taken pods and passed its checks since the change.
                             type: boolean
                         required:
                           - name
                           - claimedAt
                     serviceSoak:
-                      description: The time for which the service checks must pass.
+                      description: "The soak: a period throughout which the `Service` health checks must pass."
                       type: object
                       properties:
                         stage:
@@ -2541,33 +2541,33 @@ spec:
                           enum:
                             - Trial
                             - Drain
-                          description: Whether it follows the trial pod, or the rest of that drain.
+                          description: "`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain."
                         since:
-                          description: When it began, or began again after a failure.
+                          description: When the soak began, or began again after a failure.
                           format: date-time
                           type: string
                         passed:
-                          description: It is over.
+                          description: Whether the soak has passed.
                           type: boolean
                       required:
                         - stage
                         - since
                     serviceFailures:
-                      description: The failures of service checks during those soaks.
+                      description: Failures of `Service` health checks during `serviceSoak`.
                       type: object
                       properties:
                         count:
-                          description: How many there were.
+                          description: Number of failures.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         lastAt:
-                          description: When the last one happened.
+                          description: When the last failure happened.
                           format: date-time
                           type: string
                         cause:
-                          description: The last one.
+                          description: Cause of the last failure.
                           maxLength: 512
                           type: string
                       required:
@@ -2575,7 +2575,7 @@ spec:
                         - lastAt
                         - cause
                     serviceProven:
-                      description: The service checks have passed both soaks.
+                      description: Whether the `Service` checks have passed both stages of `serviceSoak`.
                       type: boolean
                     failingSince:
                       description: Since when moved pods have been failing on changed nodes.
@@ -2590,7 +2590,7 @@ spec:
                           enum:
                             - Node
                             - ServiceCheck
-                          description: "`Node` if the nodes take no pods or fail their own check, `ServiceCheck` if such a check fails. Absent if moved pods fail."
+                          description: "What raised the suspicion. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if moved pods fail."
                         nodes:
                           description: The suspect nodes.
                           x-kubernetes-list-type: atomic
@@ -2602,7 +2602,7 @@ spec:
                             maxLength: 253
                             type: string
                         controllers:
-                          description: The controllers of the pods that Kobe moves off those nodes.
+                          description: The controllers of the pods that Kobe moves off the suspect nodes.
                           x-kubernetes-list-type: atomic
                           maxItems: 500
                           type: array
@@ -2616,21 +2616,21 @@ spec:
                           maxLength: 512
                           type: string
                         pods:
-                          description: "`ServiceCheck`: how many moved pods those nodes had."
+                          description: "For `ServiceCheck`: how many moved pods the suspect nodes had."
                           format: int32
                           minimum: 0
                           maximum: 2147483647
                           type: integer
                         movedAt:
-                          description: "`ServiceCheck`: when Kobe had moved all the pods that it could."
+                          description: "For `ServiceCheck`: when Kobe had moved all the pods that it could."
                           format: date-time
                           type: string
                         waitUntil:
-                          description: Until when those pods may recover in place, because pods that they may need were waiting for a drained node.
+                          description: Deadline for the failing pods to recover in place. Set if they may depend on pods that were waiting for a drained node.
                           format: date-time
                           type: string
                         movingSince:
-                          description: When Kobe began to move those pods to other nodes.
+                          description: When Kobe began to move the failing pods to other nodes.
                           format: date-time
                           type: string
                         culprit:
@@ -2639,20 +2639,20 @@ spec:
                             - Nodes
                             - Workloads
                             - Drain
-                          description: "`Nodes` if their successors run, `Workloads` if those fail too, `Drain` if the pods recovered in place."
+                          description: "The likely cause. `Nodes`: the failing pods run on other nodes. `Workloads`: they fail there too. `Drain`: they recovered in place."
                         culpritSince:
-                          description: Since when the successors have pointed to that culprit.
+                          description: When `culprit` got its current value.
                           format: date-time
                           type: string
                         concluded:
-                          description: The culprit is final.
+                          description: Whether `culprit` is final.
                           type: boolean
                       required:
                         - nodes
                         - controllers
                         - cause
                     restarted:
-                      description: Restarted machines that have no Node to record it on (external etcd).
+                      description: Restarted external etcd machines, which have no Node to record the restart on.
                       x-kubernetes-list-type: atomic
                       maxItems: 250
                       type: array
@@ -2661,7 +2661,7 @@ spec:
                         minLength: 1
                         type: string
                     gone:
-                      description: Nodes that were deleted with their machine during their turn.
+                      description: Nodes that were deleted with their machine during their batch.
                       x-kubernetes-list-type: atomic
                       maxItems: 250
                       type: array
@@ -2670,7 +2670,7 @@ spec:
                         minLength: 1
                         type: string
                     outcome:
-                      description: The outcome, recorded before the operation releases what it holds.
+                      description: The outcome, recorded before the operation releases its nodes and the cluster.
                       type: object
                       properties:
                         phase:
@@ -2680,7 +2680,7 @@ spec:
                             - Failed
                             - Cancelled
                             - Superseded
-                          description: The end.
+                          description: The operation's final phase.
                         reason:
                           description: Stable reason code.
                           minLength: 1
@@ -2717,7 +2717,7 @@ spec:
                         maxLength: 253
                         type: string
                       replaces:
-                        description: Name of its predecessor.
+                        description: Name of the old machine.
                         minLength: 1
                         maxLength: 253
                         type: string
@@ -2726,7 +2726,7 @@ spec:
                         minLength: 1
                         type: string
                       zone:
-                        description: Zone of its predecessor.
+                        description: Zone of the old machine.
                         minLength: 1
                         type: string
                       settings:
@@ -2760,21 +2760,21 @@ spec:
                             maxLength: 512
                             type: string
                       kubernetesVersion:
-                        description: Kubernetes version of its predecessor.
+                        description: Kubernetes version of the old machine.
                         minLength: 1
                         type: string
                       providerData:
                         type: object
-                        description: What the provider copies from its predecessor, such as networks.
+                        description: What the provider copies from the old machine, such as networks.
                         additionalProperties:
                           type: string
                       labels:
                         type: object
-                        description: Labels that it takes over from its predecessor.
+                        description: Labels to copy from the old node.
                         additionalProperties:
                           type: string
                       taints:
-                        description: Taints of its predecessor. With any other that repels pods, it is not in service.
+                        description: Taints of the old node. The new node is not in service while another taint repels pods from it.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -2820,20 +2820,20 @@ spec:
                         maximum: 2147483647
                         type: integer
                       peak:
-                        description: The size it was grown to.
+                        description: The size to which the group was grown.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
                         type: integer
                       grownByOthers:
-                        description: Somebody else has also added machines, so Kobe cannot tell which new ones are its own.
+                        description: Whether somebody else has also added machines, so Kobe cannot tell which new ones are its own.
                         type: boolean
                       startedAt:
-                        description: Machines launched since then are replacements.
+                        description: Machines launched after this time count as replacements.
                         format: date-time
                         type: string
                       taints:
-                        description: Taints of its earlier nodes. With any other that repels pods, a replacement is not in service.
+                        description: Taints of the group's old nodes. A new node is not in service while another taint repels pods from it.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -2919,7 +2919,7 @@ spec:
                     maxLength: 253
                     type: string
                 daemonSets:
-                  description: DaemonSets that were healthy when the rotation began, or Ready on a node that it replaces. A replacement is in service once their pods are Ready on it.
+                  description: DaemonSets that were healthy when node replacement began, or Ready on a replaced node. A new node is in service once their pods are Ready on it.
                   x-kubernetes-list-type: atomic
                   maxItems: 250
                   type: array
@@ -2929,7 +2929,7 @@ spec:
                     maxLength: 317
                     type: string
                 damage:
-                  description: What operations left with too few Ready pods. No further node goes down while one of them is still short.
+                  description: Workloads that operations left with too few Ready pods. No further node goes down until they recover.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - uid
@@ -2955,17 +2955,17 @@ spec:
                         maxLength: 317
                         type: string
                       since:
-                        description: When the operation that left it short began.
+                        description: Start of the operation that left it with too few Ready pods.
                         format: date-time
                         type: string
                       ready:
-                        description: "A workload: how many Ready pods it had before."
+                        description: "For a workload: how many Ready pods it had before."
                         format: int32
                         minimum: 0
                         maximum: 2147483647
                         type: integer
                       nodes:
-                        description: "A DaemonSet: the nodes on which its pod was Ready before."
+                        description: "For a DaemonSet: the nodes on which its pod was Ready before."
                         x-kubernetes-list-type: atomic
                         maxItems: 500
                         type: array
@@ -2975,7 +2975,7 @@ spec:
                           maxLength: 253
                           type: string
                       failingOn:
-                        description: "A workload: the changed nodes on which its pods were not Ready."
+                        description: "For a workload: the changed nodes on which its pods were not Ready."
                         x-kubernetes-list-type: atomic
                         maxItems: 500
                         type: array
@@ -2985,7 +2985,7 @@ spec:
                           maxLength: 253
                           type: string
                       owner:
-                        description: Set for a controller other than a Deployment, StatefulSet or ReplicaSet.
+                        description: The workload's controller, unless it is a Deployment, StatefulSet or ReplicaSet.
                         type: object
                         properties:
                           apiVersion:
@@ -3008,7 +3008,7 @@ spec:
                           - kind
                           - name
                       services:
-                        description: Services that select its pods, if it has an `owner`, shares them, or serves a webhook.
+                        description: Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3018,7 +3018,7 @@ spec:
                           maxLength: 64
                           type: string
                       primaryOf:
-                        description: Services whose primary was evicted. Each must select a Ready pod again.
+                        description: Services whose primary pod was evicted. Each must select a Ready pod again.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3033,7 +3033,7 @@ spec:
                       - revision
                       - since
                 openBudgets:
-                  description: PodDisruptionBudgets that allowed an eviction when a batch began. One that closes later is waited for, also by a repeat.
+                  description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3063,7 +3063,7 @@ spec:
                         format: date-time
                         type: string
                       taints:
-                        description: The taints and conditions that kept pods away from it before the change.
+                        description: The taints and conditions that kept pods off the node before the change.
                         x-kubernetes-list-type: atomic
                         maxItems: 64
                         type: array
@@ -3073,13 +3073,13 @@ spec:
                           maxLength: 334
                           type: string
                       verified:
-                        description: It has taken pods, and passed its checks, since the change.
+                        description: Whether the node has taken pods and passed its checks since the change.
                         type: boolean
                     required:
                       - name
                       - claimedAt
                 unprovenNodes:
-                  description: Nodes that got new settings or a new version, which no moved pod has proven.
+                  description: Nodes with new settings or a new version that no moved pod has yet shown to work.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3150,7 +3150,7 @@ spec:
                         maxLength: 64
                         type: string
                       since:
-                        description: When it first waited. The deadline of its jobs runs from here.
+                        description: When Kobe first waited for the node. `drain.waitCompleted.timeout` counts from this time.
                         format: date-time
                         type: string
                     required:
@@ -3186,7 +3186,7 @@ spec:
                     - phase
                     - finishedAt
                 lastRefused:
-                  description: A later request that held the cluster, but ended over its settings before it touched a node.
+                  description: A request after `lastOperation` that touched no node, because its settings were refused or never stored.
                   type: object
                   properties:
                     name:
@@ -3219,9 +3219,9 @@ spec:
                   enum:
                     - Freeze
                     - Rotate
-                  description: "`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise."
+                  description: "`Rotate` while nodes are being changed; otherwise `Freeze`, which here only means idle."
                 freezes:
-                  description: The freeze objects of this cluster.
+                  description: The ConfigMaps that freeze this cluster.
                   x-kubernetes-list-type: atomic
                   maxItems: 16
                   type: array
@@ -3273,11 +3273,11 @@ spec:
                       maxLength: 64
                       type: string
                     targetSince:
-                      description: When that target was first seen.
+                      description: When `target` was first seen.
                       format: date-time
                       type: string
                     settledSince:
-                      description: Since when the cluster has been on target and healthy.
+                      description: Since when the cluster has been up to date and healthy.
                       format: date-time
                       type: string
                     fleetState:
@@ -3288,9 +3288,9 @@ spec:
                         - Rolling
                         - Unhealthy
                         - Unknown
-                      description: "In a fleet: every state but `Healthy` counts against `maxUnavailableClusters`."
+                      description: The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`.
                     restarting:
-                      description: "In a fleet: whether a restart is due or running, which holds the restarts of later waves."
+                      description: "In a fleet: whether a restart is due or running, which delays the restarts of later waves."
                       type: boolean
                     restartedAt:
                       description: "In a fleet: when the last restart was finished."
@@ -3324,14 +3324,14 @@ spec:
                               maxLength: 64
                               type: string
                             message:
-                              description: The details of that reason.
+                              description: Details of `reason`.
                               maxLength: 2048
                               type: string
                             spansOpening:
                               description: Whether a window has opened in this time.
                               type: boolean
                             blocked:
-                              description: Whether it has lasted for a whole window or for `policy.blockedAfter`.
+                              description: Whether the stall has lasted for a whole window or for `policy.blockedAfter`.
                               type: boolean
                           required:
                             - since
@@ -3361,11 +3361,11 @@ spec:
                           maximum: 2147483647
                           type: integer
                         retryAt:
-                          description: "Set when it has ended: the earliest start of another for the same target."
+                          description: Earliest start of the next operation for the same target. Set when this one has ended.
                           format: date-time
                           type: string
                         reading:
-                          description: "Set if a machine did not take its settings: hash of what the provider reported then."
+                          description: Hash of what the provider reported when a machine failed to apply its settings.
                           minLength: 1
                           maxLength: 64
                           type: string
@@ -3417,7 +3417,7 @@ spec:
                         maximum: 2147483647
                         type: integer
                       outOfDate:
-                        description: Nodes that differ from the settings of the group.
+                        description: Number of nodes that differ from the group's settings.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -3457,7 +3457,7 @@ spec:
                           - Passing
                           - Failing
                           - Unknown
-                        description: "`Unknown` if the check has no recent result."
+                        description: The check's result, or `Unknown` if it has no recent one.
                       message:
                         description: Why it is not passing.
                         maxLength: 512
@@ -3490,7 +3490,7 @@ spec:
                       maxLength: 64
                       type: string
                     clusterStepDone:
-                      description: It stopped after the cluster-wide step, so its target stays until every node has it.
+                      description: Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.
                       type: boolean
                   required:
                     - version
@@ -3594,7 +3594,7 @@ spec:
         - name: Operation
           type: string
           jsonPath: .status.operation.name
-          description: The operation that holds it.
+          description: The current operation.
         - name: Error
           type: string
           jsonPath: .status.lastError
