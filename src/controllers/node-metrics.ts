@@ -67,7 +67,7 @@ function clusterGauges({ gauge }: MetricMakers, onScrape: () => void) {
       ...CLUSTER,
       'state',
     ]),
-    autoFrozen: gauge('kobe_cluster_auto_frozen', '1 while a freeze that Kobe set after a failure exists.', [
+    autoFrozen: gauge('kobe_cluster_auto_frozen', '1 while the cluster has a freeze that Kobe itself set after a failure.', [
       ...CLUSTER,
     ]),
     nodes: ofGroup('kobe_cluster_nodes', 'Nodes of a group.'),
@@ -77,13 +77,13 @@ function clusterGauges({ gauge }: MetricMakers, onScrape: () => void) {
     waiting: gauge('kobe_cluster_nodes_waiting', 'Nodes whose automatic restart or update is due.', [...CLUSTER]),
     waitingSeconds: gauge(
       'kobe_cluster_nodes_waiting_seconds',
-      'How long some node has been waiting; 0 if none is.',
+      'How long the cluster has had nodes that wait for an automatic restart or update, or 0 if it has none.',
       [...CLUSTER],
       onScrape,
     ),
     blocked: gauge(
       'kobe_cluster_work_blocked',
-      '1 while due work has finished no node for a whole window or `policy.blockedAfter`.',
+      '1 while automatic restarts or updates are due, but no node has been finished for a whole maintenance window or for `policy.blockedAfter`.',
       [...CLUSTER],
     ),
     operations: gauge('kobe_node_operations', 'NodeOperations, by phase.', [...CLUSTER, 'phase']),
@@ -131,7 +131,7 @@ function durations({ histogram }: MetricMakers) {
     ),
     batchDuration: histogram(
       'kobe_node_batch_duration_seconds',
-      'Time from the claim of a batch until its release: `done` or `failed`.',
+      'How long a batch of nodes took from start to end, by outcome: `done` or `failed`.',
       { labelNames: ['outcome'], buckets: STEP_BUCKETS },
     ),
     checkDuration: histogram('kobe_health_check_duration_seconds', 'How long one health check took.', {

@@ -85,7 +85,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     create: createEmbeddedBackend,
   },
   vkobe: {
-    summary: 'An API server of the version you name, in one unprivileged pod, whose pods run on the host cluster.',
+    summary: 'An API server of the version you name, in one unprivileged pod. The pods that you create in it run on the host cluster.',
     needsRealHost: true,
     create: (context) => withVelero(createVkobeBackend(context), context, { hasSyncer: true }),
   },
@@ -103,12 +103,12 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
 
 export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
   reboot: {
-    summary: 'Restarts the nodes of any Linux cluster with a Job; no cloud API.',
+    summary: 'The nodes of any Linux cluster. Kobe restarts each with a Job, and needs no cloud API.',
     create: createRebootProvider,
   },
-  webhook: { summary: 'Any machine that your own script or service can switch.', create: createWebhookProvider },
+  webhook: { summary: 'Any machine that your own script or service can control.', create: createWebhookProvider },
   simulated: {
-    summary: 'Machines that exist only in a ConfigMap, under simulated nodes.',
+    summary: 'The machines of simulated nodes. They exist only as entries in a ConfigMap.',
     create: createSimulatedProvider,
   },
   cloudstack: {

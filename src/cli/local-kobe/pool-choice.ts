@@ -23,10 +23,10 @@ export const POOL_CHOICE_OPTIONS = [
     description: 'use this embedded ClusterPool, with its addons and nodes, instead of the default pool',
     complete: 'file',
   },
-  { flags: '--strict', description: 'let pods of that pool wait where Kubernetes would not start them' },
+  { flags: '--strict', description: 'keep a simulated pod waiting if Kubernetes would not start it' },
   {
     flags: '--containers',
-    description: 'experimental: really run pods, under Docker or Podman; a lease is root on this machine',
+    description: 'experimental: really run pods, under Docker or Podman; a lease gives root access to this machine',
   },
   {
     flags: '--kubernetes <version>',

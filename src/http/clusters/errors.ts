@@ -4,7 +4,7 @@ export const CLUSTER_ERRORS = {
   cluster_forbidden: define(
     403,
     'Not allowed on this cluster',
-    'The rule of the AccessPolicy does not grant the verb on the cluster; `detail` names it.',
+    "The caller's AccessPolicy rule does not grant the verb that this request needs on the cluster. `detail` names the verb.",
   ),
   cluster_not_found: define(
     404,
@@ -24,22 +24,22 @@ export const CLUSTER_ERRORS = {
   cluster_busy: define(
     409,
     'An operation holds the cluster',
-    '`detail` names the operation. Wait for it to finish, or cancel it.',
+    'Another operation is in progress on the cluster, and `detail` names it. Wait for it to finish, or cancel it.',
   ),
   maintenance_unfinished: define(
     409,
     'A maintenance run holds the cluster',
-    'Wait for `kobe node maintain` to finish. If it was killed, resume or abort it.',
+    'A run of `kobe node maintain` is unfinished on the cluster. Wait for it to finish. If it was killed, resume or abort it.',
   ),
   cluster_state_refused: define(
     409,
     'The state of the cluster does not allow it',
-    '`detail` names the current state and the states that allow the request.',
+    "The cluster's state does not allow the request. `detail` names the current state and the states that allow the request.",
   ),
   frozen_by_policy: define(
     409,
     'The cluster is frozen by its policy',
-    'Remove `spec.policy.freeze` from the ManagedCluster. No freeze object was deleted.',
+    'The cluster is frozen by `spec.policy.freeze`, so no freeze was lifted. Remove that field from the ManagedCluster.',
   ),
   invalid_kubeconfig: define(
     422,
@@ -49,12 +49,12 @@ export const CLUSTER_ERRORS = {
   credentials_refused: define(
     422,
     'The cluster refuses the credentials',
-    'Its API server answered 401 to the kubeconfig. Nothing was stored.',
+    "The cluster's API server answered 401 to the kubeconfig. Nothing was stored.",
   ),
   selector_refused: define(
     422,
     'The node selection is refused',
-    'It names a node or zone that does not exist, or matches no node; `detail` says which. Nothing was changed.',
+    'The selector names a node or zone that does not exist, or matches no node; `detail` says which. Nothing was changed.',
   ),
   settings_refused: define(
     422,

@@ -31,7 +31,7 @@ export const LEASE_ERRORS = {
   leases_forbidden: define(
     403,
     "Not allowed on other requesters' leases",
-    "The caller's rule does not list the verb under `leases`.",
+    "The caller's AccessPolicy rule does not allow this action on other callers' leases. The rule must list the verb under `leases`.",
   ),
   lease_not_found: define(404, 'Lease not found', 'The lease does not exist, or belongs to someone else.'),
   diagnostics_not_found: define(
@@ -52,7 +52,7 @@ export const LEASE_ERRORS = {
   fork_pending: define(
     409,
     'A fork of the lease is still pending',
-    'Releasing the lease would end a fork that has no copy yet. Wait until the fork is Bound, or release it first.',
+    'Another lease was requested with `from` and still waits for its copy of this cluster. Wait until that lease is Bound, or release it first.',
   ),
   conflict_retryable: define(
     409,
@@ -82,7 +82,7 @@ export const LEASE_ERRORS = {
   admission_busy: define(
     503,
     'Unable to verify lease quota',
-    'The admission record of the caller is contended or cannot be read. Carries `Retry-After`; nothing was created.',
+    "Kobe could not check the caller's quota, because other requests are updating the quota record or the record cannot be read. Nothing was created. Retry after `Retry-After` seconds.",
   ),
   receipt_not_found: define(
     404,
@@ -92,6 +92,6 @@ export const LEASE_ERRORS = {
   receipt_not_final: define(
     409,
     'The teardown receipt is not final',
-    'The cluster is still leased, being destroyed or quarantined.',
+    'The receipt is not final yet, because the cluster is still leased, is being destroyed, or is quarantined.',
   ),
 }

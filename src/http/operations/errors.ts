@@ -10,12 +10,12 @@ export const OPERATION_ERRORS = {
   plan_changed: define(
     409,
     'The cluster has changed since the plan',
-    'Nothing was started. Ask for the plan again, and pass its `digest`.',
+    'The plan has changed since you got its digest, so nothing was started. Ask for the plan again, and pass its `digest`.',
   ),
   operation_unsupported: define(
     422,
     'The operation is not supported',
-    "The cluster's provider or this operator does not support it.",
+    "The cluster's provider or this operator does not support the requested operation.",
   ),
   scale_refused: define(
     422,
@@ -30,6 +30,6 @@ export const OPERATION_ERRORS = {
   operation_not_started: define(
     503,
     'The operation did not start',
-    'No operator started it in time, so its settings were not stored and it was cancelled. Sets `Retry-After`.',
+    'No operator started the operation in time, so the operation was cancelled and its settings were not stored. Sets `Retry-After`.',
   ),
 }

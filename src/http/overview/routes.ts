@@ -27,7 +27,7 @@ const GET_SCHEMA = overviewRoute('getOverview', {
 const WATCH_SCHEMA = overviewRoute('watchOverview', {
   summary: 'Follow the collections that the web page shows',
   description:
-    'Server-sent events, each named after its collection, with the data `{reset, put, remove}`. `put` holds new and changed items as in `GET /v1/overview`, and `remove` the names of those that are gone. The first event of each collection has `reset: true` and holds all items, so a client can reconnect to any replica. A keep-alive comment is sent every 15 s.',
+    'The response is a stream of server-sent events. Each event is named after its collection, and has the data `{reset, put, remove}`. `put` holds new and changed items as in `GET /v1/overview`, and `remove` the names of those that are gone. The first event of each collection has `reset: true` and holds all items, so a client can reconnect to any replica. A keep-alive comment is sent every 15 s.',
   response: { 200: EVENT_STREAM },
 })
 

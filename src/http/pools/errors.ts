@@ -9,7 +9,7 @@ export const POOL_ERRORS = {
   pool_forbidden: define(
     403,
     'Profile not allowed for your identity type',
-    'The rule of the AccessPolicy does not list the pool, whether or not it exists.',
+    "The caller's AccessPolicy rule does not list the pool. The response is the same whether or not the pool exists.",
   ),
   pool_not_found: define(404, 'Profile not found', 'There is no pool of this name.'),
   pool_exhausted: define(
@@ -20,18 +20,18 @@ export const POOL_ERRORS = {
   capacity_blocked: define(
     503,
     'Pool cannot satisfy a new lease',
-    'The pool is at its limit and backing off, and no member is Ready. Sets `Retry-After`.',
+    'No member is Ready, the pool has its maximum number of members, and it is backing off after failures. Sets `Retry-After`.',
   ),
-  pool_deleting: define(503, 'Pool is being deleted', 'The pool takes no new leases. Lease from another pool.'),
+  pool_deleting: define(503, 'Pool is being deleted', 'The pool is being deleted and takes no new leases. Lease from another pool.'),
   pool_paused: define(
     409,
     'Pool is paused',
-    'The request accepts only the current template, which waits until the pool is resumed.',
+    'The request has `allow_stale: false`, but the pool is paused and serves an earlier template. Resume the pool, or accept an older cluster.',
   ),
   upgrades_forbidden: define(
     403,
     'Not allowed to change the upgrade',
-    'The rule of the AccessPolicy lacks the verb under `upgrades`.',
+    "The caller's AccessPolicy rule does not list the requested action, such as `pause`, under `upgrades`.",
   ),
   pool_command_refused: define(
     409,
@@ -41,18 +41,18 @@ export const POOL_ERRORS = {
   pool_changed: define(
     409,
     'The pool has changed since the preview',
-    'Nothing was done. Ask for the preview again, and pass its `digest`.',
+    'The pool has changed since the preview, so nothing was done. Ask for the preview again, and pass its `digest`.',
   ),
   diff_forbidden: define(
     403,
     'Only administrators may preview an edit',
-    'A template can name files of the machine that Kobe runs on.',
+    "Only an administrator may preview an edit, because a pool's template can name files on the machine that Kobe runs on.",
   ),
-  invalid_manifest: define(422, 'The manifest is not valid', 'The API server would refuse one of its objects.'),
+  invalid_manifest: define(422, 'The manifest is not valid', 'The API server would refuse one of the objects in the request.'),
   quarantine_forbidden: define(
     403,
     'Not allowed on quarantined members',
-    'The rule of the AccessPolicy lacks the verb under `quarantine`.',
+    "The caller's AccessPolicy rule does not list the requested action, such as `retry`, under `quarantine`.",
   ),
   quarantine_not_found: define(
     404,
@@ -62,6 +62,6 @@ export const POOL_ERRORS = {
   quarantine_not_retryable: define(
     409,
     'The member has no cleanup to retry',
-    'It was quarantined by hand. Releasing it destroys it.',
+    'The member was quarantined by hand, so it has no cleanup to retry. Releasing the member destroys it.',
   ),
 }

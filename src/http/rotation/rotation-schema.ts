@@ -38,6 +38,6 @@ export const RotateBody = object(
 export type RotateBody = Static<typeof RotateBody>
 
 export const FreezeBody = object('A freeze.', {
-  reason: optional(text('Default: who requested it.', { minLength: 1, maxLength: 1024 })),
+  reason: optional(text('Why the cluster is frozen. The default names the caller.', { minLength: 1, maxLength: 1024 })),
 })
 export type FreezeBody = Static<typeof FreezeBody>

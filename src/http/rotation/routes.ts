@@ -25,7 +25,7 @@ import { FreezeBody, RotateBody } from './rotation-schema.ts'
 const ROTATE_SCHEMA = clusterRoute('rotateCluster', {
   summary: 'Replace outdated nodes',
   description:
-    'Supersedes a running rotation, whose nodes in progress finish first. Returns a Pending operation; the image is stored once it holds the cluster. Requires the verb `rollout`, plus `set` with an image, a `drainTimeout` or `overrides`.',
+    'Starts a rotation, which replaces nodes with new machines. If another rotation is running, it finishes its nodes in progress, and then the new one takes over. The response is a Pending operation, and Kobe stores the image only once that operation has locked the cluster. The caller needs the verb `rollout`, and also `set` if the request has `image`, `drainTimeout` or `overrides`.',
   headers: IdempotencyHeaders,
   body: RotateBody,
   response: { 202: OperationView },
@@ -55,7 +55,7 @@ const PLAN_SCHEMA = clusterRoute('planRotation', {
 const FREEZE_SCHEMA = clusterRoute('freezeCluster', {
   summary: 'Freeze a cluster',
   description:
-    'Nothing new starts; nodes in progress finish. Repeating it updates the reason; each requester has a freeze of their own. Requires the verb `rollout`.',
+    'While a cluster is frozen, Kobe finishes the nodes in progress and starts no others. Each caller has a separate freeze, and repeating the request updates the reason of yours. You need the verb `rollout`.',
   querystring: FieldValidation,
   body: FreezeBody,
   response: { 200: ClusterView },
@@ -65,7 +65,7 @@ const FREEZE_SCHEMA = clusterRoute('freezeCluster', {
 const UNFREEZE_SCHEMA = clusterRoute('unfreezeCluster', {
   summary: 'Unfreeze a cluster',
   description:
-    "Lifts the caller's own freeze and the one that Kobe set after a failure; with `all`, every freeze object. A frozen operation continues once none is left. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.",
+    "Lifts the caller's own freeze, and any freeze that Kobe set after a failure. With `all`, the request lifts every freeze. A frozen operation continues once no freeze is left. The request is refused while `spec.policy.freeze` is set. The caller needs the verb `rollout`.",
   querystring: UnfreezeQuery,
   response: { 200: UnfrozenView },
   errors: [

@@ -24,7 +24,7 @@ const FindingView = object('The outcome of one check.', {
 
 const SCHEMA = routeSchemas({ tags: ['status'], errors: ['doctor_forbidden', 'rate_limited'] })('getDoctor', {
   summary: 'Check the installation',
-  description: 'For administrators. Changes nothing.',
+  description: 'Only an administrator may call this route. It changes nothing.',
   response: { 200: object('The report.', { findings: array('By area.', FindingView) }) },
 })
 

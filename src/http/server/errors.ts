@@ -33,12 +33,12 @@ export const SERVER_ERRORS = {
   unauthorized: define(
     401,
     'Unauthorized',
-    'No credential, or none that an AccessPolicy accepts. Send `Authorization: Bearer <token>`.',
+    'The request has no credential, or no AccessPolicy accepts its credential. Send `Authorization: Bearer <token>`.',
   ),
   doctor_forbidden: define(
     403,
     'Only administrators may check the installation',
-    'Only an administrator may check the installation: a rule with `create` and `rollout` on all clusters.',
+    'Only an administrator may check the installation. An administrator is a caller whose AccessPolicy rule grants `create` and `rollout` on all clusters.',
   ),
   route_not_found: define(404, 'No such path', 'No route has this method and path.'),
   auth_discovery_not_found: define(
@@ -56,12 +56,12 @@ export const SERVER_ERRORS = {
   invalid_request: define(
     422,
     'The request does not have the expected shape',
-    'A field is missing, has the wrong type or is too large; `field` names it. With `fieldValidation=Strict` also a field that is not known.',
+    'A field is missing, has the wrong type or is too large; `field` names it. With `fieldValidation=Strict`, an unknown field causes this error too.',
   ),
   idempotency_mismatch: define(
     422,
     'The idempotency key was used with another body',
-    'Use a new key for a new request; send the same body to repeat one.',
+    'The idempotency key was already used with another body. Use a new key for a new request, or send the same body to repeat a request.',
   ),
   server_busy: define(
     429,
@@ -78,7 +78,7 @@ export const SERVER_ERRORS = {
     'The headers are too large',
     'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS. Except under /connect, the URL is limited to 64 KiB.',
   ),
-  internal: define(500, 'Internal error', 'A bug. The log has the cause under the same request ID.'),
+  internal: define(500, 'Internal error', "The request hit a bug in Kobe. The operator's log has the cause under the same request ID."),
   starting: define(503, 'The server is starting', "The server's caches have not synced yet. Sets `Retry-After`."),
   issuer_unavailable: define(
     503,

@@ -25,7 +25,7 @@ const READY_QUERY = {
   properties: {
     exclude: {
       type: 'string',
-      description: '`crds`: stay ready under an outdated CRD, so that leased clusters remain reachable.',
+      description: 'With the value `crds`, the server stays ready even if an installed CRD is outdated, so that leased clusters remain reachable.',
     },
     grace: {
       type: 'string',
@@ -40,7 +40,7 @@ const METRICS_SCHEMA = {
     200: text('Metrics.'),
     ...errorResponses('unauthorized'),
   }),
-  description: 'Open, unless the operator runs with `--metrics-auth`.',
+  description: 'This route needs no token, unless the operator runs with `--metrics-auth`.',
 }
 
 export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {

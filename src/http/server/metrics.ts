@@ -56,7 +56,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
     }),
     connectErrors: new Counter({
       name: 'kobe_connect_proxy_error_reason_total',
-      help: 'Causes of `backend_error`.',
+      help: 'Requests through /connect that had the outcome `backend_error`, by cause.',
       labelNames: ['reason'],
       registers,
     }),

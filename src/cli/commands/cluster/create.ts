@@ -24,9 +24,9 @@ export const createClusterCommand = defineCommand({
   details: [
     'Registers an existing cluster so that Kobe can manage its nodes.',
     '',
-    'With --admin-kubeconfig, it first creates the ServiceAccount kobe-access in the cluster, with the roles that the provider and the',
-    "health checks need. Kobe gets that account's token, never your credentials. Run it again to update the roles and the token.",
-    'Without that option, the cluster itself is not changed.',
+    'With --admin-kubeconfig, the command first creates the ServiceAccount kobe-access in the cluster, with the roles that',
+    "the provider and the health checks need. Kobe gets that account's token, never your credentials. Run the command again",
+    'to update the roles and the token. Without --admin-kubeconfig, the cluster itself is not changed.',
     '',
     '--file takes a ManagedCluster, or only its spec, in YAML or JSON, and options override it. docs/reference/kinds.md lists the',
     'fields; an unknown field is refused. The default groups are `control` and `workers`, and for CloudStack also `etcd`.',
@@ -57,13 +57,13 @@ export const createClusterCommand = defineCommand({
     },
     {
       flags: '--start-first',
-      description: 'with --admin-kubeconfig: also allow patching Deployments, to start new pods first',
+      description: 'with --admin-kubeconfig: let Kobe patch Deployments, so that a new pod can start before the old one is evicted',
     },
     {
       flags: '--account-server <url>',
       description: "with --admin-kubeconfig: the API server's own address, if the kubeconfig leads to a proxy",
     },
-    { flags: '--account-ca-file <path>', description: "with --admin-kubeconfig: that server's CA", complete: 'file' },
+    { flags: '--account-ca-file <path>', description: 'with --admin-kubeconfig: the CA of --account-server', complete: 'file' },
     { flags: '--dry-run', description: 'with --admin-kubeconfig: print the manifests and change nothing' },
     { flags: '--kubeconfig <path>', description: 'kubeconfig of the cluster; `-`: stdin', complete: 'file' },
     { flags: '--kubeconfig-secret <name>', description: 'read the kubeconfig from this Secret (key kubeconfig)' },

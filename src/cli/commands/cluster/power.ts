@@ -46,7 +46,7 @@ export const startCommand = powerCommand({
 export const stopCommand = powerCommand({
   type: 'Stop',
   details:
-    'Stops the workers, then the control nodes, then external etcd. Nodes are not drained, so on a terminal it asks first.',
+    'Stops the workers, then the control nodes, then external etcd. No node is drained, so kobe asks first on a terminal.',
   options: [YES_OPTION],
 })
 

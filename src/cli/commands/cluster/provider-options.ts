@@ -9,7 +9,7 @@ import type { ClusterDescription } from './cluster-file.ts'
 type Provider = ClusterDescription['provider']
 
 export const PROVIDER_OPTIONS = [
-  { flags: '--provider <type>', description: 'what runs its machines', choices: PROVIDERS },
+  { flags: '--provider <type>', description: "the provider that controls the cluster's machines", choices: PROVIDERS },
   {
     flags: '--reboot-command <command>',
     description: 'reboot: the restart command, as words or a JSON array; default: systemctl reboot',

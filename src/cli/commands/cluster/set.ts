@@ -8,10 +8,10 @@ import { readKubeconfig } from './cluster-access.ts'
 
 export const setSettingsCommand = defineCommand({
   details: [
-    'Stores the desired settings; `kobe node rollout <cluster>` applies them. A setting that you do not name stays as',
-    'it is. Refused while an operation holds the cluster, and while it is being destroyed.',
+    'Stores the desired settings; `kobe node rollout <cluster>` applies them. Omitted settings keep their values. The command',
+    'is refused during an operation and while the cluster is being destroyed.',
     '',
-    '--kubeconfig replaces the credentials of the cluster instead, also during an operation.',
+    "With --kubeconfig, the command replaces the cluster's credentials instead. That works even during an operation.",
   ].join('\n'),
   examples: [
     ['kobe cluster set prod-1 --group workers --offering large --root-disk 40', 'a larger machine and disk'],

@@ -55,7 +55,7 @@ export const currentCommand = defineCommand({
 
 export const useCommand = defineCommand({
   offline: true,
-  details: 'Stored in your user config, or with --project in .kobe.toml.',
+  details: 'The choice is saved in your user config by default.',
   examples: [
     ['kobe config use ci', 'make ci the default'],
     ['kobe config use ci --project', 'only for this directory and its subdirectories'],

@@ -12,7 +12,7 @@ const FILE = { name: 'path', description: 'a file, or `-`', required: false, com
 
 export const exportCommand = defineCommand({
   offline: true,
-  details: 'Tokens and CAs are included, so a new file gets mode 0600. Without a path, or with `-`, it goes to stdout.',
+  details: 'Tokens and CAs are included, so a new file gets mode 0600. With no path or `-`, the export goes to stdout.',
   examples: [['kobe config export ./kobe.json', 'to a file']],
   args: [FILE],
   async run(context, input) {

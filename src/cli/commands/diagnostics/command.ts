@@ -15,7 +15,7 @@ export const diagnosticsCommand = defineCommand({
     "If --diagnostics or the pool enables them, Kobe captures the cluster's events, resources and log tails when a",
     'lease ends. They are kept for days after the lease is gone; use the lease ID to get them.',
     '',
-    'Without --output-dir, prints a summary. With it, writes bundle.json, resources/<kind>.json and',
+    'By default, kobe prints a summary. With --output-dir, it writes bundle.json, resources/<kind>.json and',
     'logs/<namespace>_<pod>_<container>.log to a subdirectory named after the lease, with mode 0600.',
   ].join('\n'),
   examples: [

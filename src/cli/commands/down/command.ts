@@ -10,15 +10,16 @@ import { usageError } from '../../user-error.ts'
 export const downCommand = defineCommand({
   offline: true,
   details: [
-    'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. Keeps the',
-    'state unless you pass --purge, which never applies to a parent folder. When the state is deleted, also that of',
-    '`kobe up --memory`, your leases of this Kobe are taken out of their kubeconfigs. Nothing is deleted on the host',
-    'of `kobe up --host-kubeconfig`: delete the leases and pools there first, while Kobe runs.',
+    'Finds the Kobe that runs in this folder or in a parent folder, and also stops processes left over from a crash. The',
+    'state is kept unless you pass --purge, which never applies to a parent folder. If the state is deleted, as with',
+    '`kobe up --memory`, your leases of this Kobe are removed from their kubeconfigs. With `kobe up --host-kubeconfig`,',
+    'nothing on the host is deleted, so delete its leases and pools first, while Kobe runs.',
     'The containers of `kobe up --containers` keep running until the state is deleted.',
     '',
-    'It first names the leases whose clusters it would destroy: those in memory, and with --purge all. It also names unfinished node',
-    'operations with their nodes and, if the state is deleted, the registered clusters. On a terminal it then asks.',
-    'It stops the Kobe of a parent folder only if no leased cluster is lost.',
+    'The command first lists the leases whose clusters it would destroy. These are the clusters in memory, or all clusters',
+    'with --purge. It also lists unfinished node operations with their nodes. If the state would be deleted, it lists the',
+    'registered clusters too. On a terminal, it then asks for confirmation. The command stops a Kobe in a parent folder only',
+    'if no leased cluster would be lost.',
   ].join('\n'),
   examples: [
     ['kobe down', 'stop and keep the state'],

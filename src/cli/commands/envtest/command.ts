@@ -42,7 +42,7 @@ export const envtestCommand = defineCommand({
     },
     {
       flags: '--install <folder>',
-      description: 'run no command: keep the stand-ins in this folder, and print their variables',
+      description: "run no command: install Kobe's replacements for envtest's binaries in this folder, and print the variables to set",
       complete: 'file',
     },
   ],

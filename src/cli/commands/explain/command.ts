@@ -11,8 +11,8 @@ type LeaseExplanation = Answer<'explainLease'>
 
 export const explainCommand = defineCommand({
   details: [
-    'For a pool: why it waits, which members are outdated, how well it served its leases in the last day, and suggested settings.',
-    'For a lease: why it is waiting, bound or ended, and its upcoming deadlines.',
+    'Shows why a pool waits, which members are outdated, how well it served leases in the last day, and suggested settings.',
+    'For a lease, it shows why it is waiting, bound or ended, and its next deadlines.',
     'With -o wide, messages are not wrapped, and debug notes and the digests of the spec hash are included.',
   ].join('\n'),
   examples: [

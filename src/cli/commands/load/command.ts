@@ -9,7 +9,7 @@ import { usageError } from '../../user-error.ts'
 export const loadCommand = defineCommand({
   details: [
     'Streams an archive from `docker save`, or in the OCI layout, to every node of the cluster. It may be compressed with gzip.',
-    'This works for leases of your own: those of `kobe up --containers`, and those of the backend k3s, version 1.30 or later.',
+    'The lease must be yours, and its cluster must come from `kobe up --containers` or from the backend k3s, 1.30 or later.',
     '',
     'A pod uses a loaded image unless its imagePullPolicy is Always, which is the default for the tag `latest`.',
   ].join('\n'),

@@ -25,9 +25,9 @@ const describe = (freeze: FreezeView): string => `${freeze.reason} (${freezeOrig
 
 export const unfreezeCommand = defineCommand({
   details: [
-    'Lifts your own freeze and the one that Kobe set after a failure, and lists those of others, which stay unless you',
-    'add --all. A frozen operation continues where it stopped once none is left. spec.policy.freeze must be removed',
-    'from the ManagedCluster instead.',
+    'Lifts your own freeze and any that Kobe set after a failure. Other freezes are listed, and stay unless you add --all. A',
+    'frozen operation continues once no freeze is left. To lift spec.policy.freeze, you must remove that field from the',
+    'ManagedCluster.',
   ].join('\n'),
   examples: [['kobe node unfreeze prod-1', 'resume']],
   args: [CLUSTER_ARGUMENT],

@@ -6,8 +6,8 @@ import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 export const planRolloutCommand = defineCommand({
   details: [
     'Lists the nodes of each batch, why each would be rolled, what would block its drain (evictions are tried as dry runs) and',
-    'an estimate. Settings given as options are previewed, not stored. Changes nothing, and exits with 0 even if the rollout',
-    'would be refused; `kobe node rollout --dry-run` prints the same and exits with 11 in that case.',
+    'an estimate. Settings given as options are previewed, not stored. It changes nothing. If the rollout would be refused,',
+    'it still exits with 0, whereas `kobe node rollout --dry-run` prints the same and exits with 11.',
   ].join('\n'),
   examples: [
     ['kobe node plan prod-1', 'preview the stored settings'],

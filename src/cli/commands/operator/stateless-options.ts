@@ -13,12 +13,12 @@ import {
 } from '../../define-command.ts'
 
 export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--stateless', description: 'as in the Helm chart: CA and diagnostics in Secrets, no embedded members' },
+  { flags: '--stateless', description: 'keep the CA and diagnostics in Secrets and run no embedded members, as the Helm chart does' },
   { flags: '--tls-secret <name>', description: 'with --stateless: TLS Secret for --public-url' },
   { flags: '--tls-offload', description: 'with --stateless: a load balancer serves a publicly trusted certificate' },
   {
     flags: '--client-namespaces <names>',
-    description: 'with --stateless: where to fill the ConfigMap kobe-client, comma-separated',
+    description: "with --stateless: namespaces whose ConfigMap kobe-client gets Kobe's address and CA, comma-separated",
   },
 ]
 

@@ -54,9 +54,9 @@ export const undoCommand = changeCommand('undo', {
     {
       flags: '--to <revision>',
       description:
-        'the revision to pin (default: the last that worked, was not undone and has another template or other gates)',
+        'the revision to use in place of the spec (default: the last one that worked, was not undone, and differs in its template or readiness gates)',
     },
-    { flags: '--clear', description: 'end the pin' },
+    { flags: '--clear', description: 'end the pin, so that the pool follows its spec again' },
     ...UPGRADE_WAIT_OPTIONS,
   ],
 })

@@ -23,7 +23,8 @@ export const diffCommand = defineCommand({
   details: [
     'Reads the ClusterPools and BootstrapConfigs of the files, and ignores other kinds. It changes nothing, and is for administrators.',
     '',
-    'Exits with 0 if no pool would roll, with 1 if one would, and with a higher code after any error.',
+    'kobe exits with 0 if no pool would replace its members, with 1 if any pool would, and with a higher code after any',
+    'error.',
   ].join('\n'),
   examples: [['kobe pool diff -f pool.yaml', 'which pools would roll, why, and for how long']],
   options: [

@@ -25,7 +25,7 @@ const listCommand = defineCommand({
 })
 
 const retryCommand = defineCommand({
-  details: 'Destroys and verifies again now. Exits with 12 if something is still left.',
+  details: 'Kobe repeats and checks the cleanup. Exit code 12 means that parts remain.',
   examples: [['kobe quarantine retry pool-ci-small-3', 'after removing what was left']],
   args: [MEMBER],
   options: [TIMEOUT],
@@ -45,7 +45,7 @@ const releaseCommand = defineCommand({
   examples: [["kobe quarantine release pool-ci-small-3 --reason 'disk shredded, OPS-412'", 'give up the proof']],
   args: [MEMBER],
   options: [
-    { flags: '--reason <text>', description: 'why the proof is given up (required; prompted for on a terminal)' },
+    { flags: '--reason <text>', description: 'why you release the member without proof of its cleanup (required; prompted for on a terminal)' },
     TIMEOUT,
   ],
   async run(context, input) {

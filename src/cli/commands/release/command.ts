@@ -5,7 +5,7 @@ import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../../lea
 
 export const releaseCommand = defineCommand({
   details: [
-    'Also takes the lease out of its kubeconfig, and deletes the file if Kobe created it and it holds nothing else.',
+    'kobe also removes the lease from its kubeconfig. If Kobe created that file and it is now empty, it is deleted.',
     'A lease that has ended or never existed is not an error, so a cleanup step can always run this command.',
     '',
     "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",

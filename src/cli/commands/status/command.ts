@@ -15,8 +15,8 @@ import { EXIT, userErrorOf } from '../../user-error.ts'
 
 export const statusCommand = defineCommand({
   details: [
-    'Begins with what needs a person, which does not change the exit code.',
-    'Without a valid token, shows only the endpoint and exits with code 3.',
+    'Problems that need you come first, and do not change the exit code. Without a valid token, kobe shows only the endpoint',
+    'and exits with 3.',
   ].join('\n'),
   examples: [
     ['kobe status', 'endpoint, pools and your leases'],

@@ -20,8 +20,8 @@ export const POOL_WAIT_DETAILS = [
   'A pool is healthy if it is filled or scaled to zero, and the addons of its template have started.',
   'With several --for options, any one of them ends the wait.',
   '',
-  'Exits with code 8 if the pool is stalled or its members keep failing, unless it is ready or empty as asked.',
-  'Exits with code 5 after --timeout. Both print the cause.',
+  'kobe prints the cause and exits with 5 after --timeout, or with 8 if the pool is stalled or its members keep failing.',
+  'Such a pool can still satisfy `ready` or `empty`.',
 ].join('\n')
 
 export const WAIT_OPTIONS: readonly OptionDefinition[] = [

@@ -78,7 +78,7 @@ export const withLeaseCommand = defineCommand({
     { flags: '--wait-timeout <duration>', description: 'cancel the request after waiting this long' },
     {
       flags: '--receipt <file>',
-      description: 'implies --verified: wait for the teardown receipt, save and acknowledge it; fail without proof',
+      description: 'implies --verified: wait for the teardown receipt, save and acknowledge it; fail unless it proves that the cluster is gone',
       complete: 'file',
     },
     {

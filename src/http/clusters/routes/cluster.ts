@@ -34,7 +34,7 @@ const PlanQuery = Type.Object({
 const PLAN_SCHEMA = clusterRoute('planRollout', {
   summary: 'Preview a rollout',
   description:
-    'Lists the nodes in order, with reasons, drain obstacles and estimates. Evictions are dry runs; nothing is changed.',
+    'Lists the nodes in the order of the rollout, with why each would be changed, what would block its drain, and time estimates. Evictions are dry runs; nothing is changed.',
   querystring: PlanQuery,
   response: { 200: RolloutPlanView },
   errors: ['invalid_request'],
@@ -50,7 +50,7 @@ const PLAN_SETTINGS_SCHEMA = clusterRoute('planRolloutOfSettings', {
 const STORE_SCHEMA = clusterRoute('setClusterSettings', {
   summary: 'Store settings without touching a node',
   description:
-    'Omitted settings are unchanged. Rejected while an operation holds the cluster or it is being destroyed. Requires the verb `set`.',
+    'Omitted settings are unchanged. The request is rejected while an operation is in progress on the cluster, and while the cluster is being destroyed. The caller needs the verb `set`.',
   querystring: FieldValidation,
   body: StoreSettingsBody,
   response: { 200: ClusterView },
@@ -65,12 +65,12 @@ const STORE_SCHEMA = clusterRoute('setClusterSettings', {
 })
 
 const KubeconfigBody = object('New credentials for the same cluster.', {
-  kubeconfig: text('As in a registration. It must have the server or the CA of the present one.'),
+  kubeconfig: text('The new kubeconfig, under the same rules as when you register a cluster. It must have the same server or the same CA as the current kubeconfig.'),
 })
 const KUBECONFIG_SCHEMA = clusterRoute('setClusterKubeconfig', {
   summary: "Replace a cluster's kubeconfig",
   description:
-    'Also works while an operation holds the cluster. Requires the verb `set`, and the grants that registering this cluster would need.',
+    'You can replace the kubeconfig even while an operation is in progress. You need the verb `set`, and the permissions that you would need to register this cluster.',
   querystring: FieldValidation,
   body: KubeconfigBody,
   response: { 200: RegisteredCluster },

@@ -13,7 +13,7 @@ import { type LeaseParams, leaseRoute } from './lease.ts'
 const SCHEMA = leaseRoute('watchLease', {
   summary: 'Follow a lease',
   description:
-    'Server-sent events. `lease` carries the same object as `GET /v1/leases/{id}`, initially and after each change. The final event, `gone`, means that the lease ended or was deleted. A keep-alive comment is sent every 15 s.',
+    'The response is a stream of server-sent events. The event `lease` carries the same object as `GET /v1/leases/{id}`, initially and after each change. The final event, `gone`, means that the lease ended or was deleted. A keep-alive comment is sent every 15 s.',
   response: { 200: EVENT_STREAM },
 })
 

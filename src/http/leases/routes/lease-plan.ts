@@ -14,13 +14,13 @@ type Params = Static<typeof LeaseParams>
 
 const PLAN_SCHEMA = leaseRoute('planLease', {
   summary: 'Preview the next reconcile of a lease',
-  description: 'Computed from the current state. Nothing is changed.',
+  description: 'The server computes the preview from the current state, and changes nothing.',
   response: { 200: LeasePlan },
   errors: ['rate_limited'],
 })
 const EXPLAIN_SCHEMA = leaseRoute('explainLease', {
   summary: 'Explain the state of a lease',
-  description: "Based on the planner's current notes. Contains no credential.",
+  description: "The explanation gives the operator's current reasons for acting or waiting. It contains no credential.",
   response: { 200: LeaseExplanation },
   errors: ['rate_limited'],
 })

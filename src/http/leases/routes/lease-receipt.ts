@@ -23,7 +23,7 @@ import { leaseRoute } from './lease.ts'
 
 const GET_SCHEMA = leaseRoute('getReceipt', {
   summary: 'Get the teardown receipt of a lease',
-  description: 'With `wait`, long-polls until there is a receipt.',
+  description: 'With `wait`, the server delays its response until the lease has a receipt.',
   querystring: Type.Object({
     wait: optional(text('Wait up to this long (at most `60s`).')),
   }),
@@ -32,7 +32,7 @@ const GET_SCHEMA = leaseRoute('getReceipt', {
 })
 const ACKNOWLEDGE_SCHEMA = leaseRoute('acknowledgeReceipt', {
   summary: 'Acknowledge a teardown receipt',
-  description: 'Allows the lease to be deleted, and the receipt with it. Store the receipt first.',
+  description: 'Once you acknowledge the receipt, Kobe may delete the lease and its receipt. Store the receipt first.',
   response: { 204: { type: 'null', description: 'Acknowledged.' } },
   errors: ['receipt_not_found', 'receipt_not_final'],
 })

@@ -29,12 +29,12 @@ type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
   wait: optional(text('Wait up to this long (at most `60s`) for the lease to leave Pending.')),
 })
-const Job = optional(choice(JOB_RESULTS, "The result of the holder's command, which the pool's history counts."))
+const Job = optional(choice(JOB_RESULTS, "The result of the job that used the lease. The pool's history counts these results for each revision."))
 
 const ReleaseQuery = Type.Object({
   job: Job,
   reason: optional(
-    text("Why somebody else's lease is ended, as one line. Its holder is shown this text.", {
+    text("If you end somebody else's lease, your reason in one line. The holder of the lease sees this text.", {
       maxLength: 200,
       pattern: '^[^\\u0000-\\u001f\\u007f-\\u009f]*$',
     }),
@@ -51,7 +51,7 @@ export const leaseRoute = routeSchemas({
 const GET_SCHEMA = leaseRoute('getLease', {
   summary: 'Get a lease',
   description:
-    'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig. With `inspect` under `leases`, the caller also gets the kept leases of others.',
+    'With `wait`, the server delays its response until the lease is no longer Pending. The response sets `Retry-After` for a Pending lease, and includes the kubeconfig for a Bound lease. If your AccessPolicy rule lists `inspect` under `leases`, you can also get a lease that another caller has kept for inspection.',
   querystring: WaitQuery,
   response: { 200: LeaseDetail },
   errors: ['invalid_wait', 'invalid_request', 'leases_forbidden'],
@@ -59,7 +59,7 @@ const GET_SCHEMA = leaseRoute('getLease', {
 const EXTEND_SCHEMA = leaseRoute('extendLease', {
   summary: 'Extend a lease',
   description:
-    'Moves the expiry, at most `maxExtensions` times and never past `boundAt` plus the `maxTtl` of the policy.',
+    'Postpones the expiry of the lease. Your AccessPolicy limits the number of extensions (`maxExtensions`) and the total duration (`maxTtl`), which counts from `boundAt`.',
   querystring: FieldValidation,
   body: ExtendLeaseBody,
   response: { 200: LeaseExtended },
@@ -77,7 +77,7 @@ type KeepRoute = { Params: Params; Body: Static<typeof KeepBody>; Querystring: {
 const KEEP_SCHEMA = leaseRoute('keepLease', {
   summary: 'Keep a cluster for inspection',
   description:
-    'The lease ends after `ttl`, or as late as the policy allows, and no longer when it is idle. Callers with `inspect` under `leases` can use it. A second request changes nothing.',
+    'Sets the lease to end after `ttl`, or earlier if the AccessPolicy does not allow that long. The idle timeout no longer applies. Callers whose rule lists `inspect` under `leases` can then use the cluster too. A second request changes nothing.',
   querystring: Type.Object({ ...FieldValidation.properties, job: Job }),
   body: KeepBody,
   response: { 200: LeaseExtended },
@@ -86,7 +86,7 @@ const KEEP_SCHEMA = leaseRoute('keepLease', {
 const RELEASE_SCHEMA = leaseRoute('releaseLease', {
   summary: 'Release a lease',
   description:
-    "Also cancels a pending lease. Releasing an ended lease is not an error. With `view` and `release` under `leases`, the caller can end anybody's lease in the pools of its rule.",
+    "Ends a Bound lease, or cancels a Pending one. Releasing an ended lease is not an error. If your AccessPolicy rule lists `view` and `release` under `leases`, you can end anybody's lease in the pools that you may use.",
   querystring: ReleaseQuery,
   response: { 204: { type: 'null', description: 'Released.' } },
   errors: ['leases_forbidden', 'fork_pending', 'conflict_retryable', 'invalid_request'],

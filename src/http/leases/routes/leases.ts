@@ -29,7 +29,7 @@ const ListQuery = Type.Object({
   all: optional(
     choice(
       ['true', 'false'],
-      "Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.",
+      "Also list other callers' leases in the pools that you may use, without their `metadata`. Your AccessPolicy rule must list `view` under `leases`.",
     ),
   ),
 })
@@ -44,7 +44,7 @@ const collectionRoute = routeSchemas({ tags: ['leases'] })
 const CREATE_SCHEMA = collectionRoute('createLease', {
   summary: 'Request a cluster',
   description:
-    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `from`, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
+    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. The server checks the request in this order: credential, schema, `from`, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateLeaseBody,
@@ -76,7 +76,7 @@ const CREATE_SCHEMA = collectionRoute('createLease', {
 
 const LIST_SCHEMA = collectionRoute('listLeases', {
   summary: 'List your leases',
-  description: "All of the caller's leases, including ended ones that are not deleted yet.",
+  description: "Returns all of the caller's leases, including ended ones that are not deleted yet.",
   querystring: ListQuery,
   response: { 200: array('Oldest first.', ListedLease) },
   errors: ['leases_forbidden', 'invalid_request'],

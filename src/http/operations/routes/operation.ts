@@ -30,7 +30,7 @@ export const operationRoute = routeSchemas({
 
 const GET_SCHEMA = operationRoute('getOperation', {
   summary: 'Get an operation',
-  description: 'With `wait`, long-polls until the operation ends.',
+  description: 'With `wait`, the server delays its response until the operation ends.',
   querystring: WaitQuery,
   response: { 200: OperationView },
   errors: ['invalid_wait', 'invalid_request'],
@@ -38,19 +38,19 @@ const GET_SCHEMA = operationRoute('getOperation', {
 
 const EXPLAIN_SCHEMA = operationRoute('explainOperation', {
   summary: 'Explain the state of an operation',
-  description: "What each node is doing or waiting for, and the operation's earlier notes, oldest first.",
+  description: "Returns what each node is doing or waiting for. The response also has the operation's earlier notes, oldest first, which say why Kobe acted or waited.",
   response: { 200: OperationExplanation },
   errors: ['rate_limited'],
 })
 const REPORT_SCHEMA = operationRoute('getOperationReport', {
   summary: 'Get the timeline of an operation',
-  description: 'Who asked for which change, the steps of each node, and the waits with their reasons.',
+  description: 'The timeline shows who asked for which change, the steps of each node, and why the operation waited.',
   response: { 200: OperationReport },
   errors: ['rate_limited'],
 })
 const CANCEL_SCHEMA = operationRoute('cancelOperation', {
   summary: 'Cancel an operation after the nodes in progress',
-  description: 'Requires the same verb as starting the operation. Idempotent.',
+  description: 'The caller needs the same verb as for starting the operation. Repeating the request has no further effect.',
   response: { 202: OperationView },
   errors: ['cluster_forbidden', 'operation_ended', 'conflict_retryable'],
 })

@@ -24,7 +24,7 @@ const collectionRoute = routeSchemas({ tags: ['operations'] })
 
 const LIST_SCHEMA = collectionRoute('listOperations', {
   summary: 'List operations on the clusters you may see',
-  description: 'The last ten ended operations of each cluster are kept, and its last ten refused requests.',
+  description: 'For each cluster, Kobe keeps the last ten operations that ended and the last ten that were refused.',
   querystring: ListQuery,
   response: { 200: OperationList },
   errors: ['invalid_request'],
@@ -33,7 +33,7 @@ const LIST_SCHEMA = collectionRoute('listOperations', {
 const CREATE_SCHEMA = collectionRoute('createOperation', {
   summary: 'Start an operation on a cluster',
   description:
-    'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings or overrides, and for Scale and Upgrade), `power` for Start and Stop, or `destroy` for Destroy.',
+    'An operation locks its cluster, so that only one runs at a time. The server responds once the new operation has the lock, or another operation has taken it. With `settings`, Kobe locks the cluster, stores the settings, and then changes the nodes. If the settings are rejected or cannot be stored, the operation is cancelled and nothing changes. Rollout needs the verb `rollout`, and also `set` if the request has `settings` or `overrides`. Scale and Upgrade need both verbs. Start and Stop need `power`, and Destroy needs `destroy`.',
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateOperationBody,

@@ -44,7 +44,7 @@ interface Edit {
 
 const SCHEMA = routeSchemas({ tags: ['pools'] })('diffPools', {
   summary: 'Preview whether applying ClusterPools and BootstrapConfigs would replace members',
-  description: 'For administrators. Nothing is changed.',
+  description: 'Only an administrator may call this route. It changes nothing.',
   body: DiffBody,
   response: { 200: PoolDiff },
   errors: ['diff_forbidden', 'pool_forbidden', 'invalid_manifest', 'rate_limited', 'kubernetes_unavailable'],

@@ -53,7 +53,7 @@ const GET_SCHEMA = poolRoute('getPool', {
 const EXPLAIN_SCHEMA = poolRoute('explainPool', {
   summary: 'Explain the state of a pool',
   description:
-    'Sources of the spec hash: `spec` of the pool, `operator` configuration, content of `bootstraps`, `workload` that the backend makes. Values that may hold secrets are left out.',
+    "The spec hash is a digest of everything that a member is built from. It has four sources: the pool's spec (`spec`), the operator's configuration (`operator`), the content of the BootstrapConfigs (`bootstraps`), and the workload that the backend creates (`workload`). Values that may hold secrets are left out.",
   response: { 200: PoolExplanation },
   errors: ['rate_limited'],
 })
@@ -64,13 +64,13 @@ const USAGE_SCHEMA = poolRoute('getPoolUsage', {
 })
 const PLAN_SCHEMA = poolRoute('planPool', {
   summary: 'Preview the next reconcile of a pool',
-  description: 'Computed from the current state. Nothing is changed.',
+  description: 'The server computes the preview from the current state, and changes nothing.',
   response: { 200: PoolPlan },
   errors: ['rate_limited'],
 })
 const LEASES_SCHEMA = poolRoute('listPoolLeases', {
   summary: 'List the active leases of a pool',
-  description: "Includes everyone's leases, but alias, metadata and requester only for your own.",
+  description: "The list includes everyone's leases, but shows the alias, metadata and requester only for your own.",
   response: { 200: array('Oldest first.', LeaseSummary) },
 })
 

@@ -40,17 +40,17 @@ const GET_SCHEMA = memberRoute('getQuarantine', {
 })
 const RETRY_SCHEMA = memberRoute('retryQuarantine', {
   summary: 'Retry the cleanup of a quarantined member',
-  description: 'The member disappears if the retry succeeds; otherwise `pending` turns false.',
+  description: 'If the retry succeeds, the member is deleted. If it fails, the member stays quarantined and its field `pending` becomes false.',
   response: { 202: QuarantineView },
   errors: ['quarantine_not_retryable'],
 })
 const RELEASE_SCHEMA = memberRoute('releaseQuarantine', {
   summary: 'Give up the proof for a quarantined member',
   description:
-    'Frees its place in the pool and abandons what is left. The receipt and the audit log record who and why.',
+    "Releases the member without proof that its resources are gone, so that it no longer counts against the pool's limit. You must remove any remaining resources yourself. The receipt and the audit log record who released the member and why.",
   querystring: FieldValidation,
   body: Type.Object({
-    reason: text('Why; must not be blank.', { pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
+    reason: text('Why you release the member. The text must not be blank.', { pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
   }),
   response: { 202: QuarantineView },
 })

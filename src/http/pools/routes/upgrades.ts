@@ -34,7 +34,7 @@ type Route = {
 
 const STATUS_SCHEMA = poolRoute('getPoolStatus', {
   summary: "Get the state of a pool's upgrade",
-  description: 'It takes into account every edit that was applied before the request.',
+  description: 'The response reflects every edit of the pool that was applied before the request.',
   response: { 200: UpgradeView },
   errors: ['rate_limited'],
 })
@@ -56,7 +56,7 @@ const SUMMARIES: Readonly<Record<UpgradeVerb, string>> = {
  */
 const PREVIEWS = { pause: 'previewPoolPause', resume: 'previewPoolResume', undo: 'previewPoolUndo' } as const
 
-const needs = (verb: UpgradeVerb): string => `Needs \`${verb}\` under \`upgrades\` in the caller's rule.`
+const needs = (verb: UpgradeVerb): string => `Your AccessPolicy rule must list \`${verb}\` under \`upgrades\`.`
 
 export function upgradeRoutes(app: FastifyInstance, services: RouteDeps): void {
   const { deps, sessions } = services

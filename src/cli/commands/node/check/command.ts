@@ -11,7 +11,7 @@ export const checkNodesCommand = defineCommand({
   ].join('\n'),
   examples: [
     ['kobe node check', 'check the cluster of the current context'],
-    ['kobe node check --context prod --accept default/admin', 'accept the gap of one workload'],
+    ['kobe node check --context prod --accept default/admin', 'accept the downtime of one workload'],
     ['kobe node check --label pool=old', 'check the nodes of one pool'],
     ['kobe node check --kubeconfig prod.yaml -o json', 'print the findings as JSON'],
   ],

@@ -53,7 +53,7 @@ export const drillCommand = defineCommand({
     { flags: '--careful', description: 'wait for Ready replacements, as `kobe node maintain` does' },
     {
       flags: '--endpoint-delay <duration>',
-      description: 'how late kube-proxy learns of changed endpoints, from 0s to 10s',
+      description: 'delay until kube-proxy learns of changed endpoints, from 0s to 10s',
       default: '1s',
     },
     {

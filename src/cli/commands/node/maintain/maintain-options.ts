@@ -40,29 +40,29 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     flags: '--reboots',
     description: 'the command reboots every node: wait for a new boot ID',
   },
-  { flags: '--no-reboots', description: 'with --resume: withdraw an earlier --reboots' },
+  { flags: '--no-reboots', description: "with --resume: turn off the run's --reboots" },
   {
     flags: '--settle-time <duration>',
     description: `without --reboots: how long the first node stays cordoned in case it reboots late, or 0s (default: ${RUN_DEFAULTS.settleTime})`,
   },
   {
     flags: '--settle-every-node',
-    description: 'give every node the settle time, for a command that reboots only some',
+    description: 'wait for --settle-time on every node, for a command that reboots only some nodes',
   },
   {
     flags: '--only-if <command>',
-    description: 'ask this command first for each node: exit code 0 takes the node, and 1 skips it',
+    description: 'run this command first for each node: exit code 0 includes the node, and 1 skips it',
   },
   repeated('--healthy-if <command>', 'a check of your service, which must exit with 0 throughout the run'),
   repeated(
     '--next-if <command>',
-    'a check that must exit with 0 before the next node goes; with {node} or {address}, it checks each node after its turn',
+    'a check that must exit with 0 before the next node is drained; with {node} or {address}, it runs for each node after its uncordon',
   ),
   {
     flags: '--recovery-timeout <duration>',
     description: `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT}, or ${DEFAULT_NODE_CHECK_TIMEOUT} if it checks each node)`,
   },
-  { flags: '--without-checks', description: 'with --resume: go on although checks of the run are not given again' },
+  { flags: '--without-checks', description: "with --resume: continue without the run's --healthy-if and --next-if checks" },
   {
     flags: '--ask-timeout <duration>',
     description: `time for each call of --only-if, --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
@@ -71,7 +71,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--soak <duration>',
     description:
-      'how long a moved pod must stay Ready on a patched node before others follow (default: 1m with --healthy-if, otherwise a tenth of the time of a node and at most 30s)',
+      'how long a moved pod must stay Ready on a patched node before more pods move (default: 1m with --healthy-if, otherwise a tenth of the time that a node took, up to 30s)',
   },
   {
     flags: '--until <time>',
@@ -83,7 +83,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--node-timeout <duration>',
-    description: `time for a node to be drained and to come back, without its command (default: ${RUN_DEFAULTS.nodeTimeout})`,
+    description: `time for a node to be drained and to come back, not counting the time of its command (default: ${RUN_DEFAULTS.nodeTimeout})`,
   },
   {
     flags: '--drain-timeout <duration>',
@@ -91,7 +91,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--load-balancer-delay <duration>',
-    description: 'least time between the cordon and the command, as in drain.loadBalancerDelay',
+    description: 'minimum time between the cordon and the command, as in drain.loadBalancerDelay',
   },
   {
     flags: '--report <file>',
@@ -100,9 +100,9 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
-  repeated('--retry <node>', 'with --resume: run the command again for this unfinished, suspect or finished node'),
+  repeated('--retry <node>', 'with --resume: run the command again for this node, even if it is finished or suspected to be broken'),
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
-  { flags: '--abort', description: 'give up the unfinished run, and remove its marks, taints and records' },
+  { flags: '--abort', description: 'give up the unfinished run, and remove its annotations, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
   ...budgetOptions('1'),
   ...SELECTOR_OPTIONS,
@@ -111,7 +111,7 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },
   {
     flags: '--allow-unready-workers',
-    description: 'go on beside NotReady workers, within --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
+    description: 'continue although workers are NotReady, and count them against --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
   },
   ...[...OVERRIDE_OPTIONS, ALLOW_TAINT_OPTION, { flags: '--if-required', description: '' }].map(adapted),
 ]

@@ -13,18 +13,18 @@ const ONLY_FOR_MAINTAIN: ReadonlySet<string> = new Set([
 ])
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  '--next-if': 'a check that must exit with 0 before the next node goes; may be repeated',
+  '--next-if': 'a check that must exit with 0 before the next node is drained; may be repeated',
   '--recovery-timeout': `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT})`,
   '--ask-timeout': `time for each call of --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
   '--soak':
-    'how long the first moved pod must stay Ready before others follow (default: 1m with --healthy-if, 30s with a command, and otherwise a tenth of the time that it took to start)',
+    'how long the first moved pod must stay Ready before more pods move (default: 1m with --healthy-if, 30s with a command, and otherwise a tenth of the time that it took to start)',
   '--node-timeout': `time for a node's pods to be Ready elsewhere, and for its replacement to join (default: ${RUN_DEFAULTS.nodeTimeout})`,
   '--retry': 'with --resume: drain this unfinished or finished node again, and run the command for it; may be repeated',
   '--abort':
-    'give up the unfinished run, and return its nodes to service; with a selector, also nodes that are retired',
+    'give up the unfinished run, and return its nodes to service; with --label, --zone or --node, also return nodes that are already retired',
   '--force':
     'also evict pods without a controller, and retire a node although pods that tolerate its cordon come back to it',
-  '--allow-no-room': 'an autoscaler adds nodes for Pending pods: evict pods that fit on no node yet, and wait for them',
+  '--allow-no-room': 'evict pods that fit on no node yet, and wait for an autoscaler to add nodes for them',
   '--allow-taint': 'with --replace: new nodes may have a taint with this key; may be repeated',
   '--discard-volume': 'accept losing the data of this PersistentVolume with its node; may be repeated',
 }
@@ -37,6 +37,6 @@ function adapted(option: OptionDefinition): OptionDefinition {
 }
 
 export const RETIRE_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--replace', description: 'expect a new node after the command for each one, as from a scaling group' },
+  { flags: '--replace', description: "after each node's command, wait for a new node to join, such as one from a scaling group" },
   ...MAINTAIN_OPTIONS.filter((option) => !ONLY_FOR_MAINTAIN.has(nameOf(option))).map(adapted),
 ]
