@@ -68,7 +68,7 @@ export interface DrainCause extends Cause {
 /** Returns the rank of a drain cause. A lower number is more serious. */
 export const rankOfCause = (reason: DrainCause['reason']): number => Object.keys(DRAIN_CAUSES).indexOf(reason)
 
-/** Reports whether a cause occurs in every healthy drain. Such a cause is not shown as something that the drain waits for. */
+/** Reports whether a cause is a normal part of a healthy drain. Such a cause is not shown as something that the drain waits for. */
 export const isRoutine = ({ reason }: Cause): boolean => reason === 'Terminating' || reason === 'NotTried'
 
 const REPAIR_NODES = 'repair or remove the nodes that are down'
@@ -135,7 +135,7 @@ const REMEDIES: Readonly<Record<string, string | Readonly<Record<Exclude<Driver,
   },
 }
 
-/** Returns the remedy for a cause, or undefined if its message already has one. */
+/** Returns the remedy for a reason code, or undefined if this file has none for that code and driver. */
 export function remedyFor(reason: string | undefined, driver: Driver = 'operator'): string | undefined {
   if (driver === 'retire')
     return Object.hasOwn(RETIREMENT_REMEDIES, reason ?? '')

@@ -2,8 +2,8 @@
 import type { StructuralSchema } from './structural.ts'
 
 /**
- * Returns a copy of the value with the schema's defaults filled in at every depth. A null counts as absent: no Kobe field is nullable, and
- * an API server drops such nulls too. The input is not modified.
+ * Returns a copy of the value with the schema's defaults filled in at every depth. The input is not modified. A null in
+ * a field that the schema knows counts as absent, as it does for an API server, because no Kobe field is nullable.
  */
 export function applyDefaults(schema: StructuralSchema, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item) => applyDefaults(schema.items ?? {}, item))

@@ -20,7 +20,7 @@ import {
 } from '@sinclair/typebox'
 import { mapChildren, type StructuralSchema } from './structural.ts'
 
-/** A CEL validation rule, which the API server checks on every write. */
+/** A CEL validation rule, which the API server checks when an object is created or updated. */
 export interface Rule {
   readonly rule: string
   readonly message: string
@@ -72,7 +72,7 @@ export const timestamp = (description: string) => text(description, { format: 'd
 export const choice = <const V extends readonly string[]>(values: V, description: string): TUnsafe<V[number]> =>
   Type.Unsafe<V[number]>({ type: 'string', enum: [...values], description })
 
-/** Declares an object with the given fields. The API server drops any other field. */
+/** Declares an object with the given fields. The API server drops other fields, unless `options` tells it to keep them. */
 export const object = <P extends TProperties>(description: string, properties: P, options: ObjectOptions = {}) =>
   Type.Object(properties, { description, ...options })
 
@@ -125,7 +125,7 @@ export const defaulted = <T extends TSchema>(schema: T, value: unknown): T & Def
   default: value,
 })
 
-/** The words that begin the description of every field that is accepted but has no effect. */
+/** The words with which `notImplemented` begins the description of a field that is accepted but has no effect. */
 export const NOT_IMPLEMENTED = 'Not implemented'
 
 /**

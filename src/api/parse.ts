@@ -95,7 +95,7 @@ function lengthFirst(schema: StructuralSchema): StructuralSchema {
   return Object.assign(rest, { if: { not: { maxLength: rest.maxLength } }, else: { pattern } })
 }
 
-/** Returns the schema with unknown fields forbidden in every object. */
+/** Returns the schema with unknown fields forbidden in each object that lists its properties. Maps and free-form objects stay open. */
 function closed(schema: StructuralSchema): StructuralSchema {
   const below = mapChildren(schema, closed)
   return below.properties !== undefined && below.additionalProperties === undefined

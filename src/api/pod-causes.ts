@@ -27,10 +27,7 @@ export interface PodCause {
   readonly exit?: ContainerState['terminated']
 }
 
-/**
- * Maps the kubelet's reasons for a waiting container to a category. The kubelet has many more reasons, all of which are
- * errors in starting the container, so they count as `CannotStart`.
- */
+/** Maps the kubelet's reasons for a waiting container to a category. A reason that is not listed here counts as `CannotStart`. */
 const WAITING_REASONS: ReadonlyMap<string, PodCause['kind']> = new Map([
   ['ContainerCreating', 'Starting'],
   ['PodInitializing', 'Starting'],
@@ -42,7 +39,10 @@ const WAITING_REASONS: ReadonlyMap<string, PodCause['kind']> = new Map([
   ['ImageInspectError', 'ImagePull'],
 ])
 
-/** Returns the pod's own cause first, and then one for each container that is not Ready, in the order in which they start. */
+/**
+ * Returns the causes why a pod is not Ready. A cause that concerns the whole pod comes first. If the pod is scheduled,
+ * one cause follows for each container that is not Ready, beginning with the init containers.
+ */
 export function causesOf(pod: Pick<TrimmedPod, 'status'>): PodCause[] {
   const { conditions, reason, message } = pod.status ?? {}
   const scheduled = conditions?.find(({ type }) => type === 'PodScheduled')
@@ -84,8 +84,5 @@ export const hasNoNode = ({ kind }: PodCause): boolean => kind === 'Gated' || ki
 
 export const preventsStart = ({ kind }: PodCause): boolean => kind === 'ImagePull' || kind === 'CannotStart'
 
-/**
- * Reports whether the container has failed, so that the kubelet keeps retrying it. A container that is only slow to
- * become Ready has not failed.
- */
+/** Reports whether the container has crashed or cannot be started. A container that is only slow to become Ready has not failed. */
 export const isFailure = (cause: PodCause): boolean => preventsStart(cause) || cause.kind === 'Crashed'

@@ -48,7 +48,7 @@ export function remedyText(operation: RemedySubject): string | undefined {
   return remedy && describeRemedy(remedy)
 }
 
-/** Returns the command that does the rest of an operation's work, and skips the nodes that are done. */
+/** Returns the command with which a person continues the work of a failed operation. */
 export function resumeCommand(operation: RemedySubject): string {
   const { type, cluster, strategy, version, group, size } = operation
   if (type === 'Rollout')

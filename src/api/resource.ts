@@ -90,8 +90,8 @@ export const controllerOf = ({ metadata }: Pick<KubeObject, 'metadata'>): OwnerR
   metadata.ownerReferences?.find(({ controller }) => controller === true)
 
 /**
- * Reports whether no operator has written the object's status yet. Such an object has either no status, or its CRD's
- * default status with `observedGeneration: 0`.
+ * Reports whether the object has no status, or a status with `observedGeneration: 0`. Some of Kobe's CRDs use that
+ * value as a default, which stays until an operator writes the status.
  */
 export const isUnobserved = ({ status }: { readonly status?: { readonly observedGeneration?: number } }): boolean =>
   status === undefined || status.observedGeneration === 0

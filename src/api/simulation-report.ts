@@ -17,7 +17,7 @@ export const ASSUMED_READY = 'AssumedReady'
 export const NO_CONTROLLER = 'NoController'
 export const BROKEN_REFERENCE = 'BrokenReference'
 
-/** The maximum length of each list in a report. */
+/** The maximum number of findings that each source of a report keeps. A list that joins several sources can be longer. */
 export const MAX_FINDINGS = 1000
 
 export interface Finding {

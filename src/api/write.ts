@@ -8,7 +8,10 @@ import type { DraftObject, KubeObject, ObjectMeta, ResourceType } from './resour
 interface Of<Kind, Subject = KubeObject> {
   readonly kind: Kind
   readonly type: ResourceType
-  /** The object as the planner saw it. Its UID and resourceVersion are used as preconditions of the write. */
+  /**
+   * The object as the planner saw it, or the object to create. Changes to an existing object are guarded by its UID and
+   * resourceVersion.
+   */
   readonly object: Subject
 }
 

@@ -1,4 +1,4 @@
-/** Defines the AccessPolicy kind, which grants access to pools and managed clusters. Without an AccessPolicy, all access is denied. */
+/** Defines the AccessPolicy kind, which grants callers of the HTTP API access to pools and managed clusters. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -137,9 +137,9 @@ const LEASE_VERBS = ['view', 'release', 'inspect'] as const
 export type LeaseVerb = (typeof LEASE_VERBS)[number]
 
 /**
- * A rule sets `claims` instead of `claim` and `value`, never in addition to them. An older CRD requires those two
- * fields, so it rejects a rule with `claims`. Otherwise it would drop the unknown field, and the rule would match more
- * requesters.
+ * A rule sets either `claims`, or `claim` and `value`. The CRD of an earlier release does not know `claims` and
+ * requires the other two fields, so it rejects a rule with `claims` alone. If a rule could have all three, that CRD
+ * would silently drop `claims`, and the rule would match more requesters than intended.
  */
 const MatchSchema = withRules(
   object('Which requesters the rule is for: `claim` with `value`, or `claims`.', {

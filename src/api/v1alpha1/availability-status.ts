@@ -1,6 +1,6 @@
 /**
- * Defines the status fields in which a node operation tracks the workloads that it disrupts, and those that it passes
- * on to the next operation.
+ * Defines the status fields in which a node operation tracks the workloads that it disrupts. Also defines the fields
+ * that one operation leaves for the next.
  */
 import type { Static } from '@sinclair/typebox'
 import { count, flag, keyedList, list, longCount, name, object, optional, timestamp } from '../field.ts'
@@ -17,7 +17,7 @@ const title = name('Its kind, namespace and name.', { maxLength: 400 })
 export const nodeName = name('Name of the node.', { maxLength: 253 })
 export const uids = (description: string) => list(description, uid, LIMIT)
 
-/** The maximum number of Services that are stored for one workload. */
+/** The maximum length of each list of Services that is stored for one workload. */
 export const MAX_SERVICES = 8
 
 const revision = (description: string) => name(description, { maxLength: 317 })

@@ -1,5 +1,5 @@
 /**
- * Words the error for a backend or provider that the schemas accept but the operator cannot run.
+ * Builds the error message for a backend or provider that the schemas accept but the operator cannot run.
  * `src/operator/catalog.ts` decides which ones an operator can run.
  */
 export type AdapterKind = 'backend' | 'provider'

@@ -49,7 +49,10 @@ function definition(kind: Kind): Draft<CustomResourceDefinition> {
   }
 }
 
-/** Returns the top-level schema of a kind's CRD. `metadata` is reduced to a plain object, because a CRD may not constrain it. */
+/**
+ * Returns the top-level schema of a kind's CRD. `metadata` is reduced to a plain object, because a CRD may not describe
+ * most of its fields.
+ */
 function rootSchema(kind: Kind): Record<string, unknown> {
   const schema = kind.resource.kind === 'ClusterPool' ? withDurationMessages(kind.schema) : kind.schema
   const properties = { ...schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }

@@ -1,6 +1,6 @@
 /**
- * Defines the health checks of a ManagedCluster, which must pass before, between and during the batches of a node
- * operation. A check without data counts as unhealthy.
+ * Defines the health checks of a ManagedCluster, which decide whether a node operation may continue. A check without
+ * data does not count as passing.
  */
 
 import { type Static, Type } from '@sinclair/typebox'

@@ -2,15 +2,15 @@
 import { GROUP } from './resources.ts'
 
 export const Label = {
-  /** The standard label for the tool that manages an object. Kobe sets it to `kobe-operator`. */
+  /** The standard label for the tool that manages an object. The operator sets it to `OPERATOR_NAME`. */
   managedBy: 'app.kubernetes.io/managed-by',
-  /** The name of the pool, on ClusterInstances and on the objects that a backend creates. */
+  /** The name of the pool, on its ClusterInstances and on the Secrets that store its templates. */
   pool: `${GROUP}/pool`,
-  /** The name of the ClusterInstance, on the objects that a backend creates for it. */
+  /** The name of the ClusterInstance, on objects that are created for it, such as its pods and its kubeconfig Secret. */
   cluster: `${GROUP}/cluster`,
   /** The UID of the ClusterInstance, on the objects that a backend creates for it. */
   instanceUid: `${GROUP}/instance-uid`,
-  /** The role `server` or `agent`, on the objects that a backend creates. */
+  /** The role of a member's pods, such as `server` or `agent`. The label is on those pods and on objects that belong to them. */
   role: `${GROUP}/role`,
   /**
    * The namespace of a vkobe member's own pod. The label is on the host namespace that runs the member's workloads, and
@@ -130,8 +130,9 @@ export const Annotation = {
    */
   excludedFor: `${GROUP}/excluded-for`,
   /**
-   * A timestamp that a user sets on a ManagedCluster. Kobe then stops waiting for the workloads with too few Ready
-   * pods, and for the failed hooks, that were left by operations that began by that time.
+   * A timestamp with which a user accepts the damage that earlier operations have left in a ManagedCluster. It covers
+   * the operations that began by that time. Kobe then stops waiting for their failed hooks, and for the workloads that
+   * they left with too few Ready pods.
    */
   acceptDamage: `${GROUP}/accept-damage`,
   /** The cluster autoscaler's own annotation, which keeps it from removing a Node. */
@@ -151,7 +152,7 @@ export const Annotation = {
   restartRequired: `${GROUP}/restart-required`,
   /** The ID of the last rolling restart that a Node has completed. */
   restartId: `${GROUP}/restart-id`,
-  /** The identity that requested a NodeOperation through the HTTP API. */
+  /** Who requested a NodeOperation: a caller of the HTTP API, a trigger ConfigMap, or automatic mode. */
   requestedBy: `${GROUP}/requested-by`,
   /**
    * The rotate request that created a NodeOperation, as JSON. It includes the image to store in the ManagedCluster once
@@ -160,14 +161,14 @@ export const Annotation = {
   rotateRequest: `${GROUP}/rotate-request`,
   /** A JSON value on a `rotate` trigger ConfigMap that records what Kobe has done about the ConfigMap's current data. */
   triggerStatus: `${GROUP}/trigger-status`,
-  /** The caller who cancelled a NodeOperation through the HTTP API, or the reason why the API cancelled it by itself. */
+  /** Who cancelled a NodeOperation, or why Kobe cancelled it by itself. */
   cancelReason: `${GROUP}/cancel-reason`,
   /**
    * Two hashes in the form `<key>.<request>`, on a NodeOperation that was requested with an idempotency key. The first
    * covers the caller and the key, and the second covers the request.
    */
   idempotency: `${GROUP}/idempotency`,
-  /** Every node operation skips a Node that has this annotation, and reports that it did. */
+  /** This annotation on a Node or a pod asks node operations not to disrupt it. Any value other than `false` counts. */
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
   /**
    * If this annotation is `false` on a workload, a DaemonSet, or a pod of another controller, node operations do not
@@ -183,7 +184,10 @@ export const Annotation = {
   restartedAt: 'kubectl.kubernetes.io/restartedAt',
   /** The annotation in which Kubernetes stores a Deployment's revision number. */
   deploymentRevision: 'deployment.kubernetes.io/revision',
-  /** Marks a Cluster API Machine that a rollout has deleted. Kobe's hook blocks the deletion until a rotation replaces the Machine. */
+  /**
+   * Marks a Machine that Cluster API began to delete while it was outdated. Kobe's hook holds up the deletion until a
+   * rotation replaces the Machine.
+   */
   heldForRotation: `${GROUP}/held-for-rotation`,
   /**
    * A JSON value on a NodeOperation that counts, for each workload, the pods that were already crashing or Pending when
@@ -198,11 +202,11 @@ export const Annotation = {
 } as const
 
 export const Finalizer = {
-  /** Keeps a ClusterInstance until its backend is seen to have nothing left of the cluster. */
+  /** Keeps a ClusterInstance until its cluster has been cleaned up, or somebody has given up on the cleanup. */
   instanceCleanup: `${GROUP}/instance-cleanup`,
   /** Keeps a ClusterPool until its last member is gone. */
   poolCleanup: `${GROUP}/pool-cleanup`,
-  /** Keeps a ClusterLease until its instance is released. */
+  /** Keeps a ClusterLease until the work that follows its end is done, such as cleaning up its cluster. */
   leaseCleanup: `${GROUP}/lease-cleanup`,
   /** Keeps a NodeOperation until it has released its nodes and its lock on the cluster. */
   nodeOperation: `${GROUP}/node-operation`,

@@ -1,7 +1,7 @@
 /**
  * Defines the `status` of a ManagedCluster. `status.operation` is the current operation's lock on the cluster, and also
- * records its progress. It is written with compare-and-set before each side effect, so that a restarted operator can
- * resume.
+ * records its progress. Steps such as stopping a machine are stored there with compare-and-set before they are taken,
+ * so that a restarted operator can resume.
  */
 
 import type { Static } from '@sinclair/typebox'

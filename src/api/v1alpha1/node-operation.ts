@@ -216,7 +216,7 @@ const NodeOperationSpecSchema = withRules(
   ],
 )
 
-/** The steps that a node can go through while it is in a batch, in order. */
+/** The steps that a node can be in while it is in a batch. Which of them it goes through depends on the operation. */
 export const NODE_STEPS = [
   'Claimed',
   'Provisioning',

@@ -1,6 +1,6 @@
 /** Defines the reason codes of node operations, which are stable and public. The codes of pools and leases are in `reasons.ts`. */
 export const NodeReason = {
-  // Taking and giving back the cluster
+  // Locking and releasing the cluster
   /** The operation has locked the cluster for its own use. */
   Entered: 'Entered',
   /** Another operation is already running on the cluster. */
@@ -11,11 +11,11 @@ export const NodeReason = {
   ClusterMissing: 'ClusterMissing',
   /** The operation cannot start from the cluster's current state. */
   StateRefused: 'StateRefused',
-  /** The requested settings are not allowed: a disk would shrink or cannot be resized, or an affinity group dedicates hosts to an account. */
+  /** The requested settings are not allowed, for example because a disk would shrink or cannot be resized. */
   SettingsRefused: 'SettingsRefused',
   /** The provider or this operator does not support the request. */
   Unsupported: 'Unsupported',
-  /** The selector names a node or zone that does not exist, or matches no node. */
+  /** The request's choice of nodes or health checks cannot be used, for example because it names a node, zone or check that does not exist. */
   SelectorRefused: 'SelectorRefused',
   /** Another ManagedCluster refers to the same Kubernetes cluster. */
   RegisteredTwice: 'RegisteredTwice',
@@ -38,7 +38,7 @@ export const NodeReason = {
   /** A notification will not be delivered, because it was rejected, has expired or was displaced by newer ones. */
   NotificationDropped: 'NotificationDropped',
 
-  // What is done next
+  // Progress through the batches
   /** The operation has chosen the next batch of nodes to change. */
   BatchClaimed: 'BatchClaimed',
   /** A node is verified and back in service. */
@@ -52,7 +52,7 @@ export const NodeReason = {
   /** A node left cordoned by an earlier operation is back in service. */
   LeftoverReleased: 'LeftoverReleased',
 
-  // One node
+  // Steps on one node
   /** A hook is running, or an image is being pulled for a later Job. */
   RunningHook: 'RunningHook',
   /** Outdated nodes are being labelled and tainted, or those labels and taints are being removed. */
@@ -99,7 +99,7 @@ export const NodeReason = {
   Resumed: 'Resumed',
   /** The remaining nodes run pods that are allowed to finish first. */
   WaitingForJobs: 'WaitingForJobs',
-  /** A node or machine outside the batch is unhealthy. */
+  /** A check before a node goes down has failed, for example because a node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
   /** The node group already has as many unavailable nodes as its `maxUnavailable` allows. */
   BudgetSpent: 'BudgetSpent',
@@ -127,7 +127,7 @@ export const NodeReason = {
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
-  /** A node runs a pod that must not be evicted yet: its database would lose its majority, it is the only Ready pod of a workload that has a failing pod, or the pod that replaces it would be refused or would fail. */
+  /** A node runs a pod that must not be evicted yet. For example, the pod's database would lose its majority, or its successor would be refused. */
   PodMustStay: 'PodMustStay',
   /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. */
   BudgetClosed: 'BudgetClosed',
@@ -145,10 +145,10 @@ export const NodeReason = {
   TooLarge: 'TooLarge',
   /** The operation waits for `bakeTime` after the last batch, or for a moved pod to stay Ready for `soakTime`. */
   Baking: 'Baking',
-  /** The nodes or the machines could not be read. */
+  /** Data that Kobe needs is not available, for example because the nodes or the machines could not be read. */
   NoData: 'NoData',
 
-  // What is left out
+  // Nodes and checks that are skipped
   /** The cluster has too few nodes of this node's type to take one down. */
   CannotLoseNode: 'CannotLoseNode',
   /** The node's machine holds the only copy of a volume. */
@@ -213,7 +213,7 @@ export const NodeReason = {
   ScaleRefused: 'ScaleRefused',
   /** Workers are being added. */
   ScalingUp: 'ScalingUp',
-  /** The target version is not a full version, or is older than the version of a node. */
+  /** The target version is not a full version or is older than the version of a node, or a node's version cannot be read. */
   VersionRefused: 'VersionRefused',
   /** The upgrade would break the Kubernetes version skew policy. */
   VersionSkew: 'VersionSkew',
@@ -226,10 +226,10 @@ export const NodeReason = {
   /** The provider is upgrading the node. */
   Upgrading: 'Upgrading',
 
-  // Ends
+  // How an operation ends
   /** Every selected node is done, or was skipped and is named in the result. */
   Succeeded: 'Succeeded',
-  /** Somebody cancelled the run, or deleted its NodeOperation. */
+  /** The operation was cancelled, or its NodeOperation was deleted. */
   Cancelled: 'Cancelled',
   /** The operation succeeded, but a node on which an earlier one failed is still not repaired. */
   EarlierFailureRemains: 'EarlierFailureRemains',
@@ -239,7 +239,7 @@ export const NodeReason = {
   // Triggers and automatic mode
   /** A rotate trigger started an operation. */
   TriggerAccepted: 'TriggerAccepted',
-  /** A rotate trigger waits because its cluster is busy or unreachable. */
+  /** A rotate trigger waits for a temporary problem to end, such as a busy or unreachable cluster. */
   TriggerWaiting: 'TriggerWaiting',
   /** The trigger is for another cluster, names none, or has an unknown kind. */
   TriggerIgnored: 'TriggerIgnored',
@@ -264,10 +264,10 @@ export const NodeReason = {
   /** Automatic mode pauses after an operation that left nodes outdated. */
   RetryBackoff: 'RetryBackoff',
 
-  // The cluster
+  // The state of the cluster
   /** Every machine runs and every node is Ready. */
   Healthy: 'Healthy',
-  /** A machine is not running, a node is not Ready, or etcd is unhealthy. */
+  /** The cluster is not healthy, for example because a machine is not running, a node is not Ready, or etcd is unhealthy. */
   Unhealthy: 'Unhealthy',
   /** An operation is in progress. */
   Operating: 'Operating',

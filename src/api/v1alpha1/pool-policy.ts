@@ -133,7 +133,10 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   ),
 })
 
-/** The schema of a pool's `spec.diagnostics`. It rejects unsupported options instead of ignoring them, so that nobody relies on them. */
+/**
+ * The schema of a pool's `spec.diagnostics`. While diagnostics are enabled, it rejects unsupported options so that
+ * nobody relies on them.
+ */
 export const DiagnosticsSchema = withRules(
   object('Keeps logs and state of a member when its lease ends.', {
     enabled: defaulted(flag('Whether diagnostics are captured.'), false),

@@ -1,6 +1,6 @@
 /** Defines the reason codes of the conditions and Events of pools, members and leases. The codes are public, so never reuse one with another meaning. */
 export const Reason = {
-  // Pool: size
+  // The size of a pool
   /** A member is created because the pool has fewer members than it should keep Ready. */
   ScalingUp: 'ScalingUp',
   /** A surplus member is removed for lack of demand. */
@@ -18,7 +18,7 @@ export const Reason = {
   /** Members are being created and none is free yet. */
   Warming: 'Warming',
 
-  // Pool: failures
+  // Failures in a pool
   /** Members failed to come up, three times or more in a row. */
   Failing: 'Failing',
   /** Creation pauses after a failure. */
@@ -31,12 +31,12 @@ export const Reason = {
   UnhealthyMember: 'UnhealthyMember',
   /** The host has no room for another member. */
   CapacityBlocked: 'CapacityBlocked',
-  /** Something a readiness gate or a bootstrap needs is not supported by the backend. */
+  /** The pool asks for something that the operator or the backend cannot provide, such as a setting or a readiness gate. */
   Unsupported: 'Unsupported',
   /** A BootstrapConfig or local chart that the pool names cannot be read right now. */
   BootstrapUnreadable: 'BootstrapUnreadable',
 
-  // Pool: upgrade
+  // Upgrading a pool
   /** An input of the spec hash changed; the message names it. */
   SpecChanged: 'SpecChanged',
   /** An outdated Ready member is replaced. */
@@ -69,9 +69,9 @@ export const Reason = {
   UpgradeUntried: 'UpgradeUntried',
   /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. It serves leases, but is `Stalled` for GitOps tools. */
   Pinned: 'Pinned',
-  /** An edit has returned the pool to its spec after `kobe pool undo`, but the spec still contains a change that was undone, so jobs get that change again. */
+  /** An edit has ended the effect of `kobe pool undo`, so the pool uses its spec again. That spec still contains a change that was undone, so new leases get that change again. */
   UndoneChangeReapplied: 'UndoneChangeReapplied',
-  /** A pool that uses an earlier revision after `kobe pool undo` is being deleted. A pool that is created from the same manifest will use the template that was undone. */
+  /** A pool is being deleted while `kobe pool undo` keeps it on an earlier revision. If it is created again from the same manifest, it will use the template that was undone. */
   PinLost: 'PinLost',
   /** The history of a restored pool was read from its template Secrets. */
   HistoryRestored: 'HistoryRestored',
@@ -79,7 +79,7 @@ export const Reason = {
   TemplateNotAdopted: 'TemplateNotAdopted',
   /** The readiness gates were edited, and no new member has passed them yet. */
   GatesUntested: 'GatesUntested',
-  /** An idle member is recycled because its revision was undone, or because the pool needs the room for a member of the revision at which it is paused. */
+  /** An idle member is recycled because its revision was undone, or to make room for a member of the revision that a paused pool serves. */
   Withdrawn: 'Withdrawn',
   /** The API server refused the Secret for a template, so no undo can return to its revision. */
   TemplateNotStored: 'TemplateNotStored',
@@ -96,7 +96,7 @@ export const Reason = {
   /** A member has been in Recycling for longer than creation may take. */
   RecyclingStuck: 'RecyclingStuck',
 
-  // Pool: snapshots
+  // Snapshots of a pool
   /** A golden member, which exists only to become the pool's snapshot, is being set up and saved. */
   SnapshotSaving: 'SnapshotSaving',
   /** The snapshot of a golden member is complete. */
@@ -112,7 +112,7 @@ export const Reason = {
   /** A snapshot is removed because it is outdated, expired, replaced or switched off. */
   SnapshotObsolete: 'SnapshotObsolete',
 
-  // Pool: end
+  // Deleting a pool
   /** The pool is being deleted. Its leased members are removed when their leases end. */
   PoolDeleting: 'PoolDeleting',
 
@@ -149,7 +149,7 @@ export const Reason = {
   ImagePullFailed: 'ImagePullFailed',
   /** A volume of the cluster is not bound or not mounted. */
   VolumePending: 'VolumePending',
-  /** The host rejects an object of the cluster: Pod Security, a quota, a webhook, or missing rights of the operator. */
+  /** The host rejects or cannot run an object of the cluster, for example because of Pod Security, a quota, a webhook, or missing rights of the operator. */
   HostRefused: 'HostRefused',
   /** The database of the cluster cannot be created. */
   DatastoreUnavailable: 'DatastoreUnavailable',
@@ -204,14 +204,14 @@ export const Reason = {
   /** An administrator released a quarantined instance. */
   QuarantineReleased: 'QuarantineReleased',
 
-  // Lease
+  // Leases
   /** The lease waits for a member. */
   Pending: 'Pending',
   /** The lease is bound to an instance. */
   Bound: 'Bound',
   /** The lease was extended. */
   Extended: 'Extended',
-  /** The requester released the lease. */
+  /** The requester released the lease, or the lease was deleted. */
   Released: 'Released',
   /** The lease was cancelled before it was bound. */
   Cancelled: 'Cancelled',
@@ -266,7 +266,7 @@ export const Reason = {
   /** The pool has fewer usable members than its target. */
   Degraded: 'Degraded',
 
-  // Any kind
+  // Reasons for any kind
   /** The API server drops a status field because a CRD is older than the operator; reconciling is paused. */
   CrdOutdated: 'CrdOutdated',
   /** The operator does not know the member's backend, or cannot interpret its status, and leaves it untouched. */

@@ -1,6 +1,6 @@
 /**
- * Defines the record of the new machines that a rotation, which is a rollout that replaces nodes, has requested from
- * its provider. The record is stored before each request and outlives the operation. The next rotation can therefore
+ * Defines the record of the new machines that a rotation has requested from its provider. A rotation is a rollout that
+ * replaces nodes. The record is stored before each request and outlives the operation. The next rotation can therefore
  * restore the size of a group that was left with a node too many or too few.
  */
 import type { Static } from '@sinclair/typebox'

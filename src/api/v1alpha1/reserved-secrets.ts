@@ -19,7 +19,10 @@ export const uploadSecretName = (cluster: string, suffix: string): string => `${
 
 const isMadeByOperator = ({ metadata }: Secret): boolean => metadata.labels?.[Label.managedBy] === OPERATOR_NAME
 
-/** Reports whether Cluster API created the Secret for a pool member. Such Secrets hold the member's kubeconfig and CA keys. */
+/**
+ * Reports whether the Secret is labelled as part of a pool member's Cluster API cluster. Such Secrets hold the member's
+ * kubeconfig and CA keys.
+ */
 const isOfCapiMember = ({ metadata }: Secret): boolean =>
   /^pool-.+-\d+-capi$/.test(metadata.labels?.[CLUSTER_NAME_LABEL] ?? '')
 
