@@ -18,8 +18,8 @@ export function sorted(value: unknown): unknown {
 }
 
 /**
- * Normalizes a primitive value. It turns -0 into 0, and turns NaN, Infinity and bigints into strings, which
- * `JSON.stringify` would write as `null` or reject.
+ * Normalizes a primitive value. It turns -0 into 0. It turns NaN, Infinity and bigints into strings, because
+ * `JSON.stringify` would write the first two as `null` and reject a bigint.
  */
 function stable(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()

@@ -1,7 +1,8 @@
 /**
  * Parses Kubernetes quantities, and formats them in the canonical form that the API server shows: `0.5` becomes `500m`,
- * and `1024Mi` becomes `1Gi`. A quantity gets the largest decimal or binary suffix that needs no fraction, and a binary
- * quantity below 1024 becomes decimal. Fractions finer than a billionth are rounded up. [k8s apimachinery resource]
+ * and `1024Mi` becomes `1Gi`. A quantity keeps its form (decimal, binary or exponent), and gets the largest unit that
+ * needs no fraction. A binary quantity below 1024 becomes decimal. Fractions finer than a billionth are rounded up.
+ * [k8s apimachinery resource]
  */
 
 const QUANTITY = /^([+-]?)(\d+\.?\d*|\.\d+)(?:([KMGTPE]i)|([numkMGTPE]?)|[eE]([+-]?\d+))$/

@@ -10,7 +10,7 @@ export const ESCAPES: Readonly<Record<string, string>> = {
   '\v': '\\v',
 }
 
-/** Returns the text in double quotes, escaped as by Go's `%q` format. */
+/** Returns the text in double quotes, with ASCII characters escaped as by Go's `%q` format. */
 export function quoteGo(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what must be escaped.
   const escaped = text.replace(/["\\\u0000-\u001f\u007f]/g, (char) => {

@@ -1,7 +1,10 @@
 const PART = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\])/gs
 const WORD = new RegExp(`(?:${PART.source})+`, 'gs')
 
-/** Splits a line at spaces, with the quotes and backslashes of a POSIX shell. It expands nothing. Returns undefined if a quote is not closed. */
+/**
+ * Splits a line at whitespace, with the quotes and backslashes of a POSIX shell. It expands nothing. Returns undefined
+ * if a quote is not closed or the line ends in a lone backslash.
+ */
 export function splitWords(line: string): string[] | undefined {
   if (line.replace(WORD, '').trim() !== '') return undefined
   const unquoted = ([, single, double, escaped, plain]: RegExpExecArray): string | undefined =>
