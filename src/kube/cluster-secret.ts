@@ -19,9 +19,9 @@ export interface ClusterSecret {
   /** Whether a caller of the HTTP API uploaded this Secret when registering the cluster. */
   readonly isUpload: boolean
   /**
-   * Returns the value of a key, or `fallback` if the key is missing.
-   * @throws UnusableSecret if the Secret holds Kobe's own credentials, or if the key is missing and there is no
-   * fallback.
+   * Returns the value of a key, or `fallback` if the key is missing or empty.
+   * @throws UnusableSecret if there is neither a value nor a fallback, or if the Secret holds Kobe's own credentials
+   * and the key is not `ca.crt`.
    */
   text(key: string, fallback?: string): string
 }

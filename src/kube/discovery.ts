@@ -48,10 +48,9 @@ export async function discoverReferencedKind(
 export class UnknownClusterApiError extends KubeError {}
 
 /**
- * Returns the Cluster API kinds in a version that the server serves, or undefined if Cluster API is not installed and
- * so has no objects.
- * @throws UnknownClusterApiError if it is served only in versions that Kobe does not know, so that it may have objects
- * that Kobe cannot read.
+ * Returns the Cluster API kinds in a version that the server serves, or undefined if Cluster API is not installed.
+ * @throws UnknownClusterApiError if Cluster API is served only in versions that Kobe does not know. Objects may then
+ * exist that Kobe cannot read.
  */
 export async function discoverClusterApi(client: KubeClient): Promise<ClusterApiKinds | undefined> {
   const { versions = [] } = await read(client, `/apis/${CLUSTER_API_GROUP}`)

@@ -12,7 +12,10 @@ export type KubeErrorCode =
   | 'Invalid'
   | 'TooManyRequests'
   | 'Timeout'
-  /** No response arrived, because the connection was refused or reset, or TLS failed. A write may or may not have been applied. */
+  /**
+   * No complete response arrived, for example because the connection was refused or reset, or TLS failed. A write may
+   * or may not have been applied.
+   */
   | 'Unreachable'
   /** The response exceeded the client's size limit. */
   | 'TooLarge'

@@ -15,7 +15,7 @@ export interface Fence {
 
 /**
  * Returns the UID and resourceVersion of an observed object, for use as preconditions of a write.
- * @throws TypeError if the object did not come from a server, because a write without preconditions would be a bug.
+ * @throws TypeError if the object lacks either, because a write without preconditions would be a bug.
  */
 export function fenceOf(observed: KubeObject): Fence {
   const { uid, resourceVersion, name } = observed.metadata

@@ -10,8 +10,8 @@ import { ignoreNotFound } from './get-if-present.ts'
 
 const PAGE_SIZE = 500
 /**
- * How often a list is started when its continue token expires. A token expires at the server's next compaction, so a
- * list that restarts right after one has minutes to finish, and few attempts are enough.
+ * The maximum number of attempts at a list whose continue token expires. A few are enough: tokens expire when the
+ * server compacts its history, so a list that restarts right afterwards has minutes to finish.
  */
 const MAX_ATTEMPTS = 3
 

@@ -39,8 +39,7 @@ export function unpackJson<T>(packed: string | undefined): T | undefined {
   try {
     return JSON.parse(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: MAX_JSON_BYTES }).toString())
   } catch {
-    // A corrupt record is treated as missing, so recording starts again. That misleads nobody, because every report
-    // says which period it covers.
+    // A corrupt record is treated as missing, so recording starts again.
     return undefined
   }
 }

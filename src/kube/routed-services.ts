@@ -4,8 +4,8 @@ import type { Service } from '../api/builtin/core.ts'
 import { formatTimestamp } from '../api/timestamp.ts'
 
 /**
- * Returns the ServiceCIDR object `kubernetes` for the given ranges, or an empty list if there are none. Network plugins
- * and operators learn the Service range from that object.
+ * Returns a list with the ServiceCIDR object `kubernetes` for the given ranges, or an empty list if `cidrs` is
+ * undefined. Network plugins and operators learn the Service range from that object.
  */
 export function serviceRanges(cidrs: readonly string[] | undefined) {
   if (cidrs === undefined) return []

@@ -36,7 +36,7 @@ function freeze<V>(value: V): V {
   return value
 }
 
-/** Removes `managedFields`, which readers of the cache do not use and which is as large as the rest of the object. */
+/** Removes `managedFields`, which readers of the cache do not use and which can be as large as the rest of the object. */
 function slim<T extends KubeObject>(object: T): T {
   if (object.metadata.managedFields !== undefined && !Object.isFrozen(object.metadata))
     delete object.metadata.managedFields
@@ -172,7 +172,10 @@ export class InformerStore<T extends KubeObject> {
     this.#update(key, () => this.#own.set(key, { object, isDeleted: true, lists: this.#lists }))
   }
 
-  /** Applies one event of a watch. Duplicate and late events change nothing. */
+  /**
+   * Applies one event of a watch, and returns the changes. An event is ignored if the watch has already delivered a
+   * newer state of the object and that state is still cached.
+   */
   apply(type: Change<T>['type'], object: T): Change<T>[] {
     const key = objectKey(object)
     return this.#update(key, () => {
@@ -220,7 +223,7 @@ export class InformerStore<T extends KubeObject> {
   }
 
   /**
-   * Drops a write of this process that a list has made obsolete. If readers knew the object only from that write and
+   * Drops a write of this process if a list has made it obsolete. If readers knew the object only from that write and
    * the list lacks it, this returns a `DELETED` change so that they forget it.
    */
   #endOwnWrite({ object, isDeleted, lists }: OwnWrite<T>, listed: T | undefined, listedAt: string): Change<T>[] {

@@ -59,7 +59,10 @@ export interface Informer<T extends KubeObject> {
    * memoize results by that array.
    */
   snapshot(): readonly Readonly<T>[]
-  /** Returns a whole index, as a map from each value to its objects. Each array keeps its identity until one of its objects changes. */
+  /**
+   * Returns a whole index, as a map from each value to its objects. An array whose objects have not changed is usually
+   * the same array as in the previous result, so callers can memoize by it.
+   */
   groups(index: string): ReadonlyMap<string, readonly Readonly<T>[]>
   /**
    * Returns the objects that have `value` in an index.
@@ -80,9 +83,9 @@ export interface Informer<T extends KubeObject> {
   /** Returns the resourceVersion up to which the cache has every change, or an empty string before the first list. */
   lastResourceVersion(): string
   /**
-   * Calls `listener` with the changes that the watch delivers, in server order, starting with an `ADDED` for each
-   * object that it has delivered so far. Reads may already show newer states. Errors of the listener are logged and
-   * ignored. Returns a function that unsubscribes.
+   * Calls `listener` with the changes that lists and the watch deliver, starting with an `ADDED` for each object that
+   * is already known from them. Reads may already show newer states. Errors of the listener are logged and ignored.
+   * Returns a function that unsubscribes.
    */
   on(listener: InformerListener<T>): () => void
   /** Resolves once the informer has stopped after its signal was aborted. */

@@ -59,8 +59,7 @@ export interface KubeClient {
   replace<T extends KubeObject>(type: ResourceType<T>, object: NoInfer<Draft<T>>, options?: WriteOptions): Promise<T>
   patch<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, patch: Patch, options?: WriteOptions): Promise<T>
   /**
-   * Deletes an object. The result may be the server's response, which is the object while finalizers keep it, and
-   * otherwise a Status.
+   * Deletes an object. Do not rely on the result: a server responds with either the object or a Status.
    * @throws KubeError `NotFound` if the object does not exist, or `Conflict` if a precondition fails.
    */
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<unknown>

@@ -21,7 +21,7 @@ function parsed(text: string, slim = false): unknown {
   }
 }
 
-/** Returns the server's `Retry-After` plus up to 25% of jitter, or undefined if the request must not be retried. */
+/** Returns the server's `Retry-After` in milliseconds plus up to 25% of jitter, or undefined if the request must not be retried. */
 function retryDelayMs(request: HttpRequest, error: KubeError): number | undefined {
   const { status, retryAfterSeconds } = error.details
   const asked = (status === 429 || status === 503) && retryAfterSeconds !== undefined

@@ -1,16 +1,17 @@
 /**
- * Combines the clients for several API servers of one cluster into one client, which uses the server that last
- * responded. A read that gets no answer is retried on the other servers. A write is never repeated, because it may have
- * been applied: it fails, and the next request goes to another server.
+ * Combines the clients for several API servers of one cluster into one client, which stays with one server until that
+ * server fails. A read that gets no answer is retried on the other servers. A write is never repeated, because it may
+ * have been applied: it fails, and the next request goes to another server.
  *
  * A server that dies silently leaves watches and requests hanging, so the current server is probed while any are open.
  * A probe has one of three results:
- * - `serves`: the server sent any response other than a 5xx.
- * - `sick`: the server sent a 5xx, as it does during shutdown. The client switches if another server is healthy.
- * - `silent`: the probe timed out, and no other response arrived. The client switches. If no other server answers, it
- *   waits longer and then fails the open requests.
+ * - `serves`: the server sent something other than a server error.
+ * - `sick`: the server reported a server error, as it does during shutdown. The client switches if another server is
+ *   healthy.
+ * - `silent`: the server could not be reached, or sent nothing in time. The client switches if another server answers.
+ *   If none does, it waits longer and then fails the open requests.
  *
- * When the client switches, open watches and pending requests fail with `Unreachable`.
+ * When the client switches, open watches and pending writes fail with `Unreachable`.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { type Clock, systemClock } from '../clock.ts'

@@ -18,8 +18,8 @@ export interface HttpRequest {
   /** Allows the client to drop `managedFields` from the response, because the caller does not read it. */
   readonly slim?: boolean | undefined
   /**
-   * Whether this is a page of a list. A page may be large, so it is requested with gzip, and does not time out while
-   * data keeps arriving.
+   * Whether this is a page of a list. A page may be large, so it is requested with gzip. Unless the client limits the
+   * size of responses, a page does not time out while data keeps arriving.
    */
   readonly isPage?: boolean
 }

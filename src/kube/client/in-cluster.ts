@@ -6,7 +6,7 @@ import { type Connection, createTokenFile, KubeconfigError } from './connection.
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
-/** The API server's address inside every cluster. The server's certificate is valid for this name. */
+/** The usual address of the API server inside a cluster. */
 export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'
 
 /**
@@ -39,7 +39,7 @@ function read(dir: string, file: string): string {
 
 /**
  * Returns a connection that authenticates as the pod's service account.
- * @throws KubeconfigError if the service account is not mounted.
+ * @throws KubeconfigError if the service account's `ca.crt` or `namespace` file cannot be read.
  */
 export function inClusterConnection(clock: Clock, options: InClusterOptions = {}): Connection {
   const dir = options.serviceAccountDir ?? SERVICE_ACCOUNT_DIR

@@ -44,7 +44,7 @@ export interface KubeClientOptions {
   readonly userAgent?: string
   /** The timeout of each attempt at a request. For a watch, it covers only the wait for the response headers. The default is 30 seconds. */
   readonly requestTimeoutMs?: number
-  /** The size above which a response fails with `TooLarge`. It does not apply to watches. By default, there is no limit. */
+  /** The size above which a response fails with `TooLarge`. It does not apply to the events of a watch. By default, there is no limit. */
   readonly maxResponseBytes?: number
   /** The maximum number of attempts at a read while the server throttles it. The default is 4. */
   readonly readAttempts?: number
@@ -101,15 +101,15 @@ const GUEST_RESPONSE_BYTES = {
   /** The response limit for a leased member. It leaves room for the largest object that an API server accepts, which is 3 MiB. */
   leased: 4 << 20,
   /**
-   * The response limit while a member is being set up. It can be higher because only the pool's administrator has
-   * written to the member so far, and it must be because setup lists all Secrets of the member's charts.
+   * The response limit while a member is being set up. It is higher because setup lists all Secrets of the member's
+   * charts. That is safe, because no lease holder has written to the member yet.
    */
   setup: 64 << 20,
 }
 
 /**
- * Creates a client for a pool member. Every response is limited in size and time, because the lease holder controls
- * what the member returns.
+ * Creates a client for a pool member. Responses other than watch streams are limited in size and time, because the
+ * lease holder controls what the member returns.
  */
 export function createGuestClient(
   kubeconfig: string,
@@ -230,7 +230,8 @@ async function list<T extends KubeObject>(
     signal: options.signal,
   })
   return omitUndefined({
-    // The items of a list lack `apiVersion` and `kind`. They are added here, so that listed objects look the same as those from a watch.
+    // The items in a list of a built-in kind lack `apiVersion` and `kind`. They are added here, so that listed objects
+    // look the same as those from a watch.
     items: (items ?? []).map((item) => withKind(type, item)),
     resourceVersion: metadata?.resourceVersion ?? '',
     continue: metadata?.continue ? metadata.continue : undefined,

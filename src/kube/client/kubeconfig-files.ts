@@ -9,7 +9,7 @@ const PATH_FIELDS = ['certificate-authority', 'client-certificate', 'client-key'
 
 /**
  * Returns the merged kubeconfig as YAML. The paths in it are absolute, so it can be stored anywhere.
- * @throws KubeconfigError if a file cannot be read or parsed, or if none of the files exists.
+ * @throws KubeconfigError if a file cannot be read or parsed, or if none of the given files exists.
  */
 export function mergeKubeconfigFiles(paths: readonly string[]): string {
   const existing = paths.filter((path) => existsSync(path))

@@ -199,7 +199,8 @@ const userOf = (config: Fields, context: Fields): Fields =>
 /**
  * Returns the PEM in `client-certificate-data` of the current context's user, if there is any. It reads no file and
  * runs no plugin.
- * @throws KubeconfigError if the kubeconfig is invalid.
+ * @throws KubeconfigError if the kubeconfig cannot be parsed, or lacks its current context or the user that the context
+ * names.
  */
 export function embeddedClientCertificate(kubeconfig: string): string | undefined {
   const config = parseKubeconfig({ text: kubeconfig })
@@ -208,8 +209,8 @@ export function embeddedClientCertificate(kubeconfig: string): string | undefine
 }
 
 /**
- * Reports whether two kubeconfigs have the same server or the same CA. It also returns true if either is too broken to
- * tell. It reads no file and runs no plugin.
+ * Reports whether the current contexts of two kubeconfigs have the same server or the same embedded CA. It also returns
+ * true if either cannot be parsed, or lacks that context or its cluster. It reads no file and runs no plugin.
  */
 export function mayBeSameCluster(one: string, other: string): boolean {
   const marksOf = (kubeconfig: string): string[] => {

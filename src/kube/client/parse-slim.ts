@@ -1,4 +1,4 @@
-/** Parses an object's JSON without its `managedFields`, which are as long as the rest of the object and slower to parse. */
+/** Parses an object's JSON without its `managedFields`, which can be as long as the rest of the object and are slow to parse. */
 import type { DraftObject } from '../../api/resource.ts'
 
 /**
@@ -12,8 +12,9 @@ const MARK = 0
 
 /**
  * Parses JSON, and leaves out the `metadata.managedFields` of the object that `objectIn` selects from the parsed value.
- * Text that is very long or not compact is parsed in full, and may keep its `managedFields`.
- * @throws SyntaxError if the text is not JSON.
+ * This is only an optimization: the result may keep its `managedFields`, for example if the text is very long or not
+ * compact.
+ * @throws SyntaxError if the text cannot be parsed.
  */
 export function parseSlim<V>(text: string, objectIn: (value: V) => Partial<DraftObject> | undefined): V {
   const shorter = text.length > MAX_TEXT_LENGTH ? text : text.replace(MANAGED_FIELDS, `,"managedFields":${MARK}`)

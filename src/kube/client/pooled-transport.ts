@@ -10,8 +10,8 @@ import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } fr
 import type { SecureContextOf } from './secure-context.ts'
 
 /**
- * How long an idle connection is kept. It is shorter than the idle timeouts of servers and load balancers, which close
- * connections silently.
+ * How long an idle connection is kept. It is meant to be shorter than the idle timeouts of servers and load balancers,
+ * which may close connections silently.
  */
 const IDLE_CONNECTION_MS = 30_000
 const KEEP_ALIVE_PROBE_MS = 30_000
@@ -65,8 +65,8 @@ class Exchange implements Dispatcher.DispatchHandler {
   #head: { readonly status: number; readonly headers: Dispatcher.ResponseData['headers'] } | undefined
 
   /**
-   * Cancellation rejects the answer from the start, so a request that is cancelled while it waits for a connection
-   * fails at once and is never sent.
+   * The constructor already links cancellation to the `answer` promise. A request that is cancelled while it waits for
+   * a connection therefore fails at once, and is not sent.
    */
   constructor(cancellation: Cancellation, maxBytes: number) {
     this.#maxBytes = maxBytes
@@ -135,8 +135,8 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
         method: method as Dispatcher.HttpMethod,
         path: prefix + path,
         headers: headersOf(request, userAgent, credentials),
-        // Without `reset: false`, undici would close the connection after each DELETE with a body, and Kobe's deletes
-        // always have one for their options and preconditions.
+        // Without `reset: false`, undici would close the connection after each DELETE with a body. `KubeClient.delete`
+        // always sends a body, which holds its options and preconditions.
         reset: false,
         ...(body === undefined ? {} : { body }),
       }

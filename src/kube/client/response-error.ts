@@ -5,7 +5,10 @@ import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from '../errors.ts'
 
-/** The error for an `ERROR` event in a watch. After it, the watch's resourceVersion cannot be trusted, so the caller must list again. */
+/**
+ * The error for an `ERROR` event in a watch. After such an event, the watch's resourceVersion may be unusable, so
+ * callers usually list again.
+ */
 export class WatchEventError extends KubeError {}
 
 const CODE_BY_REASON: Readonly<Record<string, KubeErrorCode>> = {
@@ -90,7 +93,10 @@ interface ErrorAnswer {
   readonly retryAfterSeconds?: number
 }
 
-/** Shortens a plain-text error body to 200 characters. A health endpoint lists every check, so only its failing (`[-]`) lines are kept. */
+/**
+ * Shortens a plain-text error body to 200 characters. If it lists failing health checks (lines that begin with `[-]`),
+ * only those are kept.
+ */
 function essenceOf(text: string): string {
   const failed = text.split('\n').filter((line) => line.startsWith('[-]'))
   return (failed.length === 0 ? text : failed.join('; ')).trim().slice(0, 200)

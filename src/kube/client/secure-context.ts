@@ -1,4 +1,4 @@
-/** Shares one TLS context between all connections of a client, because parsing the certificates costs about as much as a handshake. */
+/** Shares one TLS context between the connections of a client, because parsing the certificates costs about as much as a handshake. */
 import { createSecureContext, type SecureContext } from 'node:tls'
 import type { Connection, Credentials } from './connection.ts'
 

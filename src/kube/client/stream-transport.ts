@@ -1,4 +1,4 @@
-/** Sends the requests that use node:https: watches, each of which has a dedicated connection, and requests that need a proxy agent. */
+/** Sends the requests that use node:https: watches, each of which has a dedicated connection, and requests that go through a proxy. */
 
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'

@@ -7,8 +7,8 @@ import { parseSlim } from './parse-slim.ts'
 import { errorOfWatchEvent, unreachable } from './response-error.ts'
 
 /**
- * The maximum length of one watch event. No real object comes near it (etcd accepts 1.5 MiB), so a longer line means
- * that the response is not a watch.
+ * The maximum length of one watch event. It is far above the 1.5 MiB that etcd accepts by default, so a longer line
+ * most likely means that the response is not a watch.
  */
 const MAX_LINE_BYTES = 32 * 1024 * 1024
 const NEWLINE = 0x0a
@@ -74,7 +74,7 @@ function parseEvent<T extends KubeObject>(line: string, request: string, slim: b
 
 /**
  * Yields the events of one watch, until the server ends it or `signal` aborts.
- * @throws KubeError `Unreachable` if the connection breaks, or with the code of the Status in an `ERROR` event.
+ * @throws KubeError if the connection breaks (`Unreachable`), or if an event is malformed or has the type `ERROR`.
  */
 export async function* readWatch<T extends KubeObject>(
   response: IncomingMessage,

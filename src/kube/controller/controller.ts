@@ -1,6 +1,6 @@
 /**
- * Provides the frame that every controller shares. It subscribes to the changes that trigger a reconcile, reads the
- * object to reconcile (the "subject") from its cache, and reports metrics.
+ * Provides the common frame for controllers that reconcile the objects of one informer. It subscribes to the changes
+ * that trigger a reconcile, reads the object to reconcile (the "subject") from the cache, and reports metrics.
  */
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

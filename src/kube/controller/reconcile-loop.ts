@@ -5,9 +5,8 @@
  * - After a success, the key's failures are forgotten. It is reconciled again after `requeueAfterMs`, if that is set.
  * - After a 409 Conflict, the key is retried soon (10 ms growing to 1 s, with jitter), because the cache is about to
  *   show what changed.
- * - After any other error, the error is logged, and the key is retried with exponential backoff.
- *
- * This loop is the only place that logs a failed reconcile, so each failure gives one line.
+ * - After any other error, the error is logged, and the key is retried with exponential backoff. A reconcile function
+ *   therefore need not log the errors that it throws.
  */
 import { backoffMs, type Random } from '../../base/backoff.ts'
 import type { Clock } from '../clock.ts'

@@ -13,9 +13,9 @@ import { ignoreNotFound } from '../get-if-present.ts'
 import { mergeDiff } from '../merge-diff.ts'
 
 /**
- * Carries out one write, and resolves with the object that the server stored, so that the caller can record it in its
- * cache. A patch that would change nothing is not sent, and a change to an object that has been deleted counts as done.
- * All errors of a create or a delete are thrown to the caller.
+ * Carries out one write. After a create or a change, it resolves with the object that the server stored, so that the
+ * caller can record it in its cache. A merge patch that would change nothing is not sent, and a change to an object
+ * that has been deleted counts as done. All errors of a create or a delete are thrown to the caller.
  */
 export type Writer = (write: Write) => Promise<KubeObject | undefined>
 

@@ -1,12 +1,13 @@
 /**
  * Elects at most one leader among several processes, using a Kubernetes Lease.
  *
- * - A candidate tries to take the Lease every `retryPeriodMs`.
+ * - A candidate tries to take the Lease about every `retryPeriodMs`.
  * - The leader renews the Lease every `retryPeriodMs`. It has lost the leadership if no renewal has succeeded for
  *   `renewDeadlineMs`, or if it sees another holder. The signal that was given to `onStarted` then aborts, and the run
  *   ends.
  * - On shutdown, the same signal aborts. The leader keeps renewing the Lease until its work has ended, and then
- *   releases it. The next leader can therefore start at once, and never runs beside work that is still ending.
+ *   releases it so that the next leader can start at once. If the work outlasts `drainTimeoutMs`, the Lease is left to
+ *   expire instead.
  */
 import type { Random } from '../../base/backoff.ts'
 import type { KubeClient } from '../client/client.ts'

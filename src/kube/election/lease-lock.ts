@@ -2,8 +2,8 @@
  * Takes, renews and releases a `coordination.k8s.io/v1` Lease for one candidate in a leader election.
  *
  * Clocks of different machines are never compared. A candidate measures how long it has seen the Lease unchanged, while
- * the holder counts from BEFORE it sent its last successful write. The holder's term therefore always ends before
- * another can start. Each write has the Lease's resourceVersion as a precondition.
+ * the holder counts from BEFORE it sent its last successful write. The holder's term therefore ends before a candidate
+ * sees the Lease expire. Each update has the Lease's resourceVersion as a precondition.
  */
 import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
 import type { Draft } from '../../api/resource.ts'
@@ -108,7 +108,7 @@ export class LeaseLock {
     } catch (error) {
       if (!isKubeError(error, 'NotFound')) throw error
       // The Lease was deleted, but its holder may not know that yet. The old record is kept until it expires, so that
-      // two processes never lead at once.
+      // this candidate does not take over while that holder still leads.
       if (this.#isHeldByOther()) return
       this.#record = undefined
     }

@@ -27,7 +27,7 @@ interface EventContent {
   readonly message: string
   /** The action that was taken or attempted, in CamelCase. */
   readonly action?: string
-  /** Exempts the Event from its object's rate limit. It is set for Events that record a change that a person has made. */
+  /** Exempts the Event from its object's rate limit. Use it for rare Events that must not be crowded out by frequent ones. */
   readonly isUnlimited?: boolean
 }
 
