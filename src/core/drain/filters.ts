@@ -2,7 +2,7 @@
  * Decides what a drain does with each pod of its node. The first match wins:
  *
  *    1. mirror pod                                   -> skip
- *    2. pod of an existing DaemonSet                 -> skip
+ *    2. unfinished pod of a DaemonSet                -> skip; block if the DaemonSets could not be read
  *    3. terminating                                  -> wait; skip once it is overdue on an unreachable node
  *    4. drain label `skip`                           -> skip
  *    5. finished                                     -> evict
@@ -13,7 +13,8 @@
  *   10. no controller                                -> block, unless the policy sets `force`
  *   11. any other                                    -> evict
  *
- * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`.
+ * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`. A pod whose DaemonSet is gone is treated like a pod without a
+ * controller. On a machine that is off, no pod blocks the drain or is waited for.
  */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
@@ -67,8 +68,8 @@ export function verdictOf(pod: TrimmedPod, context: FilterContext): PodVerdict {
 }
 
 /**
- * Returns true if a drain would evict the pod and its controller would start a replacement. Long jobs do not count,
- * because they are expected to finish first.
+ * Returns true if the pod has a controller and has to move when its node is drained. Pods with the drain label
+ * `wait-completed` do not count, because they are expected to finish first.
  */
 export function needsNewPlace(pod: TrimmedPod): boolean {
   return controllerOf(pod) !== undefined && occupiesNode(pod) && !isLongJob(pod)

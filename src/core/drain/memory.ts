@@ -13,8 +13,8 @@ import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from
 /** The delay before a retry after a write conflict. It is short because a conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
 /**
- * The longest backoff after throttling, timeouts and server errors. A `Retry-After` header or the policy's retry
- * interval may be longer.
+ * The longest backoff after throttling, timeouts and server errors, before jitter is added. A `Retry-After` header or
+ * the policy's retry interval may be longer.
  */
 const MAX_WAIT_MS = 30_000
 /** The largest fraction that is added to a delay at random, so that drains do not retry in lockstep. */

@@ -3,11 +3,11 @@
  *
  *   every pod of the node                            -> is skipped, waited for or evicted, or blocks the drain
  *   nothing is left to evict or wait for             -> Drained
- *   the policy forbids evicting one of the pods      -> Failed at once, and nothing is evicted
+ *   the policy forbids evicting one of the pods      -> Failed or Skipped at once, unless `onTimeout` is `Force`
  *   the deadline has passed                          -> as `onTimeout` says: Failed, Skipped, or the remaining pods are deleted
  *
- * The memory of earlier requests may be lost. The drain then continues from the pods that it observes, and only its
- * attempt counts start again.
+ * The memory of earlier requests may be lost. The drain then continues from the pods that it observes, and its attempt
+ * counts start again.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -34,7 +34,7 @@ export interface DrainPolicy {
    * If absent, the timeout is never extended.
    */
   readonly maxTimeoutMs?: number | undefined
-  /** The delay between two attempts to evict the same pod. The default is 5 seconds. */
+  /** The usual delay between two attempts to evict the same pod. The default is 5 seconds. */
   readonly retryIntervalMs: number
   /** The grace period for evicted pods. If it is negative, which is the default, each pod's own grace period applies. */
   readonly gracePeriodSeconds: number
@@ -76,8 +76,8 @@ export interface SuccessorWait {
   /** The UIDs of the pods that must not be evicted yet, usually because they wait for the replacement of another pod to be Ready. */
   readonly kept: ReadonlySet<string>
   /**
-   * The UIDs of the pods to evict first, because other pods wait for them, and in `last` those of the pods to evict
-   * after all others. Both override the usual order, in which critical pods go last.
+   * `first` has the UIDs of the pods to evict first, because other pods wait for them. `last` has the UIDs of the pods
+   * to evict after all others. Both override the usual order, in which critical pods go last.
    */
   readonly first?: ReadonlySet<string>
   readonly last?: ReadonlySet<string>
@@ -96,7 +96,7 @@ export interface SuccessorWait {
 export interface DrainObserved {
   readonly node: {
     readonly name: string
-    /** False if the kubelet has stopped reporting, so it cannot confirm that any pod has terminated. */
+    /** False if the Node is not Ready. Its kubelet is then assumed to be unable to confirm that a pod has terminated. */
     readonly reachable: boolean
     /** True if the machine is known to be off, so nothing runs on it. */
     readonly machineOff: boolean
@@ -107,7 +107,10 @@ export interface DrainObserved {
   readonly daemonSets: ReadonlySet<string> | undefined
   /** The `namespace/name` of the PersistentVolumeClaims whose volumes are attached to this node. */
   readonly attachedClaims: ReadonlySet<string>
-  /** The PersistentVolumeClaims of evicted pods that no Ready pod uses yet. Until that changes, no further pod with a volume is evicted. */
+  /**
+   * The PersistentVolumeClaims that evicted pods used and that no Ready pod uses yet. While there are any, no further
+   * pod with a volume is evicted.
+   */
   readonly unservedClaims?: readonly string[]
   readonly successorWait?: SuccessorWait | undefined
   /** The PodDisruptionBudgets of the whole cluster, or at least of the namespaces of the node's pods. */
@@ -155,11 +158,11 @@ export const ANSWERS = {
   Throttled: 'Throttled',
   /** 403 because the namespace is terminating. The pod is deleted with it. */
   NamespaceTerminating: 'NamespaceTerminating',
-  /** 403 because a permission is missing. */
+  /** 401, or 403 because a permission is missing. */
   Forbidden: 'Forbidden',
-  /** An admission webhook denied the request. The webhook's owner may move the pod itself. */
+  /** An admission webhook or policy denied the request. A webhook's owner may move the pod itself. */
   Denied: 'Denied',
-  /** The request timed out, and may have been carried out. */
+  /** The request timed out or its connection failed. It may still have been carried out. */
   NoAnswer: 'NoAnswer',
   /** 5xx. The error may be temporary, except for the 500 that the server returns when more than one PodDisruptionBudget covers the pod. */
   ServerError: 'ServerError',

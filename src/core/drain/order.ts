@@ -1,14 +1,14 @@
 /**
- * Decides which pods a drain evicts now. The order is:
+ * Decides which pods a drain evicts now. The usual order is:
  *
  *   pods expected to block   first, so that a drain which fails on them has not disrupted the others
  *   the trial pod            alone, to show that a changed node can run pods
  *   pods without volumes     all at once
  *   pods with volumes        one at a time, each after the volumes of the previous one are detached
- *   critical pods            only when no other pod is left
+ *   critical pods            after the ordinary pods have left
  *
- * Among ordinary pods, one whose eviction is waiting for a retry does not delay the others. It does delay the critical
- * pods.
+ * An ordinary pod whose eviction is waiting for a retry delays the critical pods, but normally not the other ordinary
+ * ones.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -74,8 +74,8 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
 }
 
 /**
- * Returns true if the pod must not be evicted yet, because it waits for a replacement pod. The wait is dropped once a
- * replacement from the same workload has been scheduled on this node again.
+ * Returns true if the pod must not be evicted yet, because it waits for a replacement pod. It stops waiting once a
+ * replacement from the same workload has come back to this node.
  */
 export const isKept = ({ successorWait, pods, history }: DrainObserved, pod: TrimmedPod): boolean =>
   successorWait?.kept.has(pod.metadata.uid) === true &&
@@ -113,8 +113,8 @@ function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number
 }
 
 /**
- * Returns true while a pod with volumes is still moving: it is terminating, its volumes are not detached, or its
- * replacement is not Ready.
+ * Returns true while the next pod with volumes has to wait for an earlier one. The earlier pod may still be on the node
+ * (evicted or waited for), its volumes may still be attached, or its replacement may not be Ready.
  */
 function volumeUnderWay(observed: DrainObserved, { evict, wait }: Pending): boolean {
   if (observed.unservedClaims?.length) return true

@@ -1,16 +1,16 @@
 /**
  * Plans one reconcile of a drain. The first match applies:
  *
- *   1. no pod is left, volumes are detached    -> Drained
+ *   1. no pod is left, volumes have moved      -> Drained
  *   2. the deadline has passed                 -> Failed or Skipped; with Force, the remaining pods are deleted and awaited
  *                                                 until the operation's own deadline
- *   3. the policy forbids evicting a pod       -> Failed or Skipped before anything is evicted
+ *   3. the policy forbids evicting a pod       -> Failed or Skipped, without further evictions
  *   4. some pods are due for eviction          -> InProgress, and they are evicted
  *   5. no remaining pod can ever be evicted    -> Failed or Skipped without waiting for the deadline
  *   6. otherwise                               -> InProgress
  *
  * With Force, cases 3 and 5 do not end the drain, which waits for its deadline instead. A deletion that violates a
- * PodDisruptionBudget is sent only after the cluster's status records it.
+ * PodDisruptionBudget normally waits until the cluster's status records it.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -97,7 +97,10 @@ function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction 
   })
 }
 
-/** Returns true if the drain cannot finish: each remaining pod's eviction was refused permanently, or must wait for one that was. */
+/**
+ * Returns true if permanent refusals keep the drain from finishing. That is so if a pod in `blockedPods` was refused
+ * permanently, or if each remaining pod was refused permanently or waits for one that was.
+ */
 function isHopeless({ observed, left }: DrainState): boolean {
   const { memory, budgets } = observed
   const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid), pod, budgets))

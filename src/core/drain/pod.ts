@@ -38,7 +38,7 @@ export function isOverdue({ metadata }: TrimmedPod, now: number): boolean {
   return due !== undefined && due <= now
 }
 
-/** Returns true if the pod has a system-critical priority class. Such pods are evicted last. */
+/** Returns true if the pod has a system-critical priority class. Such pods are normally evicted last. */
 export function isCritical({ spec }: TrimmedPod): boolean {
   return CRITICAL_CLASSES.has(spec?.priorityClassName ?? '')
 }
@@ -108,8 +108,8 @@ export const podsByController = memoize(
 )
 
 /**
- * Returns a memoized function that filters a list of pods with `matches`. It tests a pod again only if one of its
- * controller's pods has changed.
+ * Returns a memoized function that filters a list of pods with `matches`. For lists from the operator's cache, it tests
+ * a pod again only if one of its controller's pods has changed.
  */
 export function podFilter(
   matches: (pod: TrimmedPod) => unknown,

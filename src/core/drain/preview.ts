@@ -58,7 +58,7 @@ export interface Finding {
   /** The sorted `namespace/name` of the pods that the finding concerns. */
   readonly pods: readonly string[]
   readonly budgets: readonly string[]
-  /** Whether the finding would make a drain with the given policy fail. */
+  /** Whether the finding is expected to make a drain with the given policy fail. */
   readonly blocks: boolean
   readonly message: string
 }

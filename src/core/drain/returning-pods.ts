@@ -1,7 +1,7 @@
 /**
  * Detects pods that their controller recreates on the node being drained, because they tolerate the cordon or set
- * `nodeName`. Evicting them would never end, so once they have come back, the drain leaves them there like DaemonSet
- * pods.
+ * `nodeName`. Evicting them would never end. Once they have come back, the drain leaves them there if their
+ * PodDisruptionBudgets allow it.
  */
 
 import { isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'

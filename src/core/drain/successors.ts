@@ -1,6 +1,6 @@
 /**
- * Tracks the volumes of evicted pods. A stateful pod counts as moved only once another pod is Ready with its volume,
- * and the next stateful pod is not evicted before then.
+ * Tracks the volumes of evicted pods. If a drain sets `awaitSuccessors`, a stateful pod counts as moved only once
+ * another pod is Ready with its volume, and the next stateful pod is not evicted before then.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -8,7 +8,7 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf, isDeleting } from '../../api/resource.ts'
 import { lastingClaimsOf, podFilter } from './pod.ts'
 
-/** The kinds of controller that always replace an evicted pod. Others, such as Jobs, may never start a replacement. */
+/** The kinds of controller that are expected to replace an evicted pod. Others, such as Jobs, may never start a replacement. */
 const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])
 
 /**

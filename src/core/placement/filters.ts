@@ -1,6 +1,6 @@
 /**
- * Decides whether a pod can run on a node, and why not. The filters, their order and their messages are those of the
- * default kube-scheduler, and the first one that rejects a node gives the reason. Node operations, their preview and
+ * Decides whether a pod can run on a node, and why not. The filters, their order and their messages are modelled on the
+ * default kube-scheduler, and the first filter that rejects a node gives the reason. Node operations, their preview and
  * the simulated scheduler all use them.
  */
 

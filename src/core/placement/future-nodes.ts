@@ -35,7 +35,10 @@ export function restartedNode(node: PlacementNode): PlacementNode {
   }
 }
 
-/** Returns a model of the node that will replace this one. It has the same size, and by default the same labels and taints. */
+/**
+ * Returns a model of the node that will replace this one. It has the same size, and by default the same labels and
+ * lasting taints. Labels that identify the old node get a new value.
+ */
 export function successorOf(
   node: PlacementNode,
   changed: { readonly labels?: Readonly<Record<string, string>>; readonly taints?: readonly Taint[] } = {},
@@ -54,7 +57,7 @@ export function successorOf(
 /** Matches label keys that identify one node, such as `topology.topolvm.io/node` and `openebs.io/nodeid`. */
 const IDENTITY_KEY = /[/.](node|host|instance|machine)[-_.]?(name|id)$|\/node$/i
 
-/** Returns true if the label's value is this node's name or ID, so that no other node will ever have it. */
+/** Returns true if the label seems to identify this one node: either its key suggests so, or its value is the node's name or ID. */
 export function identifies({ metadata, spec }: PlacementNode, key: string): boolean {
   const value = metadata.labels?.[key]
   if (key === HOSTNAME_LABEL || IDENTITY_KEY.test(key)) return true

@@ -84,7 +84,7 @@ export const VERDICTS = {
   /** The pod fits only after the batch, for example on its own node after the restart, and is Pending until then. */
   Waits: 'Waits',
   DoesNotFit: 'DoesNotFit',
-  /** The pod's placement depends on something that the filters do not model. */
+  /** The pod's placement depends on preemption, or on something that the filters do not model or could not read. */
   Unknown: 'Unknown',
 } as const
 export type Verdict = keyof typeof VERDICTS

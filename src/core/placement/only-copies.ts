@@ -56,7 +56,7 @@ export function onlyCopiesOn(
 
 /**
  * Returns the Released volumes on these nodes whose data was retained after their claim was deleted. They do not block
- * a node's removal, because they pile up.
+ * a node's removal, because such volumes accumulate until nearly any node may have one.
  */
 export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): OnlyCopy[] {
   const volumes = (facts.volumes ?? [])
@@ -67,8 +67,8 @@ export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): On
 }
 
 /**
- * Returns the names of the bound `hostPath` volumes that have no node affinity and no pod, so that Kobe cannot tell
- * which node to protect.
+ * Returns the names of the bound `local` and `hostPath` volumes whose node Kobe cannot find, such as those with no node
+ * affinity and no pod.
  */
 export const unlocatedVolumes = (facts: SchedulingFacts): string[] =>
   (locationsOf(facts).get(undefined) ?? []).map(({ volume }) => volume)

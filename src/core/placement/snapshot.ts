@@ -10,7 +10,7 @@ import { PodIndex } from './pod-index.ts'
 import { type Amounts, addQuantities, requestsOf } from './requests.ts'
 import { untolerated } from './taints.ts'
 
-/** A node with its pods. Only the snapshot changes it. */
+/** A node with its pods. Only the code in this file changes it. */
 export interface Host {
   /** The node's index in `Snapshot.hosts`. */
   readonly at: number
@@ -25,7 +25,7 @@ export interface Host {
   free: Amounts | undefined
 }
 
-/** A pod that takes room on a node. Only the snapshot changes it. */
+/** A pod that takes room on a node. Only the code in this file changes it. */
 export interface Resident {
   readonly pod: TrimmedPod
   host: Host | undefined

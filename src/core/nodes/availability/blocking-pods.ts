@@ -98,7 +98,10 @@ export function heldProblem(facts: RunFacts, going: readonly ClusterNode[]): Pro
   return held.length === 0 ? undefined : { reason: NodeReason.PodMustStay, message: someOf(held.sort()) }
 }
 
-/** Returns the nodes to postpone to a later batch, because pods of one workload or Service would be Pending for several nodes at once. */
+/**
+ * Returns the nodes to postpone to a later batch. Draining them together with another node would leave too many pods of
+ * one workload or Service Pending.
+ */
 export function nodesSharingWorkloads(facts: RunFacts, placements: readonly PodPlacement[]): string[] {
   const entries = [...Map.groupBy(placements, ({ controllerUid }) => findWorkload(facts, controllerUid))].flatMap(
     ([workload, own]) => {

@@ -93,8 +93,8 @@ export function closedBudgetProblem(facts: RunFacts, going: readonly ClusterNode
 }
 
 /**
- * Returns a problem if the pod's PodDisruptionBudget has changed during the drain to allow no disruption at all. The
- * pod then waits for the budget, unless the user has set a drain timeout.
+ * Returns a problem if the pod's PodDisruptionBudget was open earlier and now allows no disruption at all. The pod then
+ * waits for the budget. There is no problem if the user has changed the drain timeout.
  */
 export function closedDuringDrain(facts: RunFacts, pod: TrimmedPod): Problem | undefined {
   const budget = closedOver(facts, pod).find((one) => budgetState(one) === 'never')

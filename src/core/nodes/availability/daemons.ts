@@ -117,9 +117,9 @@ const hasNewGeneration = ({ lock }: RunFacts, { metadata }: DaemonSet): boolean 
   ) === true
 
 /**
- * Returns true if the operation does not wait for the DaemonSet on this node: its pod was not Ready before, or the
- * DaemonSet has a new generation. That generation's failure may have nothing to do with the node. On a node of the
- * running batch, the operation still waits for such a pod unless it fails.
+ * Returns true if the operation does not wait for the DaemonSet on this node. That is so if its pod was not Ready
+ * before, or if the DaemonSet has a new generation, which may fail for reasons of its own. On a node of the running
+ * batch, a new generation counts only once its pod fails.
  */
 function isExcused(facts: RunFacts, set: DaemonSet, { name, unready }: DaemonNode): boolean {
   if (unready?.includes(set.metadata.uid)) return true

@@ -21,8 +21,8 @@ import { findWorkload, isLive, isRevised, nodeNameOf, podsOfController, podsOn }
 type Evicted = NonNullable<OperationLock['evicted']>[number]
 
 /**
- * Selects the pods that have no node, are terminating, are not Ready, or have crashed before. The checks in this file
- * can skip all others.
+ * Selects the pods that have no node, are terminating, are not Ready, or have crashed before. Searches for pods in
+ * trouble go through these instead of all pods.
  */
 const unsettledIn = podFilter(
   (pod) =>
@@ -69,9 +69,10 @@ export function controllerRecords(facts: RunFacts, uids: readonly string[]): Evi
 }
 
 /**
- * Returns, for each controller, the pods that have been without a node only since the eviction. As many as the
- * controller has lost are `displaced`. Any further ones come from a scale-up, and are `surplus`. Pods are counted
- * rather than identified, because an older Pending pod may take the room that a replacement needs.
+ * Returns, for each controller, the pods without a node, except as many as were already Pending before the eviction.
+ * The `displaced` ones make up for the pods that the controller has lost. Any further ones come from a scale-up, and
+ * are `surplus`. Pods are counted rather than identified, because an older Pending pod may take the room that a
+ * replacement needs.
  */
 const podsWithoutNode = memoize((facts: RunFacts): { displaced: TrimmedPod[]; surplus: TrimmedPod[] }[] => {
   const { evicted = [] } = facts.lock
@@ -104,7 +105,7 @@ export function isEvicting(facts: RunFacts): boolean {
   )
 }
 
-/** Returns the pods that replacements of evicted pods have preempted, and that are not recorded yet. They are treated as evicted too. */
+/** Returns the pods that were preempted by replacements of evicted pods and are not recorded yet. They are treated as evicted too. */
 export function newVictims(facts: RunFacts): TrimmedPod[] {
   const { preempted: stored = [], evicted = [], batch, lastBatchAt } = facts.lock
   const isPreemptor = (victim: TrimmedPod, pod: TrimmedPod): boolean =>

@@ -90,8 +90,8 @@ function remainderOf(facts: RunFacts, set: PodSet, going: ReadonlySet<TrimmedPod
 const isAtFloor = ({ set, left }: Remainder): boolean => set.floor !== undefined && left <= set.floor.count
 
 /**
- * Returns true if the set cannot spare `count` more pods now, but may later. A set that expects no further Ready pod
- * does not wait, because it would wait forever.
+ * Returns true if the set cannot spare `count` more pods now, but may later. A set that is losing no pod and expects no
+ * further Ready pod does not wait, because it would wait forever.
  */
 const mustWait = ({ set, left, isLosing }: Remainder, count: number): boolean =>
   set.mustStay > 0 && left - count < set.mustStay && (isLosing || set.expected > 0)

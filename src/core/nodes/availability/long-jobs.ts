@@ -1,6 +1,6 @@
 /**
- * Postpones nodes that run long jobs until the jobs finish or their deadline passes. Such a node is cordoned as soon as
- * it is next in line.
+ * Postpones nodes that run long jobs until the jobs finish or their deadline passes. Such a node is normally cordoned
+ * as soon as it is next in line.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -25,7 +25,7 @@ import { pendingProblem } from './recovery.ts'
 
 /**
  * Returns until when the node's long jobs may run, in epoch milliseconds, or undefined if the operation does not
- * postpone nodes. Neither new jobs nor a new operation extend this deadline.
+ * postpone nodes. New jobs do not extend this deadline. In automatic mode, it also carries over to the next operation.
  */
 export function jobDeadline(facts: RunFacts, member: ClusterNode): number | undefined {
   const { waitCompleted } = facts.spec.drain

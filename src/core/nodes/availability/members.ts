@@ -23,7 +23,7 @@ function isPinned({ spec }: TrimmedPod): boolean {
   )
 }
 
-/** Returns true if each of an operator's pods has a PersistentVolumeClaim of its own, or is pinned to its node. */
+/** Returns true if each of these pods has a PersistentVolumeClaim of its own, or is pinned to its node. */
 export function areMembers(pods: readonly TrimmedPod[]): boolean {
   const users = Map.groupBy(pods.flatMap(lastingClaimsOf), (claim) => claim)
   return pods.every((pod) => isPinned(pod) || lastingClaimsOf(pod).some((claim) => users.get(claim)?.length === 1))

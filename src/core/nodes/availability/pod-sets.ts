@@ -47,7 +47,10 @@ export interface PodSet extends Pick<WorkloadHealth, 'ready' | 'available' | 'ex
   readonly floor?: Floor | undefined
 }
 
-/** Returns the sets that the pod belongs to: one for its workload, and one for each Service that selects it. */
+/**
+ * Returns the sets that the pod belongs to: one for its workload, and one for each Service that selects it. There are
+ * none if the pod has no workload, or if its workload opts out.
+ */
 export function setsOf(facts: RunFacts, pod: TrimmedPod): PodSet[] {
   const { scheduling } = facts.observed
   const workload = workloadOfPod(facts, pod)
@@ -106,9 +109,10 @@ export function majorityOf(facts: RunFacts, workload: Workload): number {
 }
 
 /**
- * Returns the minimum of Ready members that keeps the workload's majority, or undefined if it has none or has already
- * lost it. Evicted members that the drain does not wait for, mostly because they fit only on their own node, lower the
- * minimum. Otherwise a node that runs most of the members could never be drained.
+ * Returns the minimum of Ready members that keeps the workload's majority, or undefined if Kobe does not protect that
+ * majority or it is already lost. The minimum is lower by the evicted members that the drain does not wait for, which
+ * are mostly those that fit only on their own node. Otherwise a node that runs most of the members could never be
+ * drained.
  */
 function majorityFloor(facts: RunFacts, workload: Workload): Floor | undefined {
   const majority = majorityOf(facts, workload)

@@ -1,4 +1,4 @@
-/** Assigns each pod one state for the current reconcile. The rules in this folder read that state instead of the pod's status. */
+/** Assigns each pod one state for the current reconcile, from its status and from what the operation has done. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { isDeleting } from '../../../api/resource.ts'

@@ -1,6 +1,6 @@
 /**
- * Finds the Ready pods that the replacements of evicted pods will preempt. The scheduler deletes them without an
- * eviction, so a drain must not count on them.
+ * Finds the Ready pods that will be preempted by the replacements of evicted pods. The scheduler deletes them without
+ * an eviction, so a drain must not count on them.
  */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
@@ -19,7 +19,7 @@ export function readyVictimsOf(facts: RunFacts, pod: TrimmedPod): TrimmedPod[] {
   return victimsOfPod(scheduling, pod, facts.entries.keys()).filter((victim) => isReadyPod(facts, victim))
 }
 
-/** Returns the Ready pods that replacements of already evicted pods will preempt, and that the scheduler has not deleted yet. */
+/** Returns the Ready pods that the scheduler is expected to preempt for the replacements of already evicted pods. */
 export function pendingVictims(facts: RunFacts): TrimmedPod[] {
   const mayStillPreempt = (pod: TrimmedPod): boolean => {
     const { kind, isDisplaced } = podState(facts, pod)

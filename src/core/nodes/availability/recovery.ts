@@ -47,7 +47,8 @@ export function pendingProblem(facts: RunFacts): TimedProblem | undefined {
 
 /**
  * Returns a problem if replacements of evicted pods are scheduled but fail, which is often the only sign of a bad node
- * image. They are ignored while their workload has as many Ready pods as before the eviction.
+ * image. They are ignored while their workload has as many Ready pods as before the eviction, unless it opts out of
+ * that count.
  */
 function failingProblem(facts: RunFacts): TimedProblem | undefined {
   if (facts.lock.evicted === undefined) return undefined

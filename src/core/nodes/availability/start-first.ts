@@ -39,8 +39,8 @@ import {
 export type DeploymentWorkload = Extract<Workload, { kind: 'Deployment' }>
 
 /**
- * Returns true if the workload is a Deployment that has opted to start its new pod before the old one stops. Kobe's own
- * Deployments never do: each runs a leasable cluster, and a second pod would be a second cluster.
+ * Returns true if the workload is a Deployment that has opted to start its new pod before the old one stops.
+ * Deployments that Kobe manages are excluded, because a second pod of a pool member would be a second cluster.
  */
 export function optsIn({ spec }: RunFacts, workload: Workload): workload is DeploymentWorkload {
   if (workload.kind !== 'Deployment' || drainsPlainly({ spec })) return false

@@ -29,7 +29,7 @@ export interface PodWebhook {
   readonly serviceName: string
   /** The webhook's Service, or undefined if it does not exist. */
   readonly service: Service | undefined
-  /** Whether the API server rejects the pods that the webhook selects while the webhook is down. */
+  /** Whether the API server is expected to reject the selected pods while the webhook is down. */
   readonly isGate: boolean
 }
 
@@ -45,8 +45,8 @@ export const podWebhooks = memoize((scheduling: SchedulingFacts): PodWebhook[] =
       ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
     )
     if (service !== undefined && Object.keys(service.spec?.selector ?? {}).length === 0) return []
-    // Kobe does not evaluate match conditions, and assumes that a webhook with any blocks no pods. They are the usual
-    // way to exempt the webhook's own pods.
+    // Kobe does not evaluate match conditions. If a webhook has some, Kobe assumes that it does not block pods, because
+    // they are the usual way to exempt the webhook's own pods.
     const isGate = webhook.failurePolicy !== 'Ignore' && !webhook.matchConditions?.length
     return { webhook, service, isGate, serviceName: `${namespace}/${name}` }
   }),

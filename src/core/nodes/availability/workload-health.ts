@@ -1,6 +1,6 @@
 /**
  * Compares a workload with its state before the operation. The drain, the choice of a batch, the plan and the result
- * all read this comparison, and do not count pods themselves.
+ * share this comparison.
  */
 
 import type { Service } from '../../../api/builtin/core.ts'

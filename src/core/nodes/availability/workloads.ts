@@ -91,8 +91,8 @@ export const workloadRecords = memoize(
 )
 
 /**
- * Returns the workload of an unknown kind of controller. Such a controller does not say how many pods it wants, so Kobe
- * assumes as many as it has now, or had before the evictions.
+ * Returns the workload of an unknown kind of controller. Such a controller does not say how many pods it wants. Kobe
+ * assumes as many as it has now, or as it had before the evictions if that is more and it has not recovered yet.
  */
 const otherWorkload = memoizePair((facts: RunFacts, uid: string): Workload | undefined => {
   const { services = [], owners } = facts.observed.scheduling ?? {}
@@ -203,7 +203,7 @@ export function isNodeDown({ byName, entries }: RunFacts, name: string): boolean
   return isBooting || node?.ready === false || (machine !== undefined && machine.state !== 'Running')
 }
 
-/** Returns true if Services send requests to the pod. */
+/** Returns true if the pod is Ready and neither finished nor terminating, so that a Service that selects it sends it requests. */
 export const isEndpoint = (pod: TrimmedPod): boolean => isLive(pod) && hasReadyCondition(pod)
 
 export const isReadyPod = (facts: RunFacts, pod: TrimmedPod): boolean =>

@@ -31,8 +31,9 @@ export const jobCheckNotes = ({ spec }: NodesObserved['cluster']): Note[] =>
     )
 
 /**
- * Returns true if a `workloads` check ignores workloads that were unavailable before the operation. That is the
- * default, because something is nearly always broken in a shared cluster, unless the check selects specific workloads.
+ * Returns true if a `workloads` check ignores workloads that were unavailable before the operation. By default, a check
+ * of the whole cluster does so, because something is nearly always broken in a shared cluster. A check that selects
+ * specific workloads does not.
  */
 export const toleratesUnavailable = ({ type, workloads = {} }: NodeHealthCheck): boolean =>
   type === 'workloads' &&

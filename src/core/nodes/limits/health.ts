@@ -35,8 +35,8 @@ export function clusterProblem(facts: ClusterFacts): Problem | undefined {
 }
 
 /**
- * Returns a problem if an upgrade Job has failed on a node and the upgrade has not been resumed. The node may be half
- * upgraded, however healthy it looks.
+ * Returns a problem if an upgrade Job has failed on a node that is still behind, and some kubelet already has the new
+ * version. The failed node may be half upgraded, however healthy it looks.
  */
 export function halfUpgraded(
   { spec, status }: ManagedCluster,

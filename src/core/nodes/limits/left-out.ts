@@ -89,7 +89,10 @@ function leavesNoWorker(facts: RunFacts, member: ClusterNode): boolean {
 const skipMessage = ({ lock }: RunFacts, { name }: ClusterNode): string =>
   lock.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
-/** Returns true if the node is stopped, dead or still marked by an earlier operation, and this operation is going to bring it back. */
+/**
+ * Returns true if the node is stopped, dead, beyond repair or still marked by an earlier operation, and this operation
+ * is going to bring it back or replace it.
+ */
 export const isLeftover = (facts: RunFacts, member: ClusterNode): boolean =>
   (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
   isWork(facts, member) &&

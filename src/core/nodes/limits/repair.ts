@@ -72,12 +72,12 @@ const MAX_DOWN_SHARE = 0.2
 
 /**
  * Returns a problem if too many nodes of a group are down for an automatic repair, which suggests a network partition.
- * Nodes that are not dead yet count too, because in a partition one node always reaches the timeout before the others.
+ * Nodes that are not dead yet count too, because in a partition one node usually reaches the timeout before the others.
  */
 export function tooManyDead(facts: RunFacts): Problem | undefined {
   if (!isAutomatic(facts.observed.operation)) return undefined
   for (const [group, members] of facts.byGroup) {
-    // Replacement machines that never became Ready are not counted, because they point to a bad image rather than to the network.
+    // The machines that a rotation has asked for are not counted, because their failure points to a bad image rather than to the network.
     const down = members.filter((member) => member.node?.ready === false && !isInLedger(facts.observed, member))
     if (down.length <= Math.max(1, members.length * MAX_DOWN_SHARE)) continue
     if (!down.some((member) => isDead(facts, member))) continue
@@ -92,8 +92,8 @@ export function tooManyDead(facts: RunFacts): Problem | undefined {
 export const hasDisrupted = ({ lock: { batches = 0, repairs = 0 } }: RunFacts): boolean => batches > repairs
 
 /**
- * Returns true if the operation has taken down a working node. Unlike `hasDisrupted`, it also counts the earlier parts
- * of a resumed `kobe node maintain` run, which may have no batch of its own.
+ * Returns true if the operation has taken down a working node. Unlike `hasDisrupted`, it also counts what a `kobe node
+ * maintain` run did before it was resumed, because the resumed part may have no batch of its own.
  */
 export const hasDisruptedService = (facts: RunFacts): boolean =>
   hasDisrupted(facts) || (runsCommands(facts) && Boolean(facts.lock.done))

@@ -1,7 +1,7 @@
 /**
- * Checks that evicted pods have somewhere to go: no pod is evicted unless it fits on a node that is in service outside
- * the batch. In a restart in place, or a replacement without surge, it may also stay Pending until its node is back or
- * replaced. A pod whose placement Kobe cannot predict is allowed.
+ * Checks that evicted pods have somewhere to go. Unless an override says otherwise, each must fit on a node that is in
+ * service outside the batch. In a restart in place, or a replacement without surge, a pod may also stay Pending until
+ * its node is back or replaced. A pod whose placement Kobe cannot predict is allowed.
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'

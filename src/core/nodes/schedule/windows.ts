@@ -61,7 +61,10 @@ function whyClosed({ spec: { policy, nodeTimeout } }: ManagedCluster, now: numbe
     : 'no maintenance window is open'
 }
 
-/** Returns the first instant from `now` on after which a window stays open for more than `neededMs`, or undefined if there is none. */
+/**
+ * Returns the earliest instant, not before `now`, at which a window is open and has more than `neededMs` left. Returns
+ * undefined if there is none.
+ */
 export function earliestStart(policy: RotationPolicy, now: number, neededMs: number): number | undefined {
   for (const { start, end } of betweenExceptions(policy, now)) {
     const range = { start, end: Math.min(end, start + SEARCH_MS + neededMs) }

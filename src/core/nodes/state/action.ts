@@ -1,11 +1,11 @@
 /**
- * Defines the actions that the plan of a node operation can request. They run in the plan's order, before the
- * operation's status is written, and each is idempotent.
+ * Defines the actions that the plan of a node operation can request. The actions of one plan run concurrently, before
+ * the operation's status is written, and each is idempotent.
  *
  * `SetCluster` has the ManagedCluster's resourceVersion as a precondition, and a write to a Node has its UID and
  * resourceVersion. Just before any action except a finalizer change, the executor reads the state afresh, plans again
- * with the same function, and goes on only if the new plan asks for the same action. A stale cache, or an operator that
- * was paused, therefore cannot cause an action that is out of date.
+ * with the same function, and goes on only if the new plan asks for the same action. This guards against a stale cache,
+ * and against an operator that was paused.
  */
 
 import type { Job } from '../../../api/builtin/batch.ts'
@@ -48,8 +48,8 @@ export type NodeAction =
   /** Removes Kobe's finalizer once the operation has released the cluster and its nodes. */
   | { readonly kind: 'RemoveFinalizer' }
   /**
-   * Writes the ManagedCluster's status, if its resourceVersion is unchanged. It is always the only action, and the
-   * operation is planned again afterwards.
+   * Writes the ManagedCluster's status, if its resourceVersion is unchanged. It is meant to be the only action of its
+   * plan, and the operation is planned again afterwards.
    */
   | { readonly kind: 'SetCluster'; readonly resourceVersion: string; readonly status: ManagedClusterStatus }
   /** Annotates the Node with its boot ID before it is cordoned. */
@@ -110,7 +110,7 @@ export type NodeAction =
   | ({ readonly kind: 'RemoveEtcdMember' } & OfMachine)
   /** Creates a machine. The machine's name makes this idempotent. */
   | { readonly kind: 'CreateMachine'; readonly machine: NewMachine }
-  /** Sets the launch settings or the absolute size of a scaling group. This never terminates a machine. */
+  /** Sets the launch settings or the absolute size of a scaling group. To remove a machine, planners use `TerminateMachine` instead. */
   | {
       readonly kind: 'UpdateGroup'
       readonly group: string

@@ -112,7 +112,7 @@ export interface NodeRow {
 
 export interface PlannedFinding {
   readonly kind: FindingKind
-  /** Whether the finding would make the drain fail. */
+  /** Whether the finding is expected to make the drain fail. */
   readonly blocks: boolean
   /** The `namespace/name` of the pods that the finding concerns. */
   readonly pods: readonly string[]

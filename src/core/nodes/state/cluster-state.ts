@@ -13,7 +13,8 @@
  *   Running, Alert, Stopped, Error --Destroy--> Destroying
  *
  * Any other operation is refused. Outside of operations, the periodic health scan moves a cluster from Running to
- * Alert, and from Alert through Recovering to Running. It also makes the first check of a Created cluster.
+ * Alert, and from Alert through Recovering to Running. It also makes the first check of a Created cluster. A cluster
+ * whose operation has disappeared is moved to Alert, unless it is Destroying.
  */
 import { ClusterState, type OperationOutcome, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 

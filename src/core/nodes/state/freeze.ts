@@ -22,7 +22,7 @@ export const isTriggerFor = ({ metadata }: ManagedCluster, trigger: ConfigMap): 
   trigger.metadata.namespace === metadata.namespace && triggerCluster(trigger) === metadata.name
 
 /**
- * Returns the ConfigMaps that freeze this cluster. Only their label and `clusterName` are checked, so that a typo in
+ * Returns the ConfigMaps that freeze this cluster. Of their data, only `clusterName` is checked, so that a typo in
  * another key cannot disable an emergency stop.
  */
 export const freezeObjects = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>

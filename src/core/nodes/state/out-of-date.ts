@@ -61,7 +61,7 @@ export interface ReplacementTarget {
 const createdAtOf = ({ machine, node }: ClusterNode): number | undefined =>
   machine?.createdAt ?? parseTimestamp(node?.createdAt)
 
-/** Returns when the machine was launched, which distinguishes the machines that a rotation caused from those that were there before. */
+/** Returns when the machine was launched. That time distinguishes the machines that were launched during a rotation from older ones. */
 export const launchedAtOf = (member: ClusterNode): number | undefined =>
   member.machine?.launchedAt ?? createdAtOf(member)
 
@@ -70,7 +70,7 @@ const versionDrift = (member: ClusterNode, version: string): string =>
     ? `its upgrade to ${version} is unfinished`
     : `kubelet ${member.node?.kubeletVersion}, wanted ${version}`
 
-/** Returns the reasons why a rotation would replace the node, or an empty list if it would not. */
+/** Returns the ways in which the node falls short of a rotation's target, or an empty list if there are none. */
 export function replacementReasons(
   member: ClusterNode,
   { settings, version, createdBefore }: ReplacementTarget,

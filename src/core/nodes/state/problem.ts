@@ -36,7 +36,7 @@ export function missingData(facts: ClusterFacts): Problem | undefined {
 export const memoryProblem = ({ tooLarge }: ClusterFacts): Problem | undefined =>
   tooLarge === undefined ? undefined : { reason: NodeReason.TooLarge, message: tooLarge }
 
-/** The maximum number of names that a message lists. */
+/** The maximum number of names that `named` lists. */
 const NAMED = 5
 
 export const named = (items: readonly (string | { readonly name: string })[]): string =>

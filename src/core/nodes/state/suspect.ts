@@ -1,6 +1,6 @@
 /**
- * Tracks suspect nodes, which are those that their change has probably broken. A suspect node stays cordoned until it
- * is changed again, or uncordoned by hand.
+ * Tracks suspect nodes, which are nodes that a change has probably broken. A suspect node normally stays cordoned until
+ * it is changed again, or uncordoned by hand.
  */
 
 import type { Node } from '../../../api/builtin/node.ts'

@@ -73,8 +73,8 @@ function shrinkage(
 }
 
 /**
- * Refuses to remove healthy workers from a cluster in the state Alert. The scale-down would lock the cluster for
- * `nodeTimeout`, and so block its repair.
+ * Refuses to remove healthy workers from a cluster in the state Alert, unless `repair.unreadyWorkers` is
+ * `CountInGroup`. The scale-down would lock the cluster for `nodeTimeout`, and so block its repair.
  */
 function whileUnwell({ cluster }: NodesObserved, leaving: readonly ClusterNode[]): string | undefined {
   const healthy = leaving.filter(isServing)

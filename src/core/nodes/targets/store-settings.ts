@@ -184,8 +184,9 @@ function isChanged({ machine }: ClusterNode, wanted: NodeSettings, field: keyof 
 const differs = ({ machine }: ClusterNode, settings: Settings): boolean => outOfDate(machine, settings).length > 0
 
 /**
- * Gives the groups their first settings in a cluster that predates per-group settings. Each gets the cluster's settings, so that changing
- * one group does not change the others. Affinity groups that all of its nodes share are recorded. Images are never copied.
+ * Gives the groups their first settings in a cluster that predates per-group settings. Each gets the cluster's offering
+ * and disk size, so that changing one group does not change the others. A group's affinity groups are recorded if all
+ * of its nodes have the same ones. Images are not copied.
  */
 function firstSettings(
   groups: readonly NodeGroup[],

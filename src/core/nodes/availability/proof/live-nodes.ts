@@ -1,7 +1,7 @@
 /**
  * Detects dead nodes early from their Leases. A node and its pods stay Ready for about 40 seconds after it has lost
- * power, but its kubelet normally renews a Lease every ten seconds. While a node that the operation relies on has
- * stopped renewing, no pod is evicted and no node is taken down.
+ * power, but its kubelet normally renews a Lease every ten seconds. An operation pauses if it relies on a node that has
+ * stopped renewing.
  */
 
 import type { CoordinationLease } from '../../../../api/builtin/coordination.ts'
@@ -61,8 +61,8 @@ export function silenceProblem(facts: RunFacts): Problem | undefined {
 }
 
 /**
- * Returns why the batch has to uncordon its drained nodes, or undefined if it need not. It has to if it will stay
- * paused while pods are Pending for those nodes.
+ * Returns why the batch has to uncordon its drained nodes, or undefined if it need not. It has to if a lost node or a
+ * node that takes no pods keeps it paused, while Pending pods need the drained nodes.
  */
 export function reasonToGiveBack(facts: RunFacts): string | undefined {
   const lost = [...lostNodes(facts).keys()].filter((name) => !facts.observed.leases?.get(name)?.isAfterLoss)

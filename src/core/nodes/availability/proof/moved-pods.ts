@@ -149,7 +149,7 @@ export function describeUnready(facts: RunFacts, pods: readonly TrimmedPod[]): s
   return `${subject} not run on ${nodes}${isRetirement(facts) ? '' : ' after the change'}: ${someOf(pods.map(podName))} (${cause})`
 }
 
-/** Returns a problem while moved pods fail on changed nodes. Until it clears, no Ready pod is evicted and no further node goes down. */
+/** Returns a problem while moved pods fail on changed nodes. It keeps the operation from spreading the change to further healthy nodes. */
 export function failingOnChangedNodes(facts: RunFacts): Problem | undefined {
   const { failing } = unreadyOnChangedNodes(facts)
   return failing.length === 0 ? undefined : { reason: NodeReason.PodsFailing, message: describeUnready(facts, failing) }

@@ -45,7 +45,7 @@ import {
   unreadyOnChangedNodes,
 } from './moved-pods.ts'
 
-/** The default soak time as a fraction of the time that a batch takes. It is small so that the soak never makes a rollout much slower. */
+/** The default soak time as a fraction of the time that a batch takes. It is small so that the soak adds little to a rollout. */
 const SOAK_SHARE = 0.1
 const MAX_DEFAULT_SOAK_MS = 30_000
 
@@ -165,8 +165,8 @@ const withSoakTime = (batch: Batch | undefined, ms: number): Batch | undefined =
   batch && { ...batch, soakSeconds: Math.max(batch.soakSeconds ?? 0, Math.ceil(ms / 1000)) }
 
 /**
- * Adds to the batch's soak time the delay with which Kobe noticed the end of the soak. The drain is paused until then,
- * which can be long if the operator was down.
+ * Adds `ms`, the delay with which Kobe noticed the end of the soak, to the batch's soak time. The drain was paused
+ * during that delay, which can be long if the operator was down.
  */
 const withOverrun = (batch: Batch | undefined, ms: number): Batch | undefined =>
   batch?.soakSeconds === undefined ? batch : { ...batch, soakSeconds: batch.soakSeconds + Math.floor(ms / 1000) }
@@ -238,8 +238,8 @@ export function soakProblem(facts: RunFacts): Problem | undefined {
 }
 
 /**
- * Returns true if replacements of evicted pods can be scheduled only when the batch ends. Other pods may depend on
- * them, so waiting for those to prove the change might never end.
+ * Returns true if replacements of evicted pods can be scheduled only when the batch ends. The moved pods that should
+ * prove the change may depend on these replacements, so the proof might never come.
  */
 export const hasPodsWaitingForBatch = memoize((facts: RunFacts): boolean => {
   const mayAwaitPredecessor = (pod: TrimmedPod): boolean => {

@@ -39,8 +39,8 @@ const MAX_FAILURES = 3
 const FAILURE_SPACING_MS = 4_000
 
 /**
- * The most soak times by which a batch's deadline is extended. Without a limit, a workload that keeps losing pods would
- * restart the soak forever.
+ * The limit on how far soaks extend a batch's deadline, as a multiple of the soak time. Without a limit, a workload
+ * that keeps losing pods would restart the soak forever.
  */
 const MAX_EXTRA_SOAKS = 8
 
@@ -159,8 +159,8 @@ export function withServiceSoak(facts: RunFacts, lock: OperationLock): Operation
 export const hasFailedSoaks = ({ lock }: RunFacts): boolean => (lock.serviceFailures?.count ?? 0) >= MAX_FAILURES
 
 /**
- * Returns a problem until the service checks have passed this stage's soak. There is none while evicted pods are
- * Pending for the batch's own nodes, because that may be why a check fails.
+ * Returns a problem until the service checks have passed this stage's soak. There is none while Pending replacements
+ * need the batch's own nodes, because that may be why a check fails.
  */
 export function serviceSoakProblem(facts: RunFacts, stage: ServiceSoak['stage']): Problem | undefined {
   const soak = facts.lock.serviceSoak?.stage === stage ? facts.lock.serviceSoak : undefined

@@ -1,6 +1,6 @@
 /**
  * Records the damage of an operation: the workloads and DaemonSets that it left with too few Ready pods. The next
- * operation, whoever starts it, takes down no healthy node until they have recovered.
+ * operation, whoever starts it, normally takes down no healthy node until they have recovered.
  */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -159,8 +159,8 @@ function problemOf(facts: RunFacts, damage: readonly Damage[]): Problem | undefi
 }
 
 /**
- * Returns a problem if these nodes must not go down because workloads still lack pods after an earlier operation.
- * Repairs and rollbacks always go ahead.
+ * Returns a problem if these nodes must not go down because workloads still lack pods after an earlier operation. There
+ * is none if all of the nodes are being repaired or rolled back.
  */
 export function damageProblem(facts: RunFacts, going: readonly ClusterNode[]): Problem | undefined {
   const isUntouched = (member: ClusterNode): boolean =>

@@ -1,6 +1,6 @@
 /**
  * Converts between the record of gaps (times in which a workload had no Ready pod or no majority) and a
- * ManagedCluster's `status.operation.gaps`, which has one total for each evicted workload. Operators up to version 0.4
+ * ManagedCluster's `status.operation.gaps`, which has totals for each evicted workload. Operators up to version 0.4
  * store only these totals.
  */
 

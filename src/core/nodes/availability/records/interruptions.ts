@@ -58,7 +58,7 @@ export function notAwaited(facts: RunFacts): string[] {
     if (workload !== undefined && flapping) return `${workload.name} (its pods failed repeatedly before their eviction)`
     const isShort =
       workload !== undefined &&
-      // A record's `ready` is 0 only if a new revision has reset it.
+      // A record's `ready` is 0 if a new revision has reset it.
       (isRevised(facts, workload) || ready === 0) &&
       workloadHealth(facts, workload).unready.length > 0
     return isShort ? `${workload.name} (its new revision is not Ready)` : []

@@ -1,4 +1,7 @@
-/** Updates the records of workloads in `status.operation`. They are stored before the step that relies on them, so a crash loses nothing. */
+/**
+ * Updates the records of workloads in `status.operation`. They are stored before the step that relies on them, so that
+ * they survive a crash of the operator.
+ */
 
 import type { Service } from '../../../../api/builtin/core.ts'
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
@@ -120,8 +123,8 @@ function flappingPods(facts: RunFacts, { pods }: Workload, record: WorkloadRecor
 }
 
 /**
- * Returns a workload's record with its baseline, which is the highest number of Ready pods seen before any eviction. A
- * new revision resets the baseline, and a scale-down by an unknown kind of controller lowers it.
+ * Returns a workload's record with its baseline. Its Ready pods are counted before each eviction, and the baseline is
+ * the highest count. A new revision resets the baseline, and a scale-down by an unknown kind of controller lowers it.
  */
 function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): WorkloadRecord | undefined {
   const { uid, wanted, kind } = workload
@@ -131,7 +134,8 @@ function baselineOf(facts: RunFacts, workload: Workload, preempted = 0): Workloa
   const stored = kind === 'Other' ? Math.min(record?.ready ?? 0, wanted) : (record?.ready ?? 0)
   const ready = Math.max(stored, Math.min(workloadHealth(facts, workload).ready.length + preempted, wanted - flapping))
   if (ready + flapping === 0 && known === undefined) return undefined
-  // The latest revision is stored, so that only one made after the last eviction ends the wait for this workload after a failed operation.
+  // After a failed operation, Kobe stops waiting for a workload that has a new revision. The latest revision is stored,
+  // so that only one made after the last eviction counts as new.
   const revision = workload.revision ?? record?.revision
   // The workload is recorded as `sick` so that its crashing pod is still expected back. The baseline leaves that pod
   // out, and an unknown kind of controller does not say how many pods it wants.
@@ -252,8 +256,8 @@ function withRecoveries(facts: RunFacts, lock: OperationLock): { lock: Operation
 
 /**
  * Returns true if a retirement must delay its Deployment restarts until the remaining nodes have shown that they can
- * run pods. Kobe cannot hold back a rolling update once it has begun, and it would move a single replica to an untested
- * node.
+ * run pods. A restart could otherwise move a single replica to an untested node, because Kobe cannot hold back a
+ * rolling update once it has begun.
  */
 const awaitsTrial = (facts: RunFacts): boolean =>
   isRetirement(facts) && (dueTrialProblem(facts) !== undefined || keptForProof(facts).length > 0)
