@@ -21,7 +21,7 @@ const FIELDS: readonly CronField[] = [
 const WORDS = ['@yearly', '@annually', '@monthly', '@weekly', '@daily', '@midnight', '@hourly']
 const EVERY = '@every '
 
-/** Returns the first error in a cron schedule, worded as kube-apiserver words it, or undefined if the schedule is valid. */
+/** Returns the first error in a cron schedule, or undefined if the schedule is valid. The wording follows kube-apiserver's. */
 export function scheduleFault(schedule: string): string | undefined {
   if (schedule.startsWith(EVERY) && isGoDuration(schedule.slice(EVERY.length))) return undefined
   if (schedule.startsWith('@')) return WORDS.includes(schedule) ? undefined : `unrecognized descriptor: ${schedule}`

@@ -1,4 +1,7 @@
-/** Reads the fields of a CustomResourceDefinition that may not be valid. A missing or mistyped field yields an empty value. */
+/**
+ * Reads the fields of a CustomResourceDefinition without assuming that it is valid. A missing or mistyped field yields
+ * an empty value or undefined.
+ */
 import { equalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 
 export function objectAt(object: JsonObject | undefined, field: string): JsonObject | undefined {

@@ -1,6 +1,6 @@
 /**
- * Validates a CustomResourceDefinition, and reports the same errors as kube-apiserver. The defaults (singular,
- * listKind, conversion) must already be filled in. The metadata rules that all kinds share are checked elsewhere.
+ * Validates a CustomResourceDefinition, with errors modelled on kube-apiserver's. The defaults (singular, listKind,
+ * conversion) must already be filled in. The metadata rules that all kinds share are checked elsewhere.
  */
 
 import { hasCondition } from '../builtin/fields.ts'

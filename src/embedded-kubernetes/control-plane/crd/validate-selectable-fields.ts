@@ -16,9 +16,9 @@ const MAX_FIELDS = 8
 const SCALARS = ['string', 'boolean', 'integer']
 
 /**
- * Validates the JSONPaths in `fields` against `schema`. The caller passes no schema if there is none or, as
- * kube-apiserver does, if only one of the schema and the fields is the same in all versions. A non-empty `fields` is
- * then an error.
+ * Validates the JSONPaths in `fields` against `schema`. Without a schema, any field is an error. Like kube-apiserver,
+ * the caller also passes no schema if all versions share their schema but not their selectable fields, or the other way
+ * round.
  */
 export function checkSelectableFields(
   fields: readonly string[],

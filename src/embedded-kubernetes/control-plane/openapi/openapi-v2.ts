@@ -69,8 +69,8 @@ const NEWER = ['oneOf', 'anyOf', 'not', 'nullable'] as const
 
 /**
  * Returns a schema without its `type`, `properties` and `items` if it allows null or unknown fields, because clients
- * that validate with OpenAPI v2 would reject both. Nullable fields are also removed from `required` `[k8s apiextensions
- * openapi v2]`.
+ * that validate with OpenAPI v2 would reject both. The root schema of a kind keeps the type `object`. Nullable fields
+ * are also removed from `required` `[k8s apiextensions openapi v2]`.
  */
 function loosened(schema: Schema): Schema {
   const { type: _type, properties, items: _items, ...untyped } = schema

@@ -116,7 +116,10 @@ const LOOSE_UNITS: readonly (readonly [RegExp, bigint])[] = [
   [/^(wk?$|week)/, 604_800n * SECOND],
 ]
 
-/** Adds up the amounts such as `3d` or `5 minutes` anywhere in the text, in nanoseconds. Returns undefined if there are none. */
+/**
+ * Adds up the amounts such as `3d` or `5 minutes` anywhere in the text, in nanoseconds. Returns undefined if there are
+ * none, or if a number does not fit in an int64.
+ */
 export function looseDuration(text: string): bigint | undefined {
   let total: bigint | undefined
   for (const [, count = '', unit = ''] of text.matchAll(/(?<!\d)(\d+)\s*([A-Za-zµ]+)/g)) {

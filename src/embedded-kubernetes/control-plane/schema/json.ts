@@ -1,4 +1,4 @@
-/** Reads, copies and compares plain JSON values. The functions are safe for keys such as `__proto__` and for deep nesting. */
+/** Reads, copies and compares plain JSON values. The functions are safe for keys such as `__proto__`, and limit their own recursion. */
 import { ExactInteger } from './exact-integer.ts'
 
 export type JsonObject = Record<string, unknown>
@@ -37,7 +37,7 @@ export function setOwn(object: JsonObject, key: string, value: unknown): void {
   }
 }
 
-/** Returns a deep copy. Values nested deeper than `MAX_DEPTH` are shared, not copied, so callers reject such request bodies first. */
+/** Returns a deep copy. Values nested deeper than `MAX_DEPTH` are shared, not copied, so callers must reject such request bodies first. */
 export function cloneJson<T>(value: T): T {
   return cloneAt(value, 0) as T
 }

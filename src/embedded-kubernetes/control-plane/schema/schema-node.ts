@@ -1,6 +1,6 @@
 /**
- * A CRD schema as the client sent it: unvalidated JSON. As in kube-apiserver, Go zero values (null, an empty string, false, an empty list
- * or object) count as absent.
+ * A CRD schema as the client sent it: unvalidated JSON. As in kube-apiserver, most keywords count as absent if they are
+ * null, an empty string, false, or an empty list or object.
  */
 import { isObject, type JsonObject, own } from './json.ts'
 
@@ -30,7 +30,7 @@ export function namedNodes(node: SchemaNode, field = 'properties'): Array<[strin
   return Object.entries(childNode(node, field) ?? {}).map(([name, child]) => [name, isObject(child) ? child : {}])
 }
 
-/** Returns every schema that is nested directly in `node`. */
+/** Returns the schemas directly under `properties`, `items`, `additionalProperties`, `allOf`, `anyOf`, `oneOf` and `not`. */
 export function subschemas(node: SchemaNode): SchemaNode[] {
   const single = ['items', 'not', 'additionalProperties'].map((field) => childNode(node, field))
   return [

@@ -1,7 +1,9 @@
 /**
- * Checks the rules that make a CRD schema structural. Every level outside `allOf`, `anyOf`, `oneOf` and `not` has a
- * type, no keyword inside those four defines structure, and the root's `metadata` restricts only `name` and
- * `generateName`.
+ * Checks the rules that make a CRD schema structural:
+ * - Every level outside `allOf`, `anyOf`, `oneOf` and `not` has a type, unless it is an int-or-string or preserves
+ *   unknown fields.
+ * - No keyword inside those four defines structure.
+ * - The root's `metadata` restricts only `name` and `generateName`.
  */
 import { childPath, forbiddenError, indexPath, invalidError, keyPath, requiredError } from './field-error.ts'
 import { equalJson, own } from './json.ts'

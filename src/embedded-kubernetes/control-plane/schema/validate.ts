@@ -1,7 +1,7 @@
 /**
- * Validates a value against a schema, with the same errors in the same order as kube-apiserver `[k8s kube-openapi]`:
- * type, junctors (anyOf, oneOf, allOf, not), string, number, list, enum, object; then embedded resources, then the
- * uniqueness of sets and maps. CEL rules are evaluated in `cel/`.
+ * Validates a value against a schema. The errors and their order follow kube-apiserver `[k8s kube-openapi]`: type,
+ * junctors (anyOf, oneOf, allOf, not), string, number, list, enum, object; then embedded resources, then the uniqueness
+ * of sets and maps. CEL rules are evaluated in `cel/`.
  */
 
 import { memoize } from '../../../base/memoize.ts'
@@ -26,7 +26,7 @@ import { checkNumber, checkString } from './validate-scalar.ts'
 import { checkType } from './validate-type.ts'
 import { ValidationResult } from './validation-result.ts'
 
-/** Returns every error in `value`, a whole resource or the part of one at `path`. */
+/** Returns the errors in `value`, which is a whole resource or the part of one at `path`. */
 export function* validateInSteps(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): Steps<FieldError[]> {
   if (yield* step(isDeeperThan(value, MAX_DEPTH))) return [tooDeep(path)]
   return [
@@ -38,8 +38,8 @@ export function* validateInSteps(schema: Schema, value: unknown, resolve: Resolv
 
 /**
  * Validates a built-in object against its schema, without the checks of embedded resources and list uniqueness.
- * Built-in kinds embed no resources, their list types serve only to merge patches, and each kind's strategy checks for
- * duplicates.
+ * Built-in kinds embed no resources, and their list types serve only to merge changes. Checks for duplicates are left
+ * to each kind's strategy.
  */
 export function* validateBuiltinInSteps(
   schema: Schema,
@@ -101,7 +101,7 @@ function validateBranches(
 
 /**
  * Reports whether a value near the root is unchanged by an update, so that validating it can be skipped. For example, a
- * status write keeps the spec and most of the status. Below `KEPT_DEPTH`, the comparison would cost as much as it
+ * status write keeps the spec and most of the status. Deeper than `KEPT_DEPTH`, the comparison would cost as much as it
  * saves.
  */
 function isKept(value: unknown, { old, depth }: ValidationContext): boolean {

@@ -23,7 +23,7 @@ export class ValidationResult {
     return this.#errors === undefined
   }
 
-  /** Adds errors, skipping those that are already present. */
+  /** Adds errors, up to `MAX_FINDINGS` in total, skipping those that are already present. */
   add(...errors: readonly FieldError[]): void {
     for (const error of errors) {
       this.#errors ??= new Map()

@@ -1,4 +1,4 @@
-/** Formats ages as kubectl shows them, with two to three significant figures. */
+/** Formats ages as kubectl shows them, in one or two units. */
 
 const SECOND = 1000
 const MINUTE = 60 * SECOND

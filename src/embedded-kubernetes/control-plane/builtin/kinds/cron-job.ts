@@ -55,9 +55,9 @@ function validateTimeZone(zone: Field): void {
 }
 
 /**
- * Reports whether a time zone that Intl accepts is not a name in the IANA database. Intl also accepts offsets,
- * abbreviations and any letter case. This checks the spelling, because Intl's list of zones omits the database's
- * aliases.
+ * Guesses from its spelling whether a time zone is missing from the IANA database. Intl accepts more than that
+ * database: offsets, abbreviations and any letter case. Intl's list of zones cannot decide either, because it omits the
+ * database's aliases.
  */
 function isMisspelt(zone: string, canonical: string): boolean {
   if (/^(CET|EET|EST|GMT|HST|MET|MST|PRC|ROC|ROK|UCT|UTC|WET)$/.test(zone)) return false

@@ -30,7 +30,7 @@ export const csiDriverStrategy: Strategy = {
     for (const request of requests)
       request.get('expirationSeconds').atLeast(600, 'may not specify a duration less than 10 minutes')
   },
-  // Unlike other kinds, a CSIDriver has no `metadata.generation` until its spec first changes.
+  // Unlike a Deployment, a CSIDriver has no `metadata.generation` until its spec first changes.
   prepareForUpdate({ metadata, spec }, old) {
     if (!equalJson(spec, old['spec'])) metadata.generation = (old.metadata.generation ?? 0) + 1
   },

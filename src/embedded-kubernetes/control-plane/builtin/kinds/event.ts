@@ -55,7 +55,10 @@ function validateNewEvent(event: Field): void {
   if (type.text !== 'Normal' && type.text !== 'Warning') type.with('').invalid(`has invalid value: ${type.text}`)
 }
 
-/** Checks that an update of an `events.k8s.io` Event changes only `series`. Errors use the field names of core/v1 Events. */
+/**
+ * Checks that an update of an `events.k8s.io` Event changes only `series` and the metadata. Errors mostly use the field
+ * names of core/v1 Events.
+ */
 function validateEventUpdate(event: Field, old: Field): void {
   const keep = (name: string, reported = name): void => {
     if (event.differs(old, name)) event.get(reported).with(event.get(name).value).invalid(IMMUTABLE)

@@ -16,7 +16,7 @@ const PODS_AND_COMPUTE = [
   'requests.memory',
 ] as const
 
-/** The resources that a quota may limit for each scope. */
+/** The standard resources that a quota with each scope may limit. */
 const LIMITED_BY: Readonly<Record<string, readonly string[]>> = {
   BestEffort: PODS,
   NotBestEffort: PODS_AND_COMPUTE,

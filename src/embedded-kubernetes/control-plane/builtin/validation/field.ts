@@ -95,7 +95,7 @@ export class Field {
     return Number(this.value)
   }
 
-  /** The quantity in billionths, or NaN if the field is missing. */
+  /** The quantity in billionths, or NaN if the field is missing or is not a quantity. */
   get amount(): bigint | number {
     return quantityInBillionths(this.text) ?? Number.NaN
   }
@@ -169,7 +169,10 @@ export class Field {
     if (this.isSet) rule(this)
   }
 
-  /** Applies `rule` to this field, and returns true if that added no errors. */
+  /**
+   * Applies `rule` to this field, and returns true if that added no errors. Errors that the rule adds by switching to
+   * `onWrite` do not count.
+   */
   passes(rule: Rule): boolean {
     const before = this.#findings.errors.length
     rule(this)
@@ -278,7 +281,7 @@ export class Field {
   }
 }
 
-/** Reports each repeated value as a duplicate, or as invalid if `detail` is given. */
+/** Reports each repeated value as a duplicate, or as invalid if `detail` is given. Empty values are ignored. */
 export function unique(fields: readonly Field[], detail?: string): void {
   if (fields.length < 2) return
   const seen = new Set<string>()

@@ -10,8 +10,8 @@ export function validateCounters(object: Field, exempt?: string): void {
 }
 
 /**
- * Checks that no replica count in the status is negative or exceeds `status.replicas`. `parts` names the counts that
- * the kind has besides `readyReplicas` and `availableReplicas`, such as `updatedReplicas`.
+ * Checks that no count in the status is negative. Also checks that `readyReplicas`, `availableReplicas` and the counts
+ * named in `parts`, such as `updatedReplicas`, do not exceed `status.replicas`.
  */
 export function validateReplicaCounts(object: Field, parts: readonly string[]): void {
   validateCounters(object)

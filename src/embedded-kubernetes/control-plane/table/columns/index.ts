@@ -6,7 +6,7 @@ import { admissionColumns, networkColumns, storageColumns } from './network-stor
 import { podColumns } from './pod.ts'
 import { workloadColumns } from './workloads.ts'
 
-/** The columns of a kind without a printer in kube-apiserver: name and creation time. */
+/** The columns of a kind that has no entry in `COLUMNS`: name and creation time. */
 const PLAIN: readonly PrinterColumn[] = [
   NAME,
   column('Created At', ({ metadata }) => metadata.creationTimestamp, 'date'),

@@ -7,7 +7,7 @@ import { countIndexes } from './spec.ts'
 export const hasCondition = (job: Field, type: string, status = 'True'): boolean =>
   job.items('status.conditions').some((one) => one.get('type').text === type && one.get('status').text === status)
 
-/** A terminal condition of a Job, and the interim condition without which it may not be set. `FAILURE` is the same kind of pair. */
+/** A terminal condition of a Job, and the interim condition that must be True with it. `FAILURE` is the same kind of pair. */
 const SUCCESS = ['Complete', 'SuccessCriteriaMet'] as const
 const FAILURE = ['Failed', 'FailureTarget'] as const
 

@@ -102,8 +102,8 @@ function validateSpread(constraint: Field): void {
 }
 
 /**
- * Rejects a key of `matchLabelKeys` that is also in `mismatchLabelKeys` or `labelSelector`. Creating a pod adds each
- * such key to the selector once, so a key counts as the user's only if it occurs there twice.
+ * Rejects a key of `matchLabelKeys` that the user has also put in `mismatchLabelKeys` or `labelSelector`. Creating a
+ * pod adds each such key to the selector once, so only a second occurrence there counts as the user's.
  */
 function validateLabelKeys(term: Field): void {
   const seen = new Set(term.get('labelSelector.matchLabels').keys())
