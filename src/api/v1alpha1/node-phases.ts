@@ -18,7 +18,7 @@ export const ClusterState = {
   Stopped: 'Stopped',
   /** The cluster is healthy again after `Alert`, and needs to pass one more check. */
   Recovering: 'Recovering',
-  /** The cluster could not be started. */
+  /** The cluster is broken. Kobe accepts this state, but its operations do not put a cluster into it. */
   Error: 'Error',
   Destroying: 'Destroying',
 } as const
