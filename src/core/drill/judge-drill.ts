@@ -1,7 +1,7 @@
 /**
- * Decides the result of `kobe node drill`. A drill passes if it has restarted every worker, has called every URL
- * throughout, and no URL has failed more often than allowed. It is inconclusive if a URL already failed before the
- * first eviction, or was not called for a while.
+ * Decides the result of `kobe node drill`. To pass, a drill must restart every worker and call every URL throughout,
+ * and no URL may fail more often than allowed. The drill is inconclusive if a URL was not called for a while, or if it
+ * failed too often and had begun to fail before the first eviction.
  */
 
 import type { Pod } from '../../api/builtin/pod.ts'
@@ -16,7 +16,7 @@ export interface DrillResult extends Pick<ObservedDrill, 'workers' | 'endpointDe
   readonly problems: readonly string[]
   /** Whether the measurement itself was unreliable, so that `problems` say nothing about the application. */
   readonly inconclusive: boolean
-  /** Weaknesses of the Services that caused no failed request in this drill, but may do so in another drain. */
+  /** Weaknesses of the Services that were not blamed for a failed request in this drill, but may cause one in another drain. */
   readonly warnings: readonly Omit<LikelyCause, 'reason'>[]
 }
 
@@ -78,8 +78,8 @@ function missingBudgets(observed: ObservedDrill, urls: DrillResult['urls']): Dri
 }
 
 /**
- * Returns a message if none of the Service's pods runs on a worker, because its URL would then pass whatever the
- * restarts do. The check is skipped if the requests have a Host header (`hasHost`): the Service is then an Ingress
+ * Returns a message if the Service has pods but none of them runs on a worker, because its URL would then pass whatever
+ * the restarts do. The check is skipped if the requests have a Host header (`hasHost`): the Service is then an Ingress
  * controller, which only forwards to the pods under test.
  */
 export function whyUntested(

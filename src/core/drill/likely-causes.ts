@@ -26,8 +26,9 @@ export const ADD_BUDGET = 'add a PodDisruptionBudget with `maxUnavailable: 1`'
 export const subjectOf = ({ metadata }: Service): string => `the Service ${metadata.namespace}/${metadata.name}`
 
 /**
- * Returns the weaknesses that explain the outages of a URL. If nothing is wrong with the URL's own Service, the other
- * Services are examined, because the cause may lie behind it, as with an Ingress controller or a database.
+ * Returns the weaknesses that explain the outages of a URL. If no weakness of the URL's own Service explains them, the
+ * other Services are examined. The cause may lie in a Service that the first one calls, such as a database or the
+ * backend of an Ingress controller.
  */
 export function likelyCauses(service: Service, outages: readonly Outage[], observed: ObservedDrill): LikelyCause[] {
   const own = causesIn(service, outages, observed)
@@ -44,7 +45,7 @@ export function likelyCauses(service: Service, outages: readonly Outage[], obser
  * such an outage, because a drain evicts all pods of a node at once and the timing cannot tell them apart.
  */
 function mayBeOwnFault(service: Service, outage: Outage, observed: ObservedDrill): boolean {
-  // An Ingress controller that answers 502, 503 or 504 works itself, and reports that the Service behind it does not.
+  // A 502, 503 or 504 from an Ingress controller shows that the controller works, and that the Service behind it does not.
   if (observed.hasHost && outage.errors.every((error) => /^HTTP 50[234]$/.test(error))) return false
   return takenDownAt(service, observed).some(
     (atMs) => !failedBefore(outage, atMs) && outage.toMs <= atMs + secondsToLeave(observed) * 1000,

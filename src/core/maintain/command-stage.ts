@@ -23,9 +23,9 @@ const CONNECTION_LOST = 255
 const REBOOT_START_MS = 300_000
 
 /**
- * Returns true if the command counts as successful. A lost ssh connection counts, because a reboot can confirm it
- * later. It does not count in `kobe node retire`, where no reboot follows and cloud CLIs use the same exit code for
- * their own errors.
+ * Returns true if the command counts as successful. A lost ssh connection counts as a success, because a reboot can
+ * confirm it later. That does not apply to `kobe node retire`, where no reboot follows and cloud CLIs use the same exit
+ * code for their own errors.
  */
 export const hasSucceeded = ({ outcome, retry, unknown, retirement }: CommandRecord): boolean =>
   !retry && !unknown && (outcome === 0 || outcome === 'Assumed' || (outcome === CONNECTION_LOST && !retirement))
@@ -51,9 +51,9 @@ export function describeOutcome({ outcome, startedAt, unknown }: CommandRecord):
 }
 
 /**
- * Returns true if a node must wait for `--settle-time` after its command, in case it reboots unannounced. The first
- * node always waits, and shows whether the command reboots. Later nodes wait if any finished node has rebooted, or if
- * `settleEveryNode` is set.
+ * Returns true if a node must wait for `--settle-time` after its command, in case it reboots unannounced. It is false
+ * if the user has announced reboots. Otherwise the first node waits, and shows whether the command reboots. Later nodes
+ * wait if a finished node has rebooted, or if `settleEveryNode` is set.
  */
 const mayRebootLate = memoize(({ commands, options }: RunRecord): boolean => {
   const finished = [...commands.values()].filter((one) => isFinished(one) && one.outcome !== 'Assumed')
@@ -92,8 +92,8 @@ export function isRebootOverdue(
 
 /**
  * Returns the field of the command's record to set if the kubelet renews its Lease now: `alive` if the node is back,
- * `unknown` if an expected reboot has not come, or undefined if a renewal would show nothing. The Lease is needed
- * because a node that has just gone down stays Ready for most of a minute.
+ * `unknown` if ssh lost its connection and no reboot followed, or undefined if a renewal would show nothing. The Lease
+ * is needed because a node that has just gone down stays Ready for most of a minute.
  */
 export function meaningOfHeartbeat(record: RunRecord, node: Node, now: number): 'alive' | 'unknown' | undefined {
   const command = record.commands.get(node.metadata.name)
@@ -165,8 +165,9 @@ export function stageOf(
 }
 
 /**
- * Returns the stage of a node whose Node object was deleted after its command started, or undefined if it was not. The
- * span gets no end, because the wait for the Node to register again has a time limit of its own.
+ * Returns the stage of a node whose Node object was deleted after its command started, or undefined if the Node still
+ * exists or the command is still running. `span` has no end, so that `nodeTimeout` does not run: the Node has a
+ * separate time limit to register again.
  */
 function stageWithoutNode({ startedAt, outcome, vanished }: CommandRecord, isDeleted = false): Stage | undefined {
   const span = { from: momentOf(startedAt, 0) }

@@ -63,8 +63,8 @@ export function hasRebootedSinceFinished({ commands }: RunRecord, node: Node): b
 
 /**
  * Returns true if the node has rebooted outside its own turn, which suggests that a command reached the wrong machine.
- * Any reboot since the run's first command counts, because a new boot ID shows only once the node is back, which may be
- * long after the command that caused it.
+ * A node that has had no command is compared with its boot ID in `boots`, not with a more recent one. A new boot ID
+ * shows only once the node is back, which may be long after the command that caused the reboot.
  */
 export function hasStrayReboot(record: RunRecord, node: Node): boolean {
   const { commands, nodes = [], boots } = record
@@ -76,7 +76,10 @@ export function hasStrayReboot(record: RunRecord, node: Node): boolean {
   return Boolean(before) && before !== fnv1a32(currentBootId(node))
 }
 
-/** How long a run waits for a deleted Node to reappear. A command may delete its Node on purpose, so that the kubelet registers it anew. */
+/**
+ * How long a run waits for a deleted Node to reappear, unless the user has announced reboots. A command may delete its
+ * Node on purpose, so that the kubelet registers it anew.
+ */
 const REGISTRATION_MS = 120_000
 
 /**

@@ -31,7 +31,7 @@ interface ObservedNode {
   readonly isOwner: boolean
   /**
    * Whether no Kobe operator is working on the cluster's nodes. An operator sets the same taints and autoscaler guards
-   * as a run and removes them all when it finishes, so a run leaves them in place meanwhile.
+   * as a run, and removes them when it finishes. So a run leaves them in place while an operator is working.
    */
   readonly isAlone: boolean
 }

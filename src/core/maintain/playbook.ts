@@ -7,8 +7,8 @@ import type { CommandValues } from './targets.ts'
 import { hasPlaceholder } from './targets.ts'
 
 /**
- * Returns the `--limit` of an `ansible-playbook` command if it contains `{node}` or `{address}`. Of several limits,
- * Ansible uses the last.
+ * Returns the `--limit` of an `ansible-playbook` command if that limit contains `{node}` or `{address}`. Of several
+ * limits, Ansible uses the last.
  */
 export function playbookLimit([program = '', ...args]: readonly string[]): string | undefined {
   if (!/(^|[/\\])ansible-playbook(-[\d.]+)?$/.test(program)) return undefined

@@ -29,7 +29,10 @@ export interface RunOptions {
   readonly settleEveryNode?: boolean
   readonly soak?: string
   readonly recoveryTimeout?: string
-  /** The number of checks that each option gave. The commands are not stored, so a resumed run has to be given as many again. */
+  /**
+   * How many times each of these options was given. Their commands are not stored, so the user has to give as many
+   * again to resume the run.
+   */
   readonly checks?: Readonly<Record<'--healthy-if' | '--next-if', number>>
   /** Whether the user set `nodeTimeout` explicitly, instead of leaving the default. */
   readonly hasNodeTimeout?: boolean
@@ -62,7 +65,7 @@ export interface CommandRecord {
   readonly unknown?: true
   /**
    * Set if the Node was deleted and has not registered again. With `Tolerated`, the run continues without the node.
-   * `Stops` ends the run, and resuming the run changes it to `Accepted`.
+   * `Stops` ends the run. Resuming the run changes the value to `Accepted` if the Node is still missing.
    */
   readonly vanished?: 'Tolerated' | 'Stops' | 'Accepted'
   /** The boot ID with which the node was returned to service, or was retired. */

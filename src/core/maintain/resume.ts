@@ -65,8 +65,8 @@ export function resumedRecord(record: RunRecord, nodes: readonly Node[], asked: 
       return { ...withoutVerdicts(stored), vanished: 'Accepted' }
     return resumedCommand(stored, node, { ...decision, options }, now)
   }
-  // A node that is due again loses its entry, as a finished node does when it is retried. The entry of a deleted Node
-  // is kept, because its command may still register it again.
+  // Whether the node's entry is dropped, so that the node is processed again from the start. An unfinished command
+  // keeps its entry even if the Node is gone, because the command may still register the Node again.
   const isDueAgain = (name: string, stored: CommandRecord): boolean =>
     stored.retirement?.isEmptied
       ? needsAnotherTurn(stored, present.get(name), options) || asked.retry.includes(name)

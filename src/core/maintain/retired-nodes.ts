@@ -39,8 +39,8 @@ export interface RetirementChange {
 
 /**
  * Returns the patch that leaves a node retired: cordoned and excluded from load balancers. The `retired` annotation
- * lists what Kobe itself did, so that it can be undone. The usual annotations of ownership do not stay, so operations
- * treat the cordon and the exclusion as somebody else's and never lift them.
+ * lists what Kobe itself did, so that it can be undone. The annotations with which Kobe normally records a cordon or an
+ * exclusion as its own are not kept, so later operations treat both as somebody else's and leave them in place.
  */
 export function markAsRetired(node: Node, hasCommand: boolean): RetirementChange {
   const { labels = {}, annotations = {} } = node.metadata

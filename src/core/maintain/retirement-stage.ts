@@ -25,10 +25,16 @@ const idOf = ({ metadata }: Node): number => fnv1a32(metadata.uid)
 export const isSubjectOf = ({ retirement }: CommandRecord, node: Node): boolean =>
   retirement === undefined || retirement.id === idOf(node)
 
-/** The longest time between the creation of a Node and its first Ready condition, which a registering kubelet sets to False. */
+/**
+ * A kubelet sets the Ready condition to False when it registers. A change to False within this time after the Node's
+ * creation is taken to be that first one.
+ */
 const REGISTRATION_MS = 60_000
 
-/** Returns true if the node has registered and has never been Ready. A node whose kubelet has stopped reporting counts as down instead. */
+/**
+ * Returns true if the node appears to have registered and not yet become Ready. A node whose kubelet has stopped
+ * reporting counts as down instead.
+ */
 function isJoining({ metadata, status }: Node): boolean {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   if (ready === undefined) return true
@@ -128,7 +134,10 @@ export function withStartedRetirement(before: RunRecord, node: Node, nodes: read
 export const withRetirementEnd = (command: CommandRecord): CommandRecord =>
   command.retirement && hasSucceeded(command) ? { ...command, finalBootId: command.bootId } : command
 
-/** Records the nodes that have appeared, and which retired node each new worker in service replaces. */
+/**
+ * Records the nodes that have appeared. It also pairs each retired node that awaits a replacement with a new worker, if
+ * one is in service.
+ */
 export function withReplacements(before: RunRecord, nodes: readonly Node[]): RunRecord {
   if (before.seen === undefined) return before
   let record = withSeenNodes(before, nodes)

@@ -1,6 +1,6 @@
 /**
  * Builds the ManagedCluster and the NodeOperation through which a command-line run uses the operator's rollout planner.
- * Both objects exist only in the memory of the run's process.
+ * Neither is created as an object in the cluster's API.
  */
 
 import type { Draft } from '../../api/resource.ts'

@@ -15,8 +15,8 @@ const namesOf = ({ metadata, status }: Node): string[] =>
   [metadata.name, ...(status?.addresses ?? []).map(({ address }) => address)].map((name) => name.toLowerCase())
 
 /**
- * Returns the nodes that a run must leave out because it would cut itself off: the node that Kobe runs on, and the only
- * API server that the kubeconfig reaches. The map gives the reason for each node name.
+ * Returns the nodes that a run must leave out because it would cut itself off: the node that Kobe runs on, and a
+ * control node that is the kubeconfig's only API server. The map gives the reason for each node name.
  */
 export function untouchableNodes(
   nodes: readonly Node[],

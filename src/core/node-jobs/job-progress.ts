@@ -1,6 +1,6 @@
 /**
- * Derives the progress of a Job that runs on a node. It reads both objects: the pod shows the result first and gives
- * the reason, and the Job keeps the result after the pod is gone.
+ * Derives the progress of a Job that runs on a node. It reads both the Job and its pod: the pod shows the result first
+ * and gives the reason, and the Job keeps the result after the pod is gone.
  */
 import type { Job } from '../../api/builtin/batch.ts'
 import { type ContainerState, isFinished, type TrimmedPod } from '../../api/builtin/pod.ts'
@@ -13,9 +13,9 @@ export interface JobProgress {
   readonly state: 'Pending' | 'Stuck' | 'Running' | 'Succeeded' | 'Failed'
   /** A phrase such as "is running (Job ns/name)". The caller puts the purpose of the Job before it to form a sentence. */
   readonly message: string
-  /** The time at which the Job ended, in epoch milliseconds. */
+  /** The time at which the Job ended, in epoch milliseconds. It is absent if the Job timed out. */
   readonly endedAt?: number
-  /** The exit code of the Job's container, if the container has ended with a failure. */
+  /** The exit code of the Job's container, if the container failed before the Job timed out. */
   readonly exitCode?: number
   /** The end of the log of a container that failed. */
   readonly log?: string
@@ -69,7 +69,7 @@ function ended(
     return { state: 'Succeeded', message: `succeeded ${title}`, endedAt: end?.at ?? finishedAt(terminated, now) }
   if (end?.reason === 'DeadlineExceeded') return timedOut(timeoutSeconds, `${title}${logOf(terminated)}`)
   if (terminated !== undefined) return exited(terminated, pod, title, now)
-  // A failure is reported only once the pod has ended too, because the pod cache may lag behind the Job and would then lack the log.
+  // While the Job's pod has not ended, the failure is not reported yet. The pod cache may lag behind the Job, and would then lack the log.
   if (end === undefined || (pod !== undefined && !isFinished(pod))) return undefined
   return {
     state: 'Failed',

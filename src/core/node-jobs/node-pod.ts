@@ -23,7 +23,10 @@ export const componentLabels = (component: string) => ({
   [COMPONENT_LABEL]: component,
 })
 
-/** Returns the pod settings that let Kobe's pods run on any node, whatever its taints, without the pod network or access to the API. */
+/**
+ * Returns the pod settings that let Kobe's pods run on any node, whatever its taints, without the pod network or a
+ * ServiceAccount token.
+ */
 export const nodePodSpec = ({ imagePullSecret }: { readonly imagePullSecret?: string | undefined }) => ({
   hostNetwork: true,
   tolerations: [{ operator: 'Exists' }],
@@ -50,7 +53,7 @@ export const podsOf = (
 export const podOfJob = (job: KubeObject, pods: readonly TrimmedPod[]): TrimmedPod | undefined =>
   pods.find(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === job.metadata.uid))
 
-/** Returns the reason, as the kubelet reports it, why the pod's container is not running. */
+/** Returns a phrase that says why the pod's container is not running, from the pod's status if that gives a reason. */
 export function whyNotRunning(pod: TrimmedPod | undefined): string {
   if (pod === undefined) return 'it has no pod'
   const { reason = 'its pod is starting', message } = causesOf(pod)[0] ?? {}

@@ -1,6 +1,6 @@
 /**
- * Builds a Job that runs an administrator's container on one node. The container gets the same mounts and environment
- * variables as under system-upgrade-controller.
+ * Builds a Job that runs an administrator's container on one node. The container's mounts and environment variables
+ * follow those of system-upgrade-controller.
  */
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Container, Volume } from '../../api/builtin/pod.ts'

@@ -38,9 +38,9 @@ export interface WorkloadFacts {
   readonly tier: number
   /** Whether the node runs pods with persistent volumes. */
   readonly stateful: boolean
-  /** The UIDs of the controllers that would recreate the node's pods after an eviction. */
+  /** The UIDs of the controllers that would recreate the node's pods after an eviction. The list is filled only for nodes in the batch. */
   readonly controllers?: readonly string[]
-  /** The node's running pods that belong to a Job or have no controller. */
+  /** The node's running pods that belong to a Job or have no controller. The list is filled only for nodes in the batch. */
   readonly jobs?: readonly TrimmedPod[]
   /** The `namespace/name` of each pod that asks not to be disrupted. */
   readonly protectedPods?: readonly string[]
@@ -83,8 +83,8 @@ export interface NodeFacts {
   /** Whether a run of `kobe node maintain` has not finished with the node. That run itself never sees this set. */
   readonly inMaintenance?: boolean
   /**
-   * Set if Kobe has cordoned the node because a change has probably broken it. That cordon counts as `foreign`, so Kobe
-   * removes it only by changing the node again.
+   * Set if Kobe has cordoned the node because a change has probably broken it. That cordon counts as `foreign`, so an
+   * ordinary release of the node leaves it in place.
    */
   readonly suspect?: 'Cordoned' | 'UncordonedByHand'
   /** Who has excluded the node from load balancers and protected it from autoscalers. The field is absent if that was not observed. */
@@ -103,7 +103,7 @@ export interface NodeFacts {
   readonly markRestartId?: string | undefined
   /** Whether the node asks not to be disrupted. Such a node is skipped and reported. */
   readonly doNotDisrupt?: boolean
-  /** Whether Kobe's operator runs on this node. Such a node is rolled last. */
+  /** Whether Kobe's operator runs on this node. Such a node is rolled as late as possible. */
   readonly holdsOperator?: boolean
 }
 
@@ -123,7 +123,7 @@ export interface DrainFacts {
 
 /** One node of a cluster: a provider's machine together with its Node object and its node group. */
 export interface ClusterNode {
-  /** The name of the Node, or of the machine if it has no Node. The name never changes. */
+  /** The name of the Node, or of the machine if it has no Node. */
   readonly name: string
   readonly group: string
   readonly type: NodeType
@@ -134,7 +134,7 @@ export interface ClusterNode {
   readonly node?: NodeFacts
   /** The state of the node's drain. It is set only for nodes that are to be drained now, and only once that state is known. */
   readonly drain?: DrainFacts
-  /** A summary of the node's pods. It is absent where the pods cannot affect the operation. */
+  /** A summary of the node's pods. It is absent if the pods were not examined. */
   readonly workload?: WorkloadFacts
   /**
    * Whether a k3s or RKE2 revision, such as `+k3s2`, is ignored when the node's version is compared, as CloudStack's
@@ -239,8 +239,8 @@ export interface ClusterFacts {
   /** The reason why the Nodes could not be read. */
   readonly nodesError?: string
   /**
-   * A message that says how much memory the cluster needs, if it does not fit in the operator's. Its nodes are then
-   * known, but not its pods.
+   * A message that says how much memory the operator needs for this cluster, if it has too little. The cluster's nodes
+   * are then known, but not its pods.
    */
   readonly tooLarge?: string
   /** The provider's error message, if the machines could not be read. */
@@ -266,8 +266,8 @@ export interface ClusterFacts {
   readonly serving: ReadonlySet<string>
   readonly health: readonly HealthFacts[]
   /**
-   * The cluster's pods, workloads and volumes. They are absent only while the cluster's API does not answer, when no
-   * node is taken down anyway.
+   * The cluster's pods, workloads and volumes. They are absent if they were not read, for example because the cluster's
+   * API does not answer.
    */
   readonly scheduling?: SchedulingFacts | undefined
   /** The reasons why the API server refused a dry-run restart of Deployments, by the UID of the Deployment. */
@@ -276,7 +276,7 @@ export interface ClusterFacts {
 
 /**
  * The obstacles that a provider reports: what its cloud would refuse or undo if machines were replaced. Both fields are
- * absent while a batch runs, and for a provider that reports no obstacles.
+ * absent if the provider was not asked, as while a batch runs, or has no check for obstacles.
  */
 export interface ObstacleFacts {
   readonly obstacles?: readonly ProviderObstacle[]
@@ -300,9 +300,9 @@ export interface HookJob extends JobProgress {
 
 /** The observed Jobs of an operation's hooks. Both fields are absent while the Jobs cannot be read for a temporary reason. */
 export interface HookFacts {
-  /** The operation's Jobs for hooks and image pulls in this batch and the previous one, by the name of the Job. */
+  /** The operation's Jobs in this batch and the previous one, such as those of hooks and image pulls, by the name of the Job. */
   readonly hookJobs?: ReadonlyMap<string, HookJob>
-  /** The reason why the Jobs cannot be read, if that failure is permanent. */
+  /** The reason why the Jobs cannot be read, if that failure is permanent or has lasted too long. */
   readonly hookJobsError?: string
 }
 

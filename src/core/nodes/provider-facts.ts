@@ -43,8 +43,8 @@ export interface CommandFacts {
   /** Whether the node has rebooted outside its own turn, which suggests that a command reached the wrong machine. */
   readonly hasStrayReboot?: boolean
   /**
-   * The period that the command took, which does not count against `nodeTimeout`, in epoch milliseconds. `to` is absent
-   * while the command runs.
+   * The period that the command took, in epoch milliseconds. It includes any wait for `--settle-time`, and does not
+   * count against `nodeTimeout`. `to` is absent while the command runs, or while its Node is deleted.
    */
   readonly span?: { readonly from: number; readonly to?: number }
   /** The boot ID with which the node finished. The node is expected to stay Ready with it for the rest of the run. */
@@ -134,7 +134,10 @@ export interface MachineFacts extends ListedMachine {
   readonly awaitingAnswer?: boolean
   /** A recent stop or reboot may still take effect, although the machine is reported as Running. */
   readonly mayGoDown?: boolean
-  /** Whether Kobe's last request for the machine is so long ago that a Ready Node cannot be a stale status from before a stop. */
+  /**
+   * Whether Kobe's last request for the machine is long ago. If its Node is Ready, that status then cannot be left over
+   * from before a stop.
+   */
   readonly undisturbed?: boolean
 }
 

@@ -51,7 +51,7 @@ export interface Timeline {
   readonly current: readonly Turn[]
   readonly ended: readonly Turn[]
   readonly holds: readonly HoldSpan[]
-  /** The changes in the results of health checks. The list is absent if the cluster has no health checks. */
+  /** The changes in the results of health checks. The list is absent until a check has given a result. */
   readonly verdicts?: readonly CheckVerdict[]
   /** Set if details were dropped to keep the timeline small. */
   readonly isTrimmed?: true
@@ -78,9 +78,15 @@ export interface Moment {
 /** The limits that keep a timeline small enough for a ConfigMap. */
 const MAX = { changes: 20, stepsOfTurn: 40, reasons: 300, holds: 300, turnBytes: 700_000 }
 export const MAX_VERDICTS = 300
-/** How long a reason for waiting must have lasted to keep its own entry when another reason follows in the same step or wait. */
+/**
+ * How long a reason for waiting must have lasted to keep its own entry in the timeline. A briefer one is overwritten by
+ * the next reason in the same step or hold.
+ */
 const LASTING_MS = 3_000
-/** A wait that resumes within this time is recorded as one wait, because only a reconcile that did bookkeeping interrupted it. */
+/**
+ * A hold that resumes within this time is recorded as one hold. Such a short break usually comes from a reconcile that
+ * only did bookkeeping.
+ */
 const FLICKER_MS = 1_000
 
 export const isFinalStep = (step: NodeStep): boolean => step === 'Failed' || step === 'Skipped'
@@ -90,8 +96,8 @@ const isSameReason = (one = '', other = ''): boolean =>
   one === other || one.replace(/\d+( attempts?)?/g, '') === other.replace(/\d+( attempts?)?/g, '')
 
 /**
- * Returns the timeline with the state of one reconcile added. Unless a node's turn ends, the cost depends only on the
- * size of the batch.
+ * Returns the timeline with the state of one reconcile added. Unless a node's turn ends, the cost does not grow with
+ * the number of finished nodes.
  */
 export function recordMoment(timeline: Timeline, moment: Moment): Timeline {
   const { status, batch, done, isResumed, now, changesOf } = moment
@@ -177,7 +183,7 @@ const heaviest = <T>(items: readonly T[], most: number, weightOf: (item: T) => n
 
 /**
  * Returns the timeline cut down to fit into a ConfigMap. It keeps failures, the longest waits, and the reasons of the
- * longest steps. Beyond about 5,000 nodes, it also drops the turns of the quickest nodes.
+ * longest steps. If the turns still take too much room, it also drops those of the quickest nodes.
  */
 export function trimTimeline(timeline: Timeline): Timeline {
   const always = Number.MAX_SAFE_INTEGER

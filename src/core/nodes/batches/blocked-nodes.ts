@@ -46,7 +46,10 @@ interface Findings {
   refused?: ReadonlySet<string>
   /** The primary pods of databases, by node name. */
   primaries?: ReadonlyMap<string, readonly TrimmedPod[]>
-  /** The `Turn` of each node whose pods would fit nowhere else, or whose room pending pods may take first. */
+  /**
+   * The `Turn` of each node whose pods would fit nowhere else, or might lose the free room on other nodes to pods that
+   * are already Pending.
+   */
   readonly withoutRoom: Map<string, number>
 }
 
@@ -76,9 +79,9 @@ export const blockedPods = (facts: RunFacts, name: string): string[] =>
 
 function refusedEvictions(facts: RunFacts, { pods: all, budgets }: SchedulingFacts): Finding[] {
   const policy = drainPolicyOf(facts.observed.cluster)
-  // Only the pods of controllers with a suspect pod get the costly drain preview. One pod is a sample for a whole
-  // ReplicaSet, because its replicas are alike. Pods of a StatefulSet or database may differ in their roles, so all of
-  // those are checked.
+  // The drain preview is costly, so it runs only for pods without a controller and for controllers that have a suspect
+  // pod. One pod is a sample for a whole ReplicaSet, because its replicas are alike. Pods of a StatefulSet or database
+  // may differ in their roles, so all of those are checked.
   const isSuspect = (pod: TrimmedPod): boolean => {
     const covering = budgetsCovering(facts, pod)
     const losesData = !policy.deleteEmptyDirData && hasEmptyDir(pod)
@@ -194,8 +197,9 @@ const turnsByFindings = memoize(
 
 /**
  * Returns a value below 1 that orders nodes of the same `Turn` by their number of database primaries. A primary whose
- * node goes last fails over only once, to a member on a node that is done. A node that an earlier run left marked still
- * goes first, and in a rotation the operator's own node goes last.
+ * node goes last fails over only once, to a member on a node that is done. A node that an earlier run left marked gets
+ * 0, so that it is not postponed. If the cluster has primaries, a rotation gives the operator's own node the highest
+ * value.
  */
 export function failoverCost(facts: RunFacts, { name, node }: ClusterNode): number {
   const findings = facts.observed.scheduling && findingsOf(facts.observed.scheduling)

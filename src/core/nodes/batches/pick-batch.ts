@@ -1,12 +1,13 @@
 /**
  * Picks the nodes of the next batch:
  *
- * 1. Groups go in the order of `spec.order`, and the first group with work is taken. Nodes that are left out are
+ * 1. Groups go in the order of `spec.order`, and are split into stages (`stages.ts`). Nodes that are left out are
  *    reported.
- * 2. Nodes that are already down go first, then nodes that are not Ready, then suspect nodes and nodes that an earlier
- *    run left marked. The rest go by their number of database primaries. The operator's own node goes last, followed
- *    only by workers whose drain is blocked.
- * 3. The batch takes as many nodes as `maxUnavailable` allows. Dead nodes get batches of their own.
+ * 2. As a rule, nodes that are already down go first, then nodes that are not Ready, then suspect nodes and nodes that
+ *    an earlier run left marked. Nodes with database primaries, the operator's own node and workers whose drain is
+ *    blocked go late (`blocked-nodes.ts`).
+ * 3. The batch takes at most as many nodes as `maxUnavailable` or the surge allows. Dead nodes get batches of their
+ *    own.
  */
 
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -220,7 +221,7 @@ function oneStatefulNode({ observed }: RunFacts, candidates: readonly ClusterNod
     : candidates.filter((member) => member === first || !member.workload?.stateful)
 }
 
-/** Returns true if no node of the group is in service with the desired settings yet, so that the change still needs a canary. */
+/** Returns true if the change still needs a canary, because no node of the group is in service with the change applied yet. */
 const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
   facts.observed.retired === undefined &&
   !(facts.byGroup.get(group.name) ?? []).some(

@@ -1,7 +1,7 @@
 /**
- * Checks that the rest of the cluster is healthy enough for some nodes to go down, and returns all problems that it
- * finds. The checks run before a batch starts, and again before every step until its machines are stopped. A repair of
- * dead nodes skips the checks on general health, and mainly has to keep the control plane and local data safe.
+ * Checks that the rest of the cluster is healthy enough for some nodes to go down, and returns the problems that it
+ * finds. The checks run before a batch starts, and again while it runs until its machines are stopped. A repair of dead
+ * nodes skips the checks on general health, and mainly has to keep the control plane and local data safe.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -31,7 +31,7 @@ interface PreflightInput {
   /** The nodes that are about to go down. */
   readonly going: readonly ClusterNode[]
   readonly names: ReadonlySet<string>
-  /** All other nodes, except those that an earlier run left stopped, dead or marked and that this run will bring back. */
+  /** All other nodes, except those that are stopped, dead or left marked by an earlier run and that this run is going to work on. */
   readonly others: readonly ClusterNode[]
 }
 
@@ -59,7 +59,7 @@ export function preflight(facts: RunFacts, going: readonly ClusterNode[]): Timed
 
 /**
  * Returns true if these nodes must wait until the pods of earlier drains have recovered, which is checked only between
- * batches. Nodes that are out of service do not wait, because they may be the reason why those pods cannot be
+ * batches. They do not wait if all of them are out of service, because they may be the reason why those pods cannot be
  * scheduled.
  */
 const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly ClusterNode[]): boolean =>

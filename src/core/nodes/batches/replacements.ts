@@ -19,7 +19,10 @@ export function replacementProblem(facts: RunFacts): Problem | undefined {
   return causes.length === 0 ? undefined : { reason: NodeReason.NoReplacement, message: someOf(causes) }
 }
 
-/** Returns a message for each DaemonSet that is not Ready on a new node. Only DaemonSets that were Ready on the retired nodes count. */
+/**
+ * Returns a message for each DaemonSet that is not Ready on a new node. It considers the DaemonSets that were recorded
+ * in the lock, except those that were already unready on the last retired node.
+ */
 function unreadyDaemons(facts: RunFacts): string[] {
   const { sets = [], nodes = [] } = (facts.requires.readyPods && facts.lock.daemons) || {}
   const awaited = awaitedDaemonSets(facts).filter(

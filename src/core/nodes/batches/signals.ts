@@ -1,6 +1,6 @@
 /**
- * Finds what makes an operation wait although every node and pod is Ready: a kubelet that has stopped renewing its
- * Lease, a changed node with a new taint or condition that keeps pods away, and the user's health checks.
+ * Finds what makes an operation wait although every node and pod is Ready. Examples are a kubelet that has stopped
+ * renewing its Lease, a changed node with a new taint or condition that keeps pods away, and the user's health checks.
  */
 
 import { parseDuration } from '../../../api/duration.ts'

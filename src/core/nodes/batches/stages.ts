@@ -1,10 +1,10 @@
 /**
  * Splits the nodes of an operation into ordered stages. A batch never spans two stages.
  *
- * Nodes that are down go first, whatever their group. Each group is split by the service tiers in `order`. Nodes with
- * long-running jobs follow the other groups of their type. A rotation also alternates between zones, and ends with the
- * operator's own node. A restart ends with the workers that are not Ready, if `repair.unreadyWorkers` lets the others
- * proceed without them.
+ * Except in an upgrade, nodes that are down go first, whatever their group. Each group is split by the service tiers in
+ * `order`. Nodes with long-running jobs follow the other groups of their type. A rotation also alternates between
+ * zones, and ends with the operator's own node. A restart ends with the workers that are not Ready, if
+ * `repair.unreadyWorkers` lets the others proceed without them.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'

@@ -31,7 +31,7 @@ import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
 import { selectionRefusal } from './selection.ts'
 
 /**
- * Returns one problem that lists every reason why the node groups' settings cannot be rolled out. Nothing is checked
+ * Returns one problem that lists the reasons why the node groups' settings cannot be rolled out. Nothing is checked
  * while the client that requested the operation is still storing the settings.
  */
 export function settingsRefusal(observed: NodesObserved): Problem | undefined {
@@ -149,7 +149,7 @@ export function refusal(observed: NodesObserved): Problem | undefined {
 
 /**
  * Returns the message for a cluster that another operation has locked. If that operation is frozen, the message advises
- * cancelling it in place of the advice in `otherwise`, because a frozen operation never finishes by itself.
+ * cancelling it in place of the advice in `otherwise`, because a frozen operation may wait indefinitely.
  */
 export function busyMessage({ metadata, spec, status }: ManagedCluster, lock: OperationLock, otherwise = ''): string {
   const isFrozen = (lock.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
@@ -243,7 +243,8 @@ export function wantedNow({ cluster }: NodesObserved): NonNullable<OperationLock
 
 /**
  * Returns a waiting step if the operation comes from a rotate request (a trigger or the HTTP API) and the cluster is
- * locked, because such an operation supersedes the running one. Any other operation fails on a locked cluster.
+ * locked, because such a request may supersede the running operation. Returns undefined otherwise, so that the caller
+ * refuses the operation.
  */
 function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
   const lock = lockOf(cluster)

@@ -112,8 +112,8 @@ function orphaned({ cluster, operations, members }: ManagedClusterObserved): Sta
 }
 
 /**
- * Returns the part of a message that names the nodes that the deleted operation left cordoned or marked. They are only
- * reported here, and the next rollout returns them to service.
+ * Returns the part of a message that names the nodes that the deleted operation left cordoned or marked. This planner
+ * only reports them, and leaves it to the next rollout to return them to service.
  */
 function leftBehind(members: readonly ClusterNode[]): string {
   const held = members.filter(({ node }) => node !== undefined && isHeld(node))

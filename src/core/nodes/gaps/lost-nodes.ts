@@ -26,7 +26,7 @@ export const subjectKey = ({ uid, loses }: Subject | RecordedGap): string => `${
 
 export interface BackdatedGaps {
   readonly subject: Subject
-  /** The time from which `gaps` replace all gaps that are recorded for the subject, in epoch milliseconds. */
+  /** The time from which `gaps` apply, in epoch milliseconds. They replace the subject's recorded gaps that began at or after this time. */
   readonly from: number
   readonly gaps: readonly { readonly since: number; until?: number }[]
 }

@@ -1,10 +1,10 @@
 /**
  * Records gaps: the times in which a workload or Service has no Ready pod, or a database no majority. The record is
- * built from pod events alone and ignores the planner's rules and overrides, so it also shows outages that no rule
- * foresaw.
+ * built from what happens to the pods, regardless of the planner's rules and overrides, so it also shows outages that
+ * no rule foresaw.
  *
- * 1. The count of Ready pods of each workload and Service is traced back through the events, and replayed with their
- *    times.
+ * 1. The count of Ready pods of each workload and Service is traced back through the pod events, and replayed with
+ *    their times.
  * 2. The gaps of pods whose node has lost power are dated back (`lost-nodes.ts`).
  * 3. Workloads and Services that may have changed without an event are compared with their present state.
  */
@@ -166,7 +166,7 @@ function endGapsThatAreOver(facts: RunFacts, scheduling: SchedulingFacts, ledger
 }
 
 /**
- * Returns the subjects that have a Ready pod on a batch node that is down, and that still look available. They need a
+ * Returns the subjects that still look available, but have a Ready pod on a node of the batch that is down. They need a
  * check of their own, because pods that go down with their node send no event for a while.
  */
 function cutOffSubjects(facts: RunFacts, scheduling: SchedulingFacts): Subject[] {

@@ -40,7 +40,7 @@ export function namesOfOngoingGaps({ items = [] }: Pick<GapRecord, 'items'> = {}
   ]
 }
 
-/** Returns one sentence for each kind of gap in the record. A Service is named only if its gap is not simply that of its workload. */
+/** Returns one sentence for each kind of gap in the record. A Service's gap is left out if a gap of its workload began at the same time. */
 export function describeGaps(record: GapRecord | undefined, now: number): string[] {
   const { items = [], omitted, unwatched = [] } = record ?? {}
   const isImplied = ({ workload, since }: RecordedGap): boolean =>

@@ -85,7 +85,7 @@ function withMajority(whole: Subject, members: number): Subject[] {
   return majority === 0 ? [whole] : [whole, { ...whole, loses: 'Majority', majority }]
 }
 
-/** Returns true if the pod was removed because its owner was deleted or scaled to zero. An owner that cannot be read counts as present. */
+/** Returns true if the pod's owner has been deleted or scaled to zero. An owner that cannot be read counts as present. */
 export function isDismissed(scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
   const owner = controllerOf(pod)
   if (owner === undefined) return false

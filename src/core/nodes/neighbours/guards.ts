@@ -4,8 +4,8 @@
  *
  * - `loadBalancers` stops traffic to the node. It lasts from the cordon until the node is released, its DaemonSet pods
  *   are back, and its checks pass.
- * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It lasts until the operation
- *   ends.
+ * - `scaleDown` keeps the cluster autoscaler from removing the node although it is empty. It normally lasts until the
+ *   operation ends.
  * - `karpenter` does the same for Karpenter, which ignores both the cordon and the cluster autoscaler's annotation.
  *
  * A guard is set only if it is absent, and in the same write as an annotation that records it as Kobe's. Kobe removes
@@ -86,8 +86,8 @@ export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefin
 
 /**
  * Returns the write that removes Kobe's own guards from the node, if it has any. If a guard was removed by hand, the
- * annotation that records it as Kobe's is still removed. Kobe would otherwise take the next guard that someone else
- * sets for its own.
+ * annotation that records it as Kobe's is still removed. Otherwise, if someone else set that guard later, Kobe would
+ * mistake it for its own.
  */
 export function unguardNode(node: NodeFacts, guards = GUARDS): NodeWrite | undefined {
   const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined

@@ -36,8 +36,8 @@ function taintNode(node: NodeFacts, tainted: boolean): Extract<NodeWrite, { kind
 }
 
 /**
- * Returns the write that removes the rotation taint, if the node has it. Only rotations label nodes, so a node that a
- * restart has tainted gets no label here either.
+ * Returns the write that removes the rotation taint, if the node has it. A rotation label other than `updated` is reset
+ * to `uninitialized`. A node without that label, such as one that a restart has tainted, does not get one.
  */
 export function untaintNode(node: NodeFacts): NodeWrite | undefined {
   if (!hasRotationTaint(node)) return undefined

@@ -1,6 +1,6 @@
 /**
- * Decides about the finalizer of a ManagedCluster. The finalizer is present only while Kobe has something to clean up,
- * so an idle ManagedCluster is deleted at once, even if no operator runs. A deletion goes through these stages:
+ * Decides about the finalizer of a ManagedCluster. The finalizer is removed when Kobe has nothing to clean up, so that
+ * such a ManagedCluster can be deleted at once, even if no operator runs. A deletion goes through these stages:
  *
  * 1. The running operation is cancelled, and releases its nodes.
  * 2. Cordons, taints and annotations that earlier operations left on nodes are removed.
@@ -20,8 +20,8 @@ import { unguardNode } from './guards.ts'
 import { untaintNode } from './node-labels.ts'
 
 /**
- * Returns one write for each node that still carries something Kobe set. A node that is down is released too, because nothing would release
- * it later.
+ * Returns one write for each node that still has Kobe's cordon, boot ID annotation, taint or guards. A node that is
+ * down is released too, because nothing would release it later.
  */
 export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedClusterObserved): NodeWrite[] {
   // The cordons and annotations may belong to an operation of another ManagedCluster for the same cluster, which
@@ -35,9 +35,9 @@ export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedC
 }
 
 /**
- * Returns whether the ManagedCluster needs its finalizer, or undefined to leave it as it is. That applies while an
- * operation has not ended, because it adds the finalizer when it locks the cluster, and while unreadable nodes may need
- * a cleanup.
+ * Returns whether the ManagedCluster needs its finalizer, or undefined to leave the finalizer as it is. It is left
+ * alone while an operation has not ended, because an operation adds it when it locks the cluster. It is also left alone
+ * after an error while the nodes cannot be read, because they may need a cleanup.
  */
 export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: boolean): boolean | undefined {
   const { cluster, operations, nodesKnown } = observed

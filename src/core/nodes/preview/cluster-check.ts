@@ -1,5 +1,5 @@
 /**
- * Implements `kobe node check`, which predicts what restarting every worker with default settings would do to a cluster
+ * Implements `kobe node check`, which predicts what restarting the workers with default settings would do to a cluster
  * that Kobe does not manage. It uses the same planner as real operations.
  */
 
@@ -33,14 +33,17 @@ interface NodeFinding {
   readonly node: string
   /** A stable, machine-readable code for the kind of finding. */
   readonly reason: string
-  /** A message that gives the cause, and the change that fixes it. */
+  /** A message that gives the cause, and usually the change that fixes it. */
   readonly message: string
 }
 
 export interface ClusterCheck {
-  /** The reason why the selector matches no node, if it matches none. */
+  /** The reason why the selector is refused, such as a node name that does not exist. */
   readonly mismatch?: string
-  /** The names of the workers, in the order in which they would be restarted. */
+  /**
+   * The names of the checked nodes, in the order in which they would be restarted. They are the workers, unless another
+   * group was chosen.
+   */
   readonly workers: readonly string[]
   readonly blocked: readonly NodeFinding[]
   /** The findings that may delay a drain or make it fail. */

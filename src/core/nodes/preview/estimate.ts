@@ -18,14 +18,14 @@ export interface Pace {
   readonly batchMs: number
   /** The minimum time between two batches, in milliseconds. */
   readonly bakeMs: number
-  /** The additional time for a drain, in milliseconds. Machines of an external etcd are not drained. */
+  /** The additional time for a drain, in milliseconds. It is not added for the machines of an external etcd, which are not drained. */
   readonly drainMs: number
   readonly basis: string
   /** Set if there is no basis for an estimate, so that `batchMs` is only the upper limit `nodeTimeout`. */
   readonly isUnknown?: true
 }
 
-/** The number of recent rollouts on which the estimate is based. */
+/** The maximum number of recent rollouts on which the estimate is based. */
 const REMEMBERED = 5
 /** The assumed duration of a drain if there is no earlier rollout. A shorter `drain.timeout` replaces it. */
 const USUAL_DRAIN_MS = 30_000

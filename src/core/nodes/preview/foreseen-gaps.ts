@@ -109,7 +109,7 @@ function causeOfGap(facts: RunFacts, workload: Workload, placements: readonly Po
   return workload.optsOut ? { cause, fix: 'remove the annotation' } : undefined
 }
 
-/** Returns the gaps of workloads whose Ready pods are all on one node and are skipped by the drain, so that they go down with that node. */
+/** Returns the gaps of workloads whose Ready pods are all on one node and are skipped by the drain. Such pods go down with their node. */
 export function undrained(facts: RunFacts, drained: readonly TrimmedPod[]): ForeseenGap[] {
   const why = { cause: 'the drain does not move its pods', fix: `remove their label ${DRAIN_LABELS[0]}` }
   return drained

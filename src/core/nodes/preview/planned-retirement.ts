@@ -1,6 +1,6 @@
 /**
- * Extends the dry-run plan of `kobe node retire` with its refusals, the nodes to which each workload moves, and the
- * workloads without pods that would lose their only nodes.
+ * Extends the dry-run plan of `kobe node retire` with its refusals and the nodes to which each workload moves. It also
+ * warns of workloads that have no pods now and could run only on the nodes being retired.
  */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'

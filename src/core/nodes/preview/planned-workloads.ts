@@ -42,7 +42,7 @@ const listing = (reason: NodeReason, what: string, names: readonly string[], lev
 export const JOB_FIX = `give its pods the label ${DRAIN_LABELS[0]}=wait-completed`
 
 export interface Foresight {
-  /** The pods on those nodes of the batches that are running and Ready. */
+  /** The pods on the batches' nodes. Nodes that are not running or not Ready are left out. */
   readonly pods: readonly TrimmedPod[]
   readonly victims: readonly TrimmedPod[]
   readonly gaps: readonly ForeseenGap[]
@@ -139,8 +139,8 @@ export function* workloadNotes(
 }
 
 /**
- * Returns a warning for the pods that do not tolerate a taint that the user allows the change to add. Only the key is
- * compared, because the taint's value and effect are not known before the change.
+ * Returns a warning for each taint that the user allows the change to add, if some pods do not tolerate it. Only the
+ * key is compared, because the taint's value and effect are not known before the change.
  */
 const intolerantNotes = (facts: RunFacts, pods: readonly TrimmedPod[]): Note[] =>
   allowedTaintKeys(overridesOf(facts.observed)).flatMap((key) =>

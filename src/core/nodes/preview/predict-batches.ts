@@ -34,8 +34,8 @@ export interface PredictedBatch {
 }
 
 /**
- * The maximum number of pods whose placement one prediction simulates. An HTTP request waits for the plan, and placing
- * this many pods takes 10 to 20 seconds.
+ * The number of pods after which a prediction by default stops simulating placements. An HTTP request waits for the
+ * plan, and placing this many pods takes 10 to 20 seconds.
  */
 const MAX_PLACED_PODS = 40_000
 

@@ -174,8 +174,8 @@ interface PlannedBatches {
 }
 
 /**
- * The number of nodes for which a plan lists every pod. Later nodes list only the pods that do not simply fit
- * elsewhere, because the rest would make up most of the plan and will have moved by then.
+ * The number of nodes for which a plan lists every pod. Later nodes omit the pods that simply fit elsewhere. Such pods
+ * would make up most of the plan, and may have moved by the time those nodes are drained.
  */
 const NODES_WITH_ALL_PODS = 500
 

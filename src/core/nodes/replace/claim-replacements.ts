@@ -60,9 +60,9 @@ export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | 
 }
 
 /**
- * Returns the node to remove for each spare, which is an extra machine that an earlier batch left. That is the node
- * that the spare was meant to replace, if the spare is up to date and that node is due now. Otherwise it is the spare
- * itself.
+ * Returns the node to remove for each spare, which is an extra machine that an earlier batch left. If the spare is up
+ * to date and the node that it was meant to replace is due now, that node is removed. Otherwise the spare itself is
+ * removed.
  */
 function resolveSpares(facts: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return replacementsOf(facts.observed).flatMap((replacement) => {
@@ -73,8 +73,9 @@ function resolveSpares(facts: RunFacts, next: readonly ClusterNode[]): ClusterNo
 }
 
 /**
- * Returns the newest machine of each scaling group that an earlier batch left above its size, so that it is removed.
- * The group whose nodes are replaced next is exempt, because it uses the extra machine as its surge.
+ * Finds the scaling groups that an earlier batch left above their normal size, and returns the newest machine of each,
+ * so that it is removed. The group whose nodes are replaced next is exempt, because it uses the extra machine as its
+ * surge. A group that somebody else has grown is exempt too.
  */
 function surplusOfGroups({ observed }: RunFacts, next: readonly ClusterNode[]): ClusterNode[] {
   return (observed.scalingGroups ?? []).flatMap((group) => {
@@ -140,8 +141,9 @@ function withSurge(facts: RunFacts, { group, surge, nodes, startedAt }: Batch): 
 }
 
 /**
- * Returns when a group that surges by itself launched its first machine that is newer than all outdated ones. The
- * recorded surge starts at that time, so that this machine also has to go into service.
+ * Returns the launch time of the group's first machine that is newer than all its outdated ones. A group that surges by
+ * itself may launch such a machine before the batch starts. The recorded surge is dated back to that time, so that this
+ * machine also has to go into service.
  */
 function firstLaunchedAhead(facts: RunFacts, group: string): string | undefined {
   const alive = aliveIn(facts.observed, group)
@@ -165,8 +167,8 @@ function withReplacements(facts: RunFacts, members: readonly ClusterNode[]): Led
 }
 
 /**
- * Returns the ledger entry for the node's replacement. The new name is derived only from the old node, so repeating a
- * request whose outcome is unknown cannot create a second machine.
+ * Returns the ledger entry for the node's replacement. The new name has no random part, so repeating a request whose
+ * outcome is unknown cannot create a second machine.
  */
 function replacementFor({ observed }: RunFacts, member: ClusterNode): Replacement {
   const { name, group, zone, machine, node } = member

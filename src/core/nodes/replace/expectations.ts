@@ -45,8 +45,8 @@ function taintsOfGroup(observed: NodesObserved, surge: Surge): Taint[] {
 
 /**
  * Returns the DaemonSets that were healthy before the batch, and must therefore become Ready on its new nodes. The
- * stored list carries over to the next operation while replacements are still outstanding. That operation would
- * otherwise take a DaemonSet that fails on a replacement for one that was unhealthy all along.
+ * stored list carries over to the next operation while replacements are still outstanding. Otherwise, if a DaemonSet
+ * failed on a replacement, that operation would assume that it had been unhealthy all along.
  */
 function daemonSetsBefore({ observed, lock }: RunFacts, members: readonly ClusterNode[]): string[] | undefined {
   const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}

@@ -44,7 +44,10 @@ import { isStaying, launchLimits, oldMemberOf } from './old-node-step.ts'
 
 export interface Supply {
   readonly actions: readonly NodeAction[]
-  /** A message that says what the batch waits for. It is absent once every replacement that is due is in service. */
+  /**
+   * A message that says what the batch waits for. It is absent once every replacement that is due is in service, and
+   * may be absent if `failure` is set.
+   */
   readonly waits?: string | undefined
   /**
    * What the replacement of each old node waits for, by the name of the old node. The map is absent if a scaling group
@@ -55,8 +58,8 @@ export interface Supply {
 }
 
 /**
- * How long a scaling group may report a failed launch before the batch fails. The group retries in other zones, and
- * keeps reporting its last failure until a launch succeeds.
+ * How long a batch waits for a scaling group to launch a machine before a permanent launch failure fails the batch. The
+ * group retries in other zones, and keeps reporting its last failure until a launch succeeds.
  */
 const LAUNCH_PATIENCE_MS = 60_000
 
@@ -228,8 +231,9 @@ export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
     : providerProblem(`group ${name} cannot launch a machine`, failure)
 
 /**
- * Returns the requests that undo launches that produced no usable machine, after a batch has ended. They are sent only
- * for `PROVIDER_PATIENCE_MS`. Whatever the provider has not undone by then stays recorded in the cluster's status.
+ * Returns the requests that clean up after launches that produced no usable machine. They are sent only within
+ * `PROVIDER_PATIENCE_MS` of the end of the last batch. Whatever the provider has not undone by then stays recorded in
+ * the cluster's status.
  */
 export function cancelFailedLaunches({ observed, lock, now }: RunFacts): ProviderAction[] {
   if (missingData(observed) !== undefined || now >= momentOf(lock.lastBatchAt, 0) + PROVIDER_PATIENCE_MS) return []

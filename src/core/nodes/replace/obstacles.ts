@@ -46,7 +46,7 @@ export function obstacleProblem(facts: RunFacts, leaving: readonly ClusterNode[]
 }
 
 /**
- * Returns the nodes that the operation would terminate if it started now. It skips that work, and returns none, if the
+ * Returns the nodes that the operation would terminate if it started now. To save work, it returns an empty list if the
  * provider reports neither obstacles nor an error.
  */
 function allLeaving(facts: RunFacts): ClusterNode[] {

@@ -2,7 +2,7 @@
  * Plans the next step of a node that is being replaced. The steps are:
  *
  * 1. Annotate the node with its boot ID, cordon it and drain it.
- * 2. Wait for load balancers, and for the evicted pods to be Ready elsewhere.
+ * 2. Wait for load balancers and, if the replacement already exists, for the evicted pods to be Ready elsewhere.
  * 3. Store the intent to terminate, remove the node's etcd member if it has one, and terminate the machine.
  * 4. Delete the Node.
  *
@@ -56,7 +56,8 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: ClusterNode | undef
   const on = { member, machine }
   if (isStaying(entry)) return returnToService(entry, on)
   const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
-  // A member that has left etcd cannot rejoin, so its termination is not marked `beforeStop`, and nothing can pause it.
+  // A member that has left etcd cannot rejoin. So its termination is not marked `beforeStop`, and failing preflight
+  // checks do not pause it.
   if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
   return {
     ...(evacuate(facts, entry, member) ?? awaitRecovery(facts, entry, member) ?? retire(facts, entry, on)),

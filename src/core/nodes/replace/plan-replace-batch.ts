@@ -1,7 +1,7 @@
 /**
  * Plans one reconcile of a batch of a rotation. It does the first of these that applies: store a new failure, store
  * changes to the batch, close the batch, or take each node's next step. After a failure, nodes that are still up return
- * to service and the batch closes, so that a frozen rotation leaves no node cordoned.
+ * to service and the batch closes, so that they do not stay cordoned while the rotation is frozen.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -111,7 +111,8 @@ const hasRecovered = (facts: RunFacts, entry: BatchNode, member: ClusterNode): b
 function mustWithdraw(facts: RunFacts, member: ClusterNode, hold: Problem | undefined): boolean {
   const { observed, lock, batch } = facts
   if (lock.freeze !== undefined || reasonToYield(observed) !== undefined) return true
-  // A node is not withdrawn while its replacement is still being provisioned, because that would leave a half-built machine behind.
+  // The reasons below do not withdraw a node while its replacement is being provisioned, because that would leave a
+  // half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (
     member.node?.doNotDisrupt ||

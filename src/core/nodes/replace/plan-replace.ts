@@ -141,8 +141,8 @@ function learners({ observed }: RunFacts): Problem[] {
 }
 
 /**
- * Fails the rotation if every outdated node was left out. An automatic operation is not failed, because it retries such
- * nodes periodically and would raise an alert each time.
+ * Fails the rotation if every outdated node was left out. An automatic operation is not failed, because automatic mode
+ * retries such nodes periodically, and each failure would raise an alert.
  */
 function allLeftOut(facts: RunFacts): Step | undefined {
   const [first] = workOf(facts).leftOut

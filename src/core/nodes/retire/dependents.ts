@@ -35,9 +35,9 @@ export function strandedDaemons(facts: RunFacts): Problem | undefined {
 }
 
 /**
- * Returns a problem if a workload reaches its earlier count of Ready pods only thanks to a pod that has failed
- * repeatedly, while the replacement for an evicted pod is still starting. That earlier count (the baseline) leaves
- * flapping pods out, so one that happens to be Ready would otherwise hide that the replacement is not.
+ * Returns a problem if the successor of an evicted pod is still starting, and a flapping pod (one that has failed
+ * repeatedly) hides that. A workload counts as recovered once it has as many Ready pods as before the drain. That
+ * earlier count leaves flapping pods out, so a flapping pod that happens to be Ready can make up the number.
  */
 export function startingSuccessors(facts: RunFacts): Problem | undefined {
   if (!facts.requires.readyPods) return undefined

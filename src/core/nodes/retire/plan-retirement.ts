@@ -1,5 +1,5 @@
 /**
- * One pass of `kobe node retire`. It has the batches and steps of `kobe node maintain`, up to the command:
+ * Plans one reconcile of `kobe node retire`. It has the batches and steps of `kobe node maintain`, up to the command:
  *
  *   cordon all chosen nodes -> drain one -> its workloads are Ready elsewhere -> command, if there is one -> done
  *
@@ -54,9 +54,9 @@ function retirementStepOf(facts: RunFacts, entry: BatchNode): StepView {
 }
 
 /**
- * Returns a step that waits until nothing depends on the drained node, or undefined once it may be removed for good. It
- * does not wait for pods that only fit on the node's replacement, because they cannot become Ready before the node is
- * gone.
+ * Returns a step that waits until nothing depends on the drained node, or undefined once it may be removed for good.
+ * The step fails if pods have come back to the node. It does not wait at all if some pods only fit on the node's
+ * replacement, because they cannot become Ready before the node is gone.
  */
 function awaitDependents(facts: RunFacts, { name }: BatchNode): NextStep | undefined {
   const returned = notEmptyProblem(facts, [name])

@@ -1,7 +1,7 @@
 /**
- * Clears what failed operations have left behind once it has recovered: records of unhealthy workloads
- * (`status.damage`), exclusions from load balancers, and suspect nodes. It runs on every reconcile, so that a recovery
- * counts even if it does not last.
+ * Removes the traces of a failed operation once the affected workload or node has recovered. The traces are records of
+ * unhealthy workloads (`status.damage`), exclusions from load balancers, and the annotation of suspect nodes. The check
+ * runs on each reconcile, so that even a brief recovery counts.
  */
 
 import type { Damage } from '../../../api/v1alpha1/availability-status.ts'
@@ -14,7 +14,7 @@ import { lockOf } from '../state/held-cluster.ts'
 import { bounded } from '../state/stored-lists.ts'
 import { forgetUncordoned } from '../state/suspect.ts'
 
-/** Returns true if `planAftermath` has anything to check. That check needs the pods, which are otherwise not read for an idle cluster. */
+/** Returns true if `planAftermath` has anything to check. The caller asks first, because that check needs the cluster's pods. */
 export const hasAftermath = ({ cluster, members }: ManagedClusterObserved): boolean =>
   (lockOf(cluster) === undefined && cluster.status?.damage !== undefined) ||
   members.some(({ node }) => node?.guards?.excludedFor || node?.suspect === 'UncordonedByHand')

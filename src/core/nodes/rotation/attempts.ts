@@ -49,8 +49,9 @@ export function trackAttempt(observed: RotationObserved, attempts: Attempts, now
 }
 
 /**
- * Returns the record of an attempt whose operation has ended. It returns undefined while the operation runs, and while
- * the machines cannot be read if their settings have to be recorded with the result.
+ * Returns the record of an attempt whose operation has ended, or undefined while the operation runs. After a failure
+ * with `SettingsNotTaken`, the record includes a digest of the machines' settings, so the result is also undefined
+ * while those cannot be read.
  */
 function endOf(
   observed: RotationObserved,

@@ -17,7 +17,10 @@ import { imageChanges, optionsOf } from '../targets/rotate-request.ts'
 import { withSettings } from '../targets/store-settings.ts'
 import { isSupersedable } from './plan-requests.ts'
 
-/** Returns the node groups that get the request's image: the groups that it names, or else all groups that have a selected node. */
+/**
+ * Returns the node groups that get the request's image: the groups that the request names, or else all groups that have
+ * a selected node.
+ */
 export function targetGroups(
   { spec }: ManagedCluster,
   members: readonly ClusterNode[],

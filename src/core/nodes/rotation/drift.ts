@@ -88,8 +88,8 @@ export const describeDrift = (drifts: readonly Drift[]): string =>
     .join('; ')
 
 /**
- * Returns the reason why the operation that fixes this drift would be refused, change nothing, or wait for the
- * cluster's health. Automatic mode does not start the operation in that case.
+ * Returns the reason why the operation that fixes this drift would be refused, would leave out all its nodes, or would
+ * wait for the cluster's health. Automatic mode does not start the operation in that case.
  */
 export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, now: number): Problem | undefined {
   const facts = dryRun(observed, remedy, now)

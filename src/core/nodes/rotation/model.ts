@@ -16,7 +16,10 @@ export interface RotationObserved extends ManagedClusterObserved {
   readonly fleet: readonly ManagedCluster[]
   /** The rotate triggers (ConfigMaps that request a rotation) whose current data has not been acted on, newest first. */
   readonly triggers: readonly ConfigMap[]
-  /** The result of checking the newest trigger against the cluster. It is absent if that trigger's data is invalid. */
+  /**
+   * The result of checking the newest trigger against the cluster. It is absent if no check was made, as for a trigger
+   * with invalid data.
+   */
   readonly triggerCheck?: RotationCheck | undefined
 }
 

@@ -1,11 +1,11 @@
 /**
- * Plans automatic mode, and the part of a cluster's status that the rest of its fleet reads. An operation starts unless
- * one of these applies, which are checked in order:
+ * Plans automatic mode, and the part of a cluster's status that the rest of its fleet reads. These are the main reasons
+ * not to start an operation, in the order in which they are checked:
  *
  * 1. The policy is invalid, the cluster is frozen, an operation is running, or the cluster cannot be read.
  * 2. No node differs from its desired state.
- * 3. The mode is Manual, and no automatic restart is due.
- * 4. An earlier wave, a backoff or a closed maintenance window delays the operation.
+ * 3. The policy does not allow the operation to start by itself.
+ * 4. A pending trigger, an earlier wave, a backoff or a closed maintenance window delays the operation.
  * 5. The operation would be refused or would wait for the cluster's health.
  * 6. The fleet has reached its limit of clusters that change at the same time.
  */
@@ -126,7 +126,8 @@ function attemptsOf(observed: RotationObserved, now: number): Attempts {
 
 /**
  * Cancels an automatic operation if its automation was turned off, and supersedes one whose target has changed, so that
- * reverting the spec stops the spread of a bad image. An upgrade cannot be reverted, so it is never superseded.
+ * reverting the spec stops the spread of a bad image. An operation of type Upgrade cannot be reverted, so it is not
+ * superseded.
  */
 function stopOutdated({ cluster, operations }: RotationObserved, attempts: Attempts): RotationAction[] {
   const running = operations.filter((operation) => isAutomatic(operation) && isActive(operation))
@@ -164,7 +165,10 @@ function withoutDrift(observed: RotationObserved): Problem {
   return { reason: unknown === undefined ? NodeReason.UpToDate : NodeReason.NoData, message }
 }
 
-/** Returns a problem if the policy is invalid. It is reported even without any drift, so that the mistake shows as soon as it is made. */
+/**
+ * Returns a problem if the policy is invalid. It is reported even without any drift, so that the user sees it right
+ * after editing the policy.
+ */
 function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
   const { policy } = observed.cluster.spec
   const field = (['maxNodeAge', 'bakeTime', 'blockedAfter'] as const).find(

@@ -1,6 +1,6 @@
 /**
- * Lets the newest rotate request supersede every other rotation. Once its operation has locked the cluster, the
- * requested image is stored in the cluster's spec.
+ * Lets the newest rotate request supersede every other rotation. Once the request's operation has locked the cluster,
+ * the requested image is stored in the cluster's spec.
  */
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { lockOf } from '../state/held-cluster.ts'

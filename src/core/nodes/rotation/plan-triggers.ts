@@ -1,7 +1,7 @@
 /**
- * Acts on rotate triggers, the ConfigMaps that request a rotation. A trigger takes effect once for each combination of
- * UID and data, and an annotation on it records the result. Each reconcile handles the newest pending trigger.
- * Accepting it supersedes the older pending ones, so that an outdated request never starts.
+ * Acts on rotate triggers, the ConfigMaps that request a rotation. A trigger takes effect when it is created and each
+ * time its data changes, and an annotation on it records the result. Each reconcile handles the newest pending trigger.
+ * Accepting it supersedes the older pending ones, so that they do not start afterwards.
  */
 import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
@@ -59,7 +59,7 @@ export function planTriggers(observed: RotationObserved, now: number): RotationS
 
 /**
  * Returns the name of the operation that the trigger's current data has already started, if any. The trigger's own
- * annotation cannot tell, because it is missing after a crash, and after `kubectl replace`, which drops annotations.
+ * annotation cannot tell, because it may be missing after a crash, or after `kubectl replace`, which drops annotations.
  */
 function startedBy({ operations }: RotationObserved, trigger: ConfigMap): string | undefined {
   const latest = requestedRotations(operations).find(({ request }) =>

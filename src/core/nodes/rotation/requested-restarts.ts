@@ -1,4 +1,4 @@
-/** Finds the nodes that request a restart, and that `policy.restarts` restarts automatically. */
+/** Finds the nodes that request a restart, and decides which of them `policy.restarts` restarts automatically. */
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
@@ -9,9 +9,9 @@ import type { OperationOptions } from '../targets/rotate-request.ts'
 import type { RotationObserved } from './model.ts'
 
 /**
- * The minimum time between two automatic restarts of a node. A request that a restart does not clear would otherwise
- * restart its node for as long as the maintenance window is open. It is less than a day, so that the next daily window
- * is not missed.
+ * The minimum time between two automatic restarts of a node, except for those requested through Kobe's own annotation.
+ * A request that a restart does not clear would otherwise restart its node for as long as the maintenance window is
+ * open. The time is less than a day, so that the next daily window is not missed.
  */
 const REST_HOURS = 20
 const REST_MS = REST_HOURS * 3_600_000

@@ -20,7 +20,7 @@ export function fleetState(observed: RotationObserved, isStarting: boolean): Fle
 export function settledSince(observed: RotationObserved, drifts: readonly Drift[], now: number): string | undefined {
   const { cluster, nodesError, machinesError } = observed
   const before = cluster.status?.policy?.settledSince
-  // Drift of age and requested restarts is ignored. Some node is always about to get too old or to request a restart,
+  // Nodes that are too old or that request a restart are ignored here. Some node is always about to be in that state,
   // which says nothing about whether the desired settings work.
   if (drifts.some(({ cause }) => cause !== 'age' && cause !== 'restart')) return undefined
   if ((nodesError ?? machinesError ?? failedRestart(observed)) !== undefined) return undefined
@@ -32,9 +32,9 @@ export function settledSince(observed: RotationObserved, drifts: readonly Drift[
 }
 
 /**
- * Returns a problem, which holds back later waves, if the last restart in a cluster of a fleet failed. It lasts until a
- * later rollout succeeds, because a restart can fail on its last node and leave no pending request that would show the
- * failure.
+ * Returns a problem, which holds back later waves, if the cluster belongs to a fleet and its last restart failed. The
+ * problem lasts until a later rollout succeeds or the failed operation is deleted. Pending restart requests are not
+ * enough to go by, because a restart can fail on its last node and leave none.
  */
 export function failedRestart({ cluster, operations }: RotationObserved): Problem | undefined {
   if (fleetOf(cluster) === undefined) return undefined

@@ -38,7 +38,8 @@ export function blockedWork({ status }: ManagedCluster): Pick<Stall, 'reason' | 
 
 /**
  * Returns the new value of `status.policy.waiting`, or undefined if no work is due. `status` is the policy status from
- * this reconcile. A cluster that cannot be read keeps its count of waiting nodes, and stalls even if that count is 0.
+ * this reconcile. A cluster that cannot be read keeps its count of waiting nodes, and can stall even if that count is
+ * 0.
  */
 export function trackWaiting(
   observed: RotationObserved,

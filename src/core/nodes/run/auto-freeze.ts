@@ -20,7 +20,7 @@ import { truncate } from '../state/step-view.ts'
 
 /**
  * The longest time for which the phase Frozen is delayed while the batch uncordons its nodes. The limit keeps an
- * unreachable cluster from delaying the alert.
+ * unreachable cluster from delaying the report of the freeze.
  */
 const CLEANUP_MS = 30_000
 

@@ -1,7 +1,7 @@
 /**
  * Makes a restart in place wait while a package manager holds a lock on the node, or a systemd inhibitor blocks its
- * shutdown. The check runs before the cordon and again after the drain. Each check is a chain of Jobs: a Job ends when
- * the set of lock holders changes, and the next Job waits for the holders that it reported.
+ * shutdown. The check runs before the cordon and again after the drain. Each check is a chain of Jobs. A Job ends when
+ * the set of lock holders changes, and reports the new holders, for which the next Job then waits.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { isOver } from '../../node-jobs/job-progress.ts'
@@ -24,7 +24,7 @@ interface Check {
   /** The lock holders that the previous Job of the chain found. The string is empty for the first Job. */
   readonly holders: string
   readonly isFree: boolean
-  /** The reason why the last Job has given no answer and never will. */
+  /** The reason why the last Job has given no answer: it has failed, is stuck, or cannot be read. */
   readonly failure: string | undefined
 }
 

@@ -32,7 +32,10 @@ export function drainOverrides(facts: RunFacts, member: ClusterNode): Partial<Dr
 const isRetry = ({ lock, observed }: RunFacts, { name }: ClusterNode): boolean =>
   Boolean(lock.resumes ?? lock.retriedSkipped ?? observed.cluster.status?.failedNodes?.includes(name))
 
-/** Returns which pods the batch's drains must not evict yet, which they evict first or last, and how that wait affects their timeout. */
+/**
+ * Returns which pods the batch's drains must not evict yet, which they evict first or last, and until when they wait
+ * for the successors of evicted pods.
+ */
 export function successorWait(facts: RunFacts): SuccessorWait {
   const { awaitsSuccessors: isStored, successorsReadyAt } = facts.batch ?? {}
   const kept = new Set(keptPods(facts).keys())

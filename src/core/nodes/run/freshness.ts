@@ -1,6 +1,6 @@
 /**
  * Decides what must be read again, bypassing the caches, before an action may run. The NodeOperation and its
- * ManagedCluster are always read again.
+ * ManagedCluster are read again at every level, and the freezes at every level above `Cached`.
  */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -11,8 +11,8 @@ import { takesNodeDown } from '../state/action.ts'
 
 export const Freshness = {
   /**
-   * Nothing else is read. The action is safe on cached data, because a resourceVersion, or PodDisruptionBudgets and
-   * `podsReliedOn`, guard it.
+   * Nothing else is read. Cached data is enough, because a resourceVersion guards a write to a Node, and
+   * PodDisruptionBudgets and `podsReliedOn` guard an eviction.
    */
   Cached: 0,
   /** The provider's list of machines is read again. */
@@ -40,8 +40,8 @@ export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluste
   if (FENCED.has(action.kind)) return Freshness.Cached
   if (takesNodeDown(action)) return Freshness.Everything
   if (isPlainRelease(action, status)) return Freshness.ControlPlane
-  // Steps within a batch of workers need only the machines to be read again. They are the bulk of a large rollout, and
-  // do not depend on other nodes.
+  // The remaining steps within a batch of workers need only the machines to be read again. They are the bulk of a large
+  // rollout, and do not depend on other nodes.
   const { batch, outcome } = status?.operation ?? {}
   const isOfWorkers = (one: Batch | undefined): boolean =>
     spec.nodeGroups.some(({ name, type }) => name === one?.group && type === 'worker')

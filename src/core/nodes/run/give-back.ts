@@ -50,8 +50,8 @@ function whyToWithdraw(facts: RunFacts, member: ClusterNode | undefined): string
 
 /**
  * Returns true if a pod that must not be evicted blocks the node's drain, while another node of its group could be
- * drained. The pod may have become a blocker only after the batch started. `heldProblem` then also keeps the node out
- * of the next batch.
+ * drained. The pod may have become a blocker only after the batch started. `heldProblem` has to report the node too, so
+ * that the next batch does not simply take it again.
  */
 function isBlockedBeforeOthers(facts: RunFacts, member: ClusterNode): boolean {
   if (keptProblem(facts, member)?.reason !== NodeReason.PodMustStay || !heldProblem(facts, [member])) return false

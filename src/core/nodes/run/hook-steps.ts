@@ -73,8 +73,9 @@ export const retryTasks = (facts: RunFacts, { name, hooks }: OwedHooks): Task[] 
   )
 
 /**
- * Returns a task for each image that the node's later Jobs need, which pulls it before the drain. Its pod differs from
- * the later Job's only in its command, so it also reveals an admission policy that denies the pod, or a missing Secret.
+ * Returns a task for each image that the node's later Jobs need. The task pulls the image before the drain. Its pod is
+ * like that of the later Job, but runs `true`. So it also reveals a missing Secret, or an admission policy that denies
+ * the pod.
  */
 function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] {
   const later = [
@@ -92,8 +93,8 @@ function pullTasks(facts: RunFacts, { name: node, group }: ClusterNode): Task[] 
 }
 
 /**
- * Returns a task for each outdated control node that runs the upgrade image with `checkArgs`. All of these checks run
- * before the first node is changed, so that none stops an upgrade that is half done.
+ * Returns a task for each outdated control node that can run Jobs. The task runs the upgrade image with `checkArgs`.
+ * All of these checks run before the first node is changed, so that none stops an upgrade that is half done.
  */
 export function checkTasks(facts: RunFacts): Task[] {
   const args = facts.spec.provider.reboot?.upgrade?.checkArgs

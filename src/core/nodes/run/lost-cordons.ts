@@ -33,7 +33,7 @@ function mustStayCordoned({ entry, member, beforeStop, done }: StepView): boolea
 const hasLostCordon = (view: StepView): boolean => view.member?.node?.cordon === 'none' && mustStayCordoned(view)
 
 /**
- * Replaces a step that only waits with a new cordon, if somebody has uncordoned the node. The cordon is also restored
+ * Cordons the node again if somebody has uncordoned it and its next step would only wait. The cordon is also restored
  * before a failed command is recorded, because that node has to stay cordoned.
  */
 export function withCordon(view: StepView): StepView {

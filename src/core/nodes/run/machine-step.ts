@@ -3,7 +3,7 @@
  *
  *   stop or reboot refused                   -> the node fails; it never went down
  *   change or start refused, or no capacity  -> the previous settings are restored and the machine is started, once
- *   throttled, no answer, any other error    -> retried; the status quotes the provider
+ *   throttled, no answer, most other errors  -> retried; the status quotes the provider
  */
 
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'

@@ -116,7 +116,7 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: NodeWithMachine): 
     return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
   }
   if (member.node === undefined) return withoutNode(facts, entry, on)
-  // A node of the batch can become excluded later, for example if the run is resumed from that very node.
+  // A node of the batch can be left out after the batch has started, for example if the user resumes the run on that very node.
   const skipped = on.machine.command?.leftOut
   if (skipped !== undefined) return { step: 'Skipped', change: { skipped } }
   const kept = giveBack(facts, entry, member)
@@ -137,7 +137,8 @@ export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | und
 
 /**
  * Returns the step that annotates the node with its boot ID (the mark), and then the one that cordons it. The mark
- * comes first, so that this cordon never exists without it. A node that someone else has cordoned gets no mark.
+ * comes first, so that a node that this step has cordoned always has it. A node that someone else has cordoned gets no
+ * mark.
  */
 function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   if (node.cordon === 'foreign') {
@@ -241,8 +242,9 @@ export function uncordon({ node }: ClusterNode): NextStep {
 function cleanUp(facts: RunFacts, entry: BatchNode, member: ClusterNode | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   const unreadable = missingData(facts.observed)
-  // While the machines cannot be read, a skipped node waits, because it has to be uncordoned before the run goes on. A
-  // failed node need not wait, because its failure ends the run, whose cleanup uncordons it.
+  // While the machines cannot be read, a skipped node waits, because it has to be uncordoned before the run goes on. It
+  // stops waiting once the provider counts as lost. A failed node need not wait for the machines, because its failure
+  // ends the run, and the run's cleanup releases it.
   if (unreadable !== undefined && (!facts.observed.nodesKnown || (step === 'Skipped' && !isProviderLost(facts))))
     return { step, waits: unreadable.message }
   if (member?.machine?.command?.stage === 'Running') return { step, waits: 'its command is still running' }

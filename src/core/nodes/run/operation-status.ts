@@ -118,8 +118,8 @@ function countsOf(facts: RunFacts): OperationCounts {
   if (facts.lock.scale !== undefined) return scaleCounts(facts, facts.lock.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
-  // Nodes that are blamed for failing pods count as failed, except in a retirement, where they are remaining nodes and
-  // not part of the work.
+  // Nodes that are blamed for failing pods count as failed. In a retirement they do not, because the blamed nodes are
+  // those that stay, which are not part of the work.
   const blamed = isRetirement(facts) ? [] : blamedNodes(facts.lock)
   const inFlight = entries.filter((entry) => entry.failed === undefined).length
   const failed = entries.length - inFlight + blamed.length

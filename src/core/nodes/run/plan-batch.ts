@@ -1,7 +1,7 @@
 /**
  * Plans one reconcile of the running batch. Changes to the batch are stored first, in a write of their own, and then
- * every node takes its next step. The steps before a machine's stop pause while the rest of the cluster is unhealthy or
- * `maxUnavailable` is reached. Nodes that are already down are always brought back.
+ * every node takes its next step. The steps before a machine's stop pause while the rest of the cluster is unhealthy,
+ * and the stop itself also waits while `maxUnavailable` is reached. Neither holds back a node that is already down.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -70,8 +70,8 @@ const WAITS_FOR_PODS: ReadonlySet<string> = new Set([NodeReason.PodsNotReady, No
 const NODE_IS_DOWN: ReadonlySet<string> = new Set([NodeReason.PreflightFailed, NodeReason.NodeSilent])
 
 /**
- * Replaces the reason of a node's failure if the node ran out of time while the batch was paused. The cause is then
- * what paused the batch, and not the step that the node had reached.
+ * Replaces the reason of a node's failure if a preflight check fails too. A node that fails while the batch is paused
+ * is reported with the cause of the pause, and not with the step that it had reached.
  */
 function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView, view: StepView): StepView {
   const failure = view.change?.failed

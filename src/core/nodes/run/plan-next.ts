@@ -1,9 +1,9 @@
 /**
- * Plans one reconcile of a rollout between batches. It does the first of these that applies:
+ * Plans one reconcile of a rollout between batches. In outline, it does the first of these that applies:
  *
  * 1. Uncordon healthy nodes that an earlier run left behind.
  * 2. End the operation if it is cancelled or finished.
- * 3. Wait during a freeze or the bake time, or for at most `nodeTimeout` while the cluster is unhealthy.
+ * 3. Wait during a freeze or the bake time, or for a limited time while the cluster is unhealthy.
  * 4. Start the next batch.
  */
 
@@ -75,7 +75,7 @@ export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
   return resume(facts) ?? readmitCheckedNodes(facts) ?? cancelled(facts) ?? proceed(facts, procedure)
 }
 
-/** Returns the nodes that Kobe left cordoned or marked and that can return to service, because they have restarted or are up to date. */
+/** Returns the running, Ready nodes that Kobe left cordoned or marked and that can return to service now. */
 export function healthyLeftovers(facts: RunFacts): readonly ClusterNode[] {
   const { nodesKnown, machinesKnown, members } = facts.observed
   if (!nodesKnown || !machinesKnown) return []

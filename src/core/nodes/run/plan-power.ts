@@ -1,7 +1,7 @@
 /**
- * Plans the operations Start, Stop and Destroy, which act on all machines without draining them. Start takes the etcd
- * machines first, then the control nodes, then the workers; Stop and Destroy go in reverse. A cluster stays Destroying
- * until no machine is left, and then its ManagedCluster is deleted.
+ * Plans the operations Start, Stop and Destroy, which act on the machines of all node groups without draining them.
+ * Start takes the etcd machines first, then the control nodes, then the workers; Stop and Destroy go in reverse. A
+ * cluster stays Destroying until no machine is left, and then its ManagedCluster is deleted.
  */
 
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'

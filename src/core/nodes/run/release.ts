@@ -4,10 +4,10 @@
  *
  * 1. Nodes that are back (Ready, with a new boot ID) or never went down lose Kobe's cordon and boot ID annotation.
  *    Other cordoned nodes stay so for manual repair, and are named in `lastError`.
- * 2. Kobe's taints, and its guards against load balancers and autoscalers, are removed from the nodes.
+ * 2. Kobe's taints, and its guards against load balancers and autoscalers, are removed from the nodes. A node whose
+ *    DaemonSet pods or checks have failed stays out of the load balancers.
  * 3. The operation gets its final status.
- * 4. The cluster's status gets its new capacity, the state Running or Alert, and a new or cleared `lastError`. Its lock
- *    is removed.
+ * 4. The cluster's status gets its new capacity and state, and an updated `lastError`. Its lock is removed.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -85,8 +85,9 @@ const isBack = (member: ClusterNode, node: NodeFacts): boolean =>
   member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
 /**
- * Returns true if the cleanup has to wait because machines or Nodes cannot be read. Start, Stop and Destroy do not wait
- * for Nodes, because they touch none, and a stopped cluster has no API to read them from.
+ * Returns true if the cleanup has to wait because machines or Nodes cannot be read. It does not wait for the machines
+ * of a provider that counts as lost. Start, Stop and Destroy do not wait for Nodes, because they cordon none, and a
+ * stopped cluster has no API to read them from.
  */
 function isBlind(facts: RunFacts): boolean {
   const { machinesKnown, nodesKnown } = facts.observed
@@ -129,7 +130,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   }
 }
 
-/** Returns the nodes to list in the final status: only those that failed or were skipped, and never one with a step in progress. */
+/** Returns the nodes to list in the final status. Each is shown as Failed or Skipped, and none with a step in progress. */
 function unfinishedNodes({ lock, batch, byName, spec }: RunFacts): NonNullable<Step['nodes']> {
   const row = (name: string, step: NodeStep, message = '') => ({
     name,
@@ -159,7 +160,8 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
   const { name, uid } = facts.lock
   const ended = { name, uid, phase: outcome.phase, finishedAt: formatTimestamp(facts.now) }
-  // The cluster keeps its state, its last error and its last operation if this one has done no work.
+  // If this operation ended before it did any work, the cluster returns to its earlier state, and keeps its `lastError`
+  // and `lastOperation`.
   const giveBack = endsBeforeWork(outcome.reason)
   const error = giveBack ? before : errorAfter(facts, outcome, before)
   const ledger = ledgerAfter(facts, outcome)

@@ -145,8 +145,9 @@ export const isDeleted = ({ observed }: RunFacts): boolean => observed.cluster.m
 const MAX_ERROR = 8_000
 
 /**
- * Returns the cluster's `lastError` after this operation. An earlier error is kept until its nodes are repaired, but is
- * put after this operation's own, so that it does not hide what this operation leaves behind.
+ * Returns the cluster's `lastError` after this operation. If the operation has failed, its error replaces the earlier
+ * one. Otherwise the earlier error is kept until its nodes are repaired. It then comes second, so that it does not hide
+ * what this operation leaves behind.
  */
 export function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefined): string | undefined {
   const own = lastError(facts, outcome)
@@ -227,8 +228,8 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
   const work = workOf(facts)
   // The nodes of the batch that could not begin are left out, because the failure's own message names them.
   const refused = reason === NodeReason.PodMustStay && !facts.batch ? pickBatch(facts, work)?.members : undefined
-  // Suspect nodes are left out, because they have been drained already. A pod without a controller that seems to block
-  // one usually belongs to the health check that blamed the node.
+  // Suspect nodes are left out, because they have been drained already. If a pod without a controller seems to block
+  // such a node, it usually belongs to the health check that blamed the node.
   return work.queue
     .flatMap(({ candidates }) => candidates)
     .filter((one) => !isSuspect(one))
@@ -236,7 +237,7 @@ function alsoBlocked(facts: RunFacts, { phase, reason }: Outcome): string[] {
     .map(({ name }) => `${name}: ${undrainable.get(name)}`)
 }
 
-/** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
+/** Describes the nodes that are still cordoned or marked by Kobe, and the nodes of the batch that are stopped. */
 const leftBehind = (facts: RunFacts): string[] =>
   facts.observed.members.flatMap((member) => describeLeft(facts, member))
 

@@ -64,14 +64,15 @@ import {
 import { suspectForService, testChange } from './test-change.ts'
 
 /**
- * How long pods may fail on changed nodes before the nodes become suspect, while the change is unproven. It is also how
- * long the eviction of those pods is then retried against a PodDisruptionBudget.
+ * How long pods may fail on changed nodes before the nodes become suspect. It applies while the change is unproven, or
+ * while other pods wait for a drained node. It is also how long the eviction of the failing pods is then retried
+ * against a PodDisruptionBudget.
  */
 const PATIENCE_MS = 120_000
 
 /**
- * The minimum time for which the verdict on nodes or workloads must stay the same. A pod without a readiness probe is
- * Ready until its first crash, so an earlier verdict could be wrong.
+ * The minimum time for which the verdict on nodes or workloads must stay the same, unless the test times out or is
+ * cancelled. A pod without a readiness probe is Ready until its first crash, so an earlier verdict could be wrong.
  */
 const MIN_FINDING_MS = 10_000
 
@@ -122,7 +123,10 @@ const raiseSuspicion = (facts: RunFacts, planned: Step): Step | undefined =>
     ? (suspectForOwnFault(facts, planned) ?? suspectForPods(facts, planned) ?? suspectForService(facts))
     : undefined
 
-/** Returns the nodes that have taken no pods, or have failed their own check, for as long as the operation waits for that. */
+/**
+ * Returns the changed nodes that still take no pods, or still fail their own check, when the operation's time to wait
+ * for them has run out.
+ */
 function faultyNodes(facts: RunFacts, planned: Step): { nodes: readonly WatchedNode[]; cause: string } | undefined {
   const { reason, message = '' } = outcomeOf(planned) ?? {}
   if (reason === NodeReason.NodeCheckFailing) {
@@ -153,8 +157,8 @@ function suspectForOwnFault(facts: RunFacts, planned: Step): Step | undefined {
 function overduePods(facts: RunFacts, planned: Step): readonly TrimmedPod[] {
   const { lock, batch, now } = facts
   const { unready, failing } = unreadyOnChangedNodes(facts)
-  // An unready pod counts only if it is at least half of `nodeTimeout` old, because one that was created just before
-  // the deadline has had no time to start.
+  // A pod that is unready but not failing counts only if it is at least half of `nodeTimeout` old. A pod that was
+  // created just before the deadline has had no time to start.
   const slow = unready.filter((pod) => now - createdAt(pod) >= nodeTimeoutMs(facts) / 2)
   if (givesUpOnPods(planned) || (batch !== undefined && now >= batchDeadline(facts)))
     return [...new Set([...failing, ...slow])]
@@ -233,8 +237,8 @@ function moveFailingPods(facts: RunFacts, stored: Suspicion): Step {
 }
 
 /**
- * Returns `Workloads` if the pods also fail on unchanged nodes, and otherwise `Nodes`. Returns undefined while
- * replacement pods are still starting.
+ * Returns `Workloads` if every affected workload also fails on unchanged nodes, and otherwise `Nodes`. Returns
+ * undefined while replacement pods are still starting, unless `isOverdue` is set.
  */
 function culpritOf(facts: RunFacts, { controllers, nodes }: Suspicion, isOverdue: boolean): Suspicion['culprit'] {
   const failsElsewhere = (uid: string): boolean =>
@@ -270,8 +274,8 @@ function withCulprit(facts: RunFacts, suspicion: Suspicion): Suspicion {
 
 /**
  * Returns the write that leaves a suspect node in its final state: cordoned if it is at fault, and uncordoned if the
- * workloads are. A faulty node that Kobe has not cordoned loses its restart ID instead, so that a repeated restart
- * still takes it.
+ * workloads are. If a node is blamed but Kobe could not cordon it, it loses its restart ID instead, so that a repeated
+ * restart still takes it.
  */
 function lastWrite(facts: RunFacts, { culprit, raisedBy }: Suspicion, node: NodeFacts): NodeAction[] {
   if (raisedBy === 'Node' && node.cordon === 'none' && !node.suspect) return [suspectNode(node, 'Cordon')]
@@ -288,7 +292,7 @@ function problemOf(facts: RunFacts, { culprit, cause, controllers, nodes, raised
   const workloads = unique(
     controllers.flatMap((uid) => findWorkload(facts, uid)?.name ?? []).concat(pods.map(ownerName)),
   )
-  // The stored cause is the fallback for the names, because a new revision may have replaced the failing pods by now.
+  // If no workload can be named, the stored cause is quoted instead. A new revision may have replaced the failing pods by now.
   const owners = named(workloads) || `their workloads (${cause})`
   if (culprit === 'Drain') {
     const message = `pods of ${owners} crashed while other pods waited for a drained node, and recovered with them: to accept that outage, annotate the workload with ${Annotation.waitForReady}=false`

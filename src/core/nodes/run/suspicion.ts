@@ -50,7 +50,7 @@ export function fitsOutside(
   return scheduling !== undefined && !toleratesCordon(pod) && successorFits(scheduling, pod, others)
 }
 
-/** Cordons the suspect nodes, except those that hold one of the `pinned` pods, which could run nowhere else. */
+/** Cordons the suspect nodes, except those that hold a `pinned` pod. A pinned pod is one that could run nowhere else. */
 export const cordonSuspects = (facts: RunFacts, suspicion: Suspicion, pinned: readonly TrimmedPod[]): NodeAction[] =>
   suspectedNodes(facts, suspicion)
     .filter(

@@ -90,7 +90,10 @@ function movePods(facts: RunFacts, suspicion: Suspicion): Step | undefined {
   }
 }
 
-/** Evicts at most one pod of each workload and Service, and only once the previous one has a Ready successor. */
+/**
+ * Evicts at most one Ready pod of each workload and Service at a time, and only once the previous one has a Ready
+ * successor. Pods that are not Ready are evicted without that limit.
+ */
 function nextEvictions(facts: RunFacts, pods: readonly TrimmedPod[]): NodeAction[] {
   const taken = new Set<PodSet>()
   const isBusy = (set: PodSet): boolean =>

@@ -42,8 +42,8 @@ export function frozen(
 }
 
 /**
- * The reasons for waiting that are reported as Info instead of Warning. Every healthy rollout waits for pods to start,
- * for PodDisruptionBudgets to update, for start-up taints to go, and for its checks.
+ * The reasons for waiting that are reported as Info instead of Warning. Even a healthy rollout may wait for pods to
+ * start, for PodDisruptionBudgets to update, for start-up taints to go, for its checks, and for replacement nodes.
  */
 const ROUTINE: ReadonlySet<NodeReason> = new Set([
   NodeReason.PodsNotReady,
@@ -56,9 +56,9 @@ const ROUTINE: ReadonlySet<NodeReason> = new Set([
 ])
 
 /**
- * Returns a step that waits for the problems to clear. After `nodeTimeout` the operation gives up, and leaves the
- * remaining nodes to the next one. Recovery checks have their own timer, so that a rebuild that takes hours does not
- * use up the time for other problems.
+ * Returns a step that waits for the problems to clear, or gives up (`giveUp`) once they have lasted for `nodeTimeout`.
+ * The bake time and freezes have no such limit. Recovery checks have their own timer, so that a rebuild that takes
+ * hours does not use up the time for other problems.
  */
 export function wait(facts: RunFacts, problems: readonly TimedProblem[]): Step {
   const freezes = freezesOf(facts)
@@ -86,8 +86,9 @@ const pendingChecksLast = (a: Problem, b: Problem): number =>
   Number(a.reason === NodeReason.HealthCheckPending) - Number(b.reason === NodeReason.HealthCheckPending)
 
 /**
- * Returns the lock with the start times of both kinds of wait. `holdSince` is cleared whenever the other problems are
- * gone, but `recoveryWaitSince` is kept, so that a flapping check cannot make the operation wait forever.
+ * Returns the lock with the start times of both kinds of wait: `recoveryWaitSince` for recovery checks, and `holdSince`
+ * for all other problems. `holdSince` is cleared when its problems are gone. `recoveryWaitSince` is kept, so that a
+ * flapping check cannot make the operation wait forever.
  */
 function withClocks({ lock, now }: RunFacts, isHeld: boolean, isRecovering: boolean): OperationLock {
   return omitUndefined<OperationLock>({

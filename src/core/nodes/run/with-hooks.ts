@@ -4,10 +4,11 @@
  *
  * 1. Before the operation's first change, the checks of an upgrade and the BeforeOperation hooks run.
  * 2. After a batch or the operation, the remaining Jobs are ended or awaited, and the pending AfterNode hooks run.
- * 3. Before an untouched node, or before success, the AfterNode hooks that failed earlier run again.
+ * 3. Before a batch takes an untouched node, or the operation succeeds, the AfterNode hooks that failed earlier run
+ *    again.
  * 4. Before the first change to a node, its AfterNode hooks are recorded as pending, so that a crash cannot lose them.
  *
- * No node is uncordoned while a hook runs for it.
+ * A node of the batch is not uncordoned while a hook is known to be running for it.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -176,7 +177,7 @@ function afterNodes(facts: RunFacts): Step | undefined {
 /**
  * Returns a step that reruns the AfterNode hooks that failed earlier, before a batch takes an untouched node or the
  * operation succeeds. Repairs and rollbacks do not wait for these hooks, and neither does a node whose own hooks are
- * about to run again.
+ * about to run again. An automatic operation may succeed without them.
  */
 function retryFailed(facts: RunFacts, { actions = [] }: Step): Step | undefined {
   const { lock, observed, byName } = facts

@@ -3,11 +3,11 @@
  *
  * 1. All nodes are cordoned, and then drained. A failure, the deadline or a cancellation ends the operation and
  *    uncordons them all.
- * 2. The machines are terminated, and their Nodes deleted. This phase runs to its end. A node whose machine cannot be
- *    terminated is uncordoned.
+ * 2. The machines are terminated, and their Nodes deleted. A cancellation interrupts this phase only after
+ *    `nodeTimeout`. A node whose machine cannot be terminated is uncordoned.
  *
- * No drain starts before all nodes are cordoned, so that no pod moves to a node that is about to be removed. No machine
- * is terminated before the evicted pods run elsewhere, because until then giving up costs nothing.
+ * No drain starts before all nodes are cordoned, so that no pod moves to a node that is about to be removed. The
+ * terminations wait for the evicted pods to run elsewhere, because until then the scale-down can still be undone.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -163,8 +163,8 @@ const progress = (facts: RunFacts, reason: NodeReason, views: readonly StepView[
 })
 
 /**
- * Fails the scale-down. The nodes are kept in the batch, because that is how the cleanup in `release.ts` knows that it
- * may uncordon them.
+ * Fails the scale-down. The nodes are kept in the batch, from which the cleanup in `release.ts` learns that they never
+ * went down and may be uncordoned.
  */
 function failBatch(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
   const bystander = { reason: NodeReason.BatchFailed, message: 'kept, because another node could not be drained' }
@@ -197,8 +197,8 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
     const lock = { ...facts.lock, batch: { ...batch, nodes }, done: scale.nodes.length - nodes.length }
     return { ...step, actions: [setLock(facts.observed.cluster, lock)] }
   }
-  // A termination is sent along with the deletion of a Node whose machine is not listed. The provider's list can be
-  // incomplete, and a running machine could otherwise be left behind.
+  // If the provider does not list a node's machine, a termination is sent anyway, together with the deletion of the
+  // Node. The provider's list can be incomplete, and a running machine could otherwise be left behind.
   const unlisted = views.flatMap(({ entry: { name, machineId }, action }) =>
     action?.kind === 'DeleteNode' && machineId !== undefined ? terminate(scale, name, machineId) : [],
   )

@@ -1,6 +1,7 @@
 /**
- * Adds workers: creates machines, or raises the size of a scaling group, and waits until their Nodes are Ready. After a failure,
- * the deadline or a cancellation, nodes that joined stay and machines that did not are terminated, so the cluster ends healthy.
+ * Adds workers: creates machines, or raises the size of a scaling group, and waits until their Nodes are Ready. After a
+ * failure, the deadline or a cancellation, the nodes that joined stay, and Kobe tries to terminate the machines that
+ * did not.
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'

@@ -1,4 +1,7 @@
-/** Maintains `status.upgrade` of a ManagedCluster: the target version of an unfinished upgrade, which the next upgrade has to resume. */
+/**
+ * Maintains `status.upgrade` of a ManagedCluster: the target version of an unfinished upgrade. The next upgrade has to
+ * resume that version, unless it sets `allowNewTarget`.
+ */
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterFacts, ClusterNode } from '../model.ts'
 import { lockOf, stateOf } from '../state/held-cluster.ts'
@@ -14,9 +17,9 @@ export const isPartlyUpgraded = (members: readonly ClusterNode[], target: string
   members.some((member) => kubeletIsAt(member, target)) && members.some((member) => isBehind(member, target))
 
 /**
- * Returns `status.upgrade` if the upgrade is still unfinished, or undefined once the cluster is healthy with all its
- * nodes at the target version. The record is also dropped if neither a node nor the cluster-wide step reached the
- * target, so that a mistyped version does not block the cluster.
+ * Returns `status.upgrade` if the upgrade is still unfinished. Returns undefined once the cluster is idle and Running,
+ * and no node is behind the target version. The record is also dropped if neither a node nor the cluster-wide step
+ * reached the target, so that a mistyped version does not block the cluster.
  */
 export function unfinishedUpgrade(
   observed: ClusterFacts & { readonly cluster: ManagedCluster },

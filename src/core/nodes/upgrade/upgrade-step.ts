@@ -52,8 +52,8 @@ function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }
 }
 
 /**
- * Returns the step that uncordons a failed node if it is Ready and the provider has finished with it, by either
- * refusing or completing the upgrade.
+ * Returns the step that uncordons a failed or skipped node if it is Ready, and the provider has either refused or
+ * completed its upgrade.
  */
 function releaseAfterFailure(entry: BatchNode, member: ClusterNode, version: string): StepView | undefined {
   const { node } = member
