@@ -23,7 +23,10 @@ export interface Principal extends Readonly<Requester> {
 /** The authentication methods with which many people share one policy. Only the claims in the identity template tell these people apart. */
 export const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
-/** Returns the principal for a credential, or undefined if the policy grants the credential nothing. */
+/**
+ * Returns the principal for a credential, or undefined if no rule matches. For a method in `MANY_HOLDERS`, it also
+ * returns undefined if the credential lacks a claim of the identity template.
+ */
 export function principalOf(
   { policy, method, claims }: VerifiedCredential,
   givesRoot?: GivesRoot,

@@ -5,7 +5,7 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 /** The TTL used when neither the lease nor its pool specifies a valid one. */
 const DEFAULT_TTL_MS = 3_600_000
 
-/** Returns `min(requested or pool TTL, policy maxTtl)` in milliseconds. The requested TTL, the pool and the limit may each be undefined. */
+/** Returns the lease's TTL in milliseconds, capped at `maxMs`. The TTL is the requested one, else the pool's, else the default. */
 export function effectiveTtlMs(
   askedMs: number | undefined,
   pool: ClusterPool | undefined,

@@ -43,7 +43,7 @@ export function clusterAttention(
   const { name } = cluster.metadata
   const subject = { cluster, name, operation, now }
   const causes = [health, freezes, longHold, outcome, earlierFailure, leftovers].flatMap((rule) => rule(subject))
-  // Blocked automatic work is reported only if there is no other warning or error, because those problems block automatic work too.
+  // Blocked automatic work is reported only if there is no other warning or error, because such a problem is often what blocks it.
   return (causes.some(({ severity }) => severity !== 'note') ? causes : [...causes, ...blockedPolicy(subject)]).map(
     (found) =>
       omitUndefined({
@@ -152,7 +152,7 @@ function longHold({ cluster, name, operation, now }: Subject): Found[] {
 
 /**
  * Reports an operation that failed or left nodes out. The entry expires after a day, because the user may not want to
- * repeat the operation. Anything that the operation left broken has a separate entry.
+ * repeat the operation. `leftovers` reports damaged workloads separately.
  */
 function outcome({ name, operation, now }: Subject): Found[] {
   const { phase, result, message = '', finishedAt: since } = operation?.status ?? {}

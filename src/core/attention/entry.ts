@@ -1,4 +1,4 @@
-/** Defines an attention entry: one problem that needs a person. `kobe status`, `kobe doctor` and the web page all show the same entries. */
+/** Defines an attention entry: one problem that needs a person. `kobe status`, `kobe doctor` and the web page show such entries. */
 
 import type { AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'

@@ -113,7 +113,7 @@ function pinAndPause({ metadata: { name }, status }: ClusterPool): Attention[] {
 }
 
 const MIN_JOBS = 10
-/** How many percentage points the job failure rate must rise from one revision to the next to be reported. */
+/** By how many percentage points the job failure rate must exceed that of an earlier revision before it is reported. */
 const MIN_RISE_OF_FAILURES = 40
 
 /**
@@ -204,8 +204,8 @@ function quarantine({ metadata: { name } }: ClusterPool, instances: readonly Clu
   const members = instances.filter(({ spec, status }) => status?.phase === 'Quarantined' && spec.poolRef?.name === name)
   const names = members.map(({ metadata }) => metadata.name).sort()
   if (names.length === 0) return []
-  // Only a member with a verified cleanup can be retried. A member that was set to Quarantined by hand has no
-  // `cleanupMode` in its binding.
+  // Only a verified cleanup can be retried. A member without `cleanupMode` in its binding has none, so it is taken to
+  // have been quarantined by hand.
   const failed = members.find(({ status }) => status?.binding?.cleanupMode !== undefined)?.metadata.name
   const left = [...new Set(members.flatMap(({ status }) => status?.quarantine?.subjects ?? []))]
   return [

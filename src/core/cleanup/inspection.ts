@@ -20,7 +20,10 @@ export interface SubjectState {
   readonly how: string
 }
 
-/** One state for each entry of the manifest, and one for each unrecorded object that belongs to the member. */
+/**
+ * The states of the manifest's entries and of the member's unrecorded objects. A search that failed or found nothing
+ * may add a state too.
+ */
 export type Inspection = readonly SubjectState[]
 
 export const isRecorded = (manifest: readonly ManifestEntry[], uid: string): boolean =>

@@ -1,4 +1,4 @@
-/** Determines for a verified cleanup whether a Kubernetes object is gone. Objects are identified by UID, never by name. */
+/** Determines for a verified cleanup whether a Kubernetes object is gone. An object with the same name but another UID does not count. */
 import type { KubeObject } from '../../api/resource.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

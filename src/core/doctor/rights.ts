@@ -22,7 +22,7 @@ export interface Grant {
   readonly optional?: string
 }
 
-/** A set of permissions that is needed. Each set corresponds to one file in deploy/rbac. */
+/** A set of permissions that is needed. Each set except `stateless` corresponds to one file in deploy/rbac. */
 export interface Need {
   readonly set: keyof typeof GRANTS
   /** The namespace in which the set's namespaced permissions are needed. */

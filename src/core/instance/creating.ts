@@ -51,8 +51,8 @@ function nextStage(observed: InstanceObserved, now: number): Step {
 
 function running(observed: InstanceObserved, { creationManifest }: MemberEvidence, now: number): Step {
   const { instance, evidence } = observed
-  // The cluster's objects are recorded before addons are installed. If one is lost later, the backend notices, and a
-  // cluster without its addons is never offered.
+  // The cluster's objects are recorded before addons are installed. The backend can then notice that an object was
+  // lost, which may mean that the addons are gone too.
   if (creationManifest !== undefined && instance.status?.creationManifest === undefined) {
     return { status: { ...statusOf(instance), creationManifest: [...creationManifest] } }
   }

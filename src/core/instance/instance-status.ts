@@ -120,7 +120,7 @@ export interface InstanceStamp {
   readonly createdWith: CreatedWith
 }
 
-/** Returns the status of a member that is to be destroyed. Its Ready condition keeps the cause until the member is gone. */
+/** Returns the status of a member that is to be destroyed. The cause is recorded in its Ready condition. */
 export function recyclingStatus(instance: ClusterInstance, cause: Cause, now: number): InstanceStatus {
   const { idleSince: _idle, activeBootstrap: _bootstrap, ...before } = statusOf(instance)
   const status = { ...before, phase: InstancePhase.Recycling, stateSince: formatTimestamp(now) }

@@ -4,8 +4,8 @@ const MAX_LOG_LINE = 240
 export const isFatal = (line: string): boolean => /level=fatal|Shutdown request received: |^panic: |^F\d{4} /.test(line)
 
 /**
- * Returns the last fatal line of a log, or its last line if none is fatal. Passwords and tokens are masked, because
- * anybody who may lease from the pool can see the line.
+ * Returns the last fatal line of a log, or its last line if none is fatal. Passwords in URLs and tokens of 64 hex
+ * digits are masked, because anybody who may lease from the pool can see the line.
  */
 export function lastLogLine(log: string | undefined): string | undefined {
   const lines = log?.split('\n').filter((line) => line.trim() !== '') ?? []

@@ -1,7 +1,6 @@
 /**
  * Plans the Ready phase. The member is kept running and probed once per interval. After `failureThreshold` consecutive
- * failures it goes straight to Recycling. The status is written only if a probe changes the failure count, so an idle
- * pool causes no writes.
+ * failures it goes straight to Recycling. A probe causes a status write only if it changes the failure count.
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -39,7 +38,10 @@ function withWorkloads({ instance, evidence }: InstanceObserved, step: Step): St
   return workloads === undefined ? step : { ...step, status: { ...(step.status ?? statusOf(instance)), workloads } }
 }
 
-/** Returns the probe policy from the pool's current spec, else from the instance's spec, else the defaults. */
+/**
+ * Returns the probe policy from the pool's current spec, or from the instance's spec if it has no pool. Without a
+ * `healthCheck` in that spec, the defaults apply.
+ */
 export function probePolicy(observed: InstanceObserved): ProbePolicy {
   const spec = currentSpec(observed).healthCheck
   if (spec === undefined) return DEFAULT_PROBE_POLICY

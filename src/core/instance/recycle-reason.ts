@@ -31,7 +31,7 @@ const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReas
 ])
 
 /**
- * Returns the metric label for the reason of a member's Ready condition, or undefined if there is none, as when a
- * member is deleted by hand.
+ * Returns the metric label for the reason of a member's Ready condition. It returns undefined for a reason without a
+ * label, as when a member is deleted by hand.
  */
 export const recycleReasonOf = (cause: string): RecycleReason | undefined => BY_CAUSE.get(cause)

@@ -1,7 +1,8 @@
 /**
  * Plans saving and restoring snapshots. A golden member is built only to be saved as its pool's snapshot, and never
- * becomes Ready. Once it is saved, its cluster is destroyed, and its ClusterInstance stays in phase Snapshot to
- * represent the snapshot. Recycling that object deletes the snapshot, which its finalizer ensures.
+ * enters the Ready phase. Once it is saved, its cluster is destroyed, and its ClusterInstance stays in phase Snapshot
+ * to represent the snapshot. When that ClusterInstance is recycled, its finalizer keeps it until the snapshot is
+ * deleted.
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -97,8 +98,8 @@ export function planSaved(observed: InstanceObserved, now: number): Step {
 
 /**
  * Returns how long the member took to become Ready, if its pool reports on snapshots. `creationTimestamp` has only
- * whole seconds, so the start is the time at which the operator first saw the member. In case the operator has
- * restarted since, the start is at most one second after `creationTimestamp`.
+ * whole seconds, so the start is the time at which the operator first saw the member. That time is too late if the
+ * operator has restarted, so it is capped at one second after `creationTimestamp`.
  */
 export function readyAfter(observed: InstanceObserved, now: number): Pick<InstanceStatus, 'readyAfterMillis'> {
   const { instance, pool, watchingSince } = observed

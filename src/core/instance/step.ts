@@ -76,8 +76,8 @@ export function pollSoon(action: InstanceAction, last: Look | undefined, longest
 }
 
 /**
- * Plans the `Backend.ensure` calls for an existing member: once after an operator restart, when the last result
- * expires, and repeatedly while the member is not running.
+ * Plans the `Backend.ensure` calls for an existing member: when there is no result yet, when the last result expires,
+ * and repeatedly while the member is not running. No call follows a `Failed` result.
  */
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {
   const { member, kubeconfigPublished } = evidence

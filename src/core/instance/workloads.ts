@@ -22,10 +22,7 @@ import { settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved } from './observed.ts'
 import { pollSoon, type Step } from './step.ts'
 
-/**
- * The longest interval between two checks, by the member's phase. A workload that never starts is polled for as long as
- * its member is not leased.
- */
+/** The longest interval between two checks of a member's workloads, while the member is Creating and once it is Ready. */
 const MAX_POLL_MS = { creating: 2_000, ready: 30_000 }
 
 const FIRST_RESULT_MS = 10_000
@@ -103,9 +100,9 @@ function isTrial({ instance: { status } }: InstanceObserved, { spec, status: poo
 }
 
 /**
- * Reports whether a member of an upgrade that has not worked yet should wait briefly for its addons to start or to show
- * a fault. This applies to pools without a fallback. Without the wait, a queue of short jobs would use up each member
- * before it is checked, and the upgrade would never get a result.
+ * Reports whether a member should wait briefly for its addons to start or to show a fault. It waits only if its pool is
+ * upgrading to a template that has not worked yet. Without the wait, in a pool without a fallback, a queue of short
+ * jobs could use up each member before it is checked, and the upgrade would get no result.
  */
 function awaitsFirstResult(observed: InstanceObserved, pool: ClusterPool, now: number): boolean {
   const workloads = latestWorkloads(observed)

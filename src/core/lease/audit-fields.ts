@@ -1,6 +1,6 @@
 /**
- * Returns the fields that every audit log line has for a lease. `spec.metadata` is left out, because it is free text
- * and may contain secrets.
+ * Returns the fields that describe a lease in the audit log. `spec.metadata` is left out, because it is free text and
+ * may contain secrets.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { splitType } from '../access/owner.ts'

@@ -1,8 +1,8 @@
 /**
  * Estimates how much longer a queued lease has to wait, from the pool's measured creation and lease times. Each member
- * is treated as a slot. A Creating member's slot is free after the mean creation time. A failing or recycling member's
- * slot is free when its replacement is Ready, and a leased member's when its lease has ended and its replacement is
- * Ready. Leases beyond the number of slots wait for a slot to come free again.
+ * that is not available yet is treated as a slot. A Creating member's slot is free after the mean creation time. A
+ * failing or recycling member's slot is free when its replacement is Ready, and a leased member's when its lease has
+ * ended and its replacement is Ready. Leases beyond the number of slots wait for a slot to come free again.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'

@@ -1,7 +1,8 @@
 /**
  * Implements the idle timeout of a Bound lease. Heartbeats, and requests and open streams through `/connect`, count as
- * activity. Activity is stored in `status.lastHeartbeat` at most four times per timeout. The writer's clock may differ
- * from this process's, so the stored time is clamped to around the time at which this process saw the write.
+ * activity, which is stored in `status.lastHeartbeat`. Activity through `/connect` is stored about four times per
+ * timeout. The writer's clock may differ from this process's, so the stored time is clamped to around the time at which
+ * this process saw the write.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'

@@ -3,7 +3,8 @@
  * - A Pending lease is bound to a member, or reports why it waits. It ends early if it or its pool is deleted, if its
  *   verified cleanup or fork is impossible, or if it times out in the queue.
  * - A Bound lease is kept until it expires, goes idle, is deleted or loses its instance.
- * - A Released or Expired lease loses its token, and is deleted once its instance has started recycling.
+ * - A Released or Expired lease loses its token. It is kept at least until its instance has started recycling, and is
+ *   then deleted.
  *
  * A binding takes three writes: the reservation on the instance (compare-and-swap), the token Secret, and phase Bound
  * on the lease. A lease with a verified cleanup first records the intended binding in its own status. If the operator

@@ -1,7 +1,7 @@
 /**
  * Orders a pool's Pending leases into its queue. Higher priority goes first. Within a priority, requesters take turns
- * with one lease each, starting with the requester that was served longest ago. Remaining ties go to the older lease. A
- * requester that asks for 500 members therefore delays another by at most one member per round.
+ * with one lease each, starting with the requester that was served longest ago. Remaining ties go to the older lease.
+ * At equal priority, a requester that asks for 500 members therefore delays another by at most one member per round.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'

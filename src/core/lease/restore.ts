@@ -15,8 +15,8 @@ import { end, type LeaseStep, leaseNote } from './step.ts'
 export function restoreBinding(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, bound, connectTokenExists } = observed
   const before = leaseStatusOf(lease)
-  // The lease was never bound if its binding is still in progress or it has no token yet, because no kubeconfig can
-  // exist without the token.
+  // Without `boundAt`, a lease counts as never bound if its binding is still in progress or it has no token yet. No
+  // kubeconfig can exist without the token.
   if (!before.boundAt && (before.binding || observed.isBinding || !connectTokenExists)) return undefined
   const { binding, phase, stateSince } = (bound.state === 'found' && bound.instance.status) || {}
   const isNamed = binding?.lease.uid === lease.metadata.uid

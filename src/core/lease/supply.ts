@@ -12,7 +12,7 @@ interface Supply {
 /** Creates a supply of free members from `candidates`, which must be sorted best first. */
 export function createSupply(candidates: Iterable<Candidate>): Supply {
   const source = candidates[Symbol.iterator]()
-  /** Candidates that earlier leases could not use. */
+  /** The candidates that have been read from `source` but not taken yet. */
   const passedOver: Candidate[] = []
   const pull = (): Candidate | undefined => {
     const { done, value } = source.next()

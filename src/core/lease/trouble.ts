@@ -10,7 +10,10 @@ export function whyNotReady(lease: ClusterLease): Condition | undefined {
   return phaseOf(lease) === LeasePhase.Bound ? falseCondition(lease, ConditionType.Ready) : undefined
 }
 
-/** Returns the condition that says why the lease ended. It is undefined if the lease has not ended, or was ended by editing its phase. */
+/**
+ * Returns the condition that says why the lease ended. It is undefined if the lease has not ended, or if a Bound lease
+ * was ended by editing its phase.
+ */
 export function whyEnded(lease: ClusterLease): Condition | undefined {
   const phase = phaseOf(lease)
   return phase === LeasePhase.Pending || phase === LeasePhase.Bound

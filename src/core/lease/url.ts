@@ -4,14 +4,14 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { hashedName } from '../sync/names.ts'
 
 /**
- * How many characters of the member's name appear in its host name. This leaves 28 characters of the DNS label for
- * prefixes that the member's own Ingresses add.
+ * How many characters of the member's name appear in its host name. This leaves room in the DNS label for prefixes that
+ * the member's own Ingresses add.
  */
 const READABLE_LENGTH = 20
 
 /**
  * Returns the member's host name. It adds a single DNS label to the domain, so that one wildcard certificate covers all
- * members. The label ends with a hash of the member's UID, so it is never reused.
+ * members. The label ends with a hash of the member's UID, so a later member of the same name gets another host name.
  */
 export const memberHost = ({ name, uid = '' }: { name: string; uid?: string }, { domain }: GuestIngress): string =>
   `${hashedName(name.slice(0, READABLE_LENGTH), uid)}.${domain}`

@@ -123,8 +123,8 @@ function reportOf(
         .slice(0, MAX_MESSAGE_LENGTH / 2)
     : ''
   if (gaps === undefined || summary === '') return { message: text.slice(0, MAX_MESSAGE_LENGTH) }
-  // The summary of availability gaps comes last in the message. A long message is therefore shortened before the
-  // summary, so that truncation does not remove it.
+  // The text ends with the summary of availability gaps. If the text is too long, it is cut and the summary is appended
+  // again, so that the summary is not lost.
   const message =
     text.length <= MAX_MESSAGE_LENGTH ? text : `${text.slice(0, MAX_MESSAGE_LENGTH - summary.length - 4)}... ${summary}`
   return {

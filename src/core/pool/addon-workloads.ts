@@ -33,6 +33,6 @@ export function awaitedWorkloads(
 export const haveStarted = (spec: PoolSpec, workloads: Workloads | undefined, excused?: readonly string[]): boolean =>
   workloads !== undefined && workloads.error === undefined && awaitedWorkloads(spec, workloads, excused).length === 0
 
-/** Such as `Deployment shop/web has not started: pod web-1: ImagePullBackOff: ...`. */
+/** Describes a workload that has not started, such as `Deployment shop/web has not started: pod web-1: ImagePullBackOff: ...`. */
 export const describeWorkload = ({ workload, pod, message }: UnstartedWorkload): string =>
   [`${workload} has not started`, pod && `pod ${pod}`, message ?? (pod && 'not ready')].filter(Boolean).join(': ')

@@ -12,8 +12,8 @@ export interface MemberExplanation {
   readonly phase: string
   readonly specHash?: string
   /**
-   * Whether the member has the current template. It is `unknown` if the member's spec hash is missing or cannot be
-   * compared with the pool's.
+   * Whether the member has the current template. It is `unknown` if the pool has no spec hash yet, or if the pool has
+   * yet to write a comparable hash to the member.
    */
   readonly state: 'current' | 'drifted' | 'unknown'
   /**

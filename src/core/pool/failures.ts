@@ -24,7 +24,10 @@ export interface FailureAccount {
   readonly records: readonly CreationFailure[]
   /** The failures that this reconcile is the first to see. */
   readonly fresh: readonly CreationFailure[]
-  /** The end of the backoff, in epoch milliseconds. No member is created before then. It is absent if there are no failures. */
+  /**
+   * The end of the backoff, in epoch milliseconds. No member of this template is created before then. It is absent
+   * while `consecutive` is 0.
+   */
   readonly nextAttemptAt?: number
   readonly lastReason?: string
 }

@@ -1,8 +1,8 @@
 /**
  * Implements `upgradePolicy.fallback: LastWorking`. Until the current template has worked, the pool is refilled from
- * the last template that did, and one extra member tries the current one. Members of the old template are not recycled
- * as outdated, and have their own failure count and backoff. A pause refills the pool in the same way, but does not try
- * the current template.
+ * the last template that did, and one extra member tries the current one. Members of the old template are recycled as
+ * outdated only to make room for that extra member. They have their own failure count and backoff. A pause refills the
+ * pool in the same way, but does not try the current template.
  */
 
 import { accountFailures, type FailureAccount } from './failures.ts'

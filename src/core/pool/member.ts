@@ -112,7 +112,8 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
   const provisioned = findCondition(status?.conditions, ConditionType.Provisioned)
   const ready = findCondition(status?.conditions, ConditionType.Ready)
   const { drifted, needsStamp } = stampOf(instance, specHash)
-  // Every field is set, even if undefined, so that all members have the same object shape. That speeds up the many scans of a large pool.
+  // Undefined fields are set too, so that the members built here have the same object shape. That speeds up the many
+  // scans of a large pool.
   return {
     name: metadata.name,
     uid: metadata.uid,

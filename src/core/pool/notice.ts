@@ -64,8 +64,8 @@ export function poolNotice(facts: PoolFacts, planned: PartialPlan): Note | undef
 const OF_THE_TEMPLATE = new Set<CauseFinder>([cannotCreate, backendProblem, creationFailures, addonNotStarted])
 
 /**
- * Returns why the pool is Stalled, or undefined if it is not. Each of these causes needs a change to the pool, its
- * BootstrapConfigs or the CRDs.
+ * Returns why the pool is Stalled, or undefined if it is not. These causes usually need a person to act, for example by
+ * correcting the pool's spec.
  */
 export function stalledCause(facts: PoolFacts): Note | undefined {
   const isOverdue = facts.now >= (bootstrapDeadline(facts) ?? Number.POSITIVE_INFINITY)
@@ -164,7 +164,10 @@ function creationFailures(facts: PoolFacts, planned: PartialPlan): Note | undefi
   )
 }
 
-/** Returns a warning about a member that counts towards the pool's limit and will not go away by itself, such as a quarantined one. */
+/**
+ * Returns a warning about a member that takes up room in the pool but has a problem, such as one that is quarantined or
+ * stuck in its teardown.
+ */
 function blockedMember(facts: PoolFacts): Note | undefined {
   const { quarantined, unhealthy, recycling, leased } = facts.by
   const goldens = facts.snapshots.goldens.filter((golden) => !isStaying(golden))

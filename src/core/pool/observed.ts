@@ -39,7 +39,7 @@ export type SpecHashState =
 
 export const digestOf = (hash: SpecHashState): string | undefined => (hash.state === 'known' ? hash.digest : undefined)
 
-/** Everything that a member is made from. */
+/** The settings and BootstrapConfigs that a member is built from. */
 export interface Template {
   readonly spec: TemplateSpec
   readonly bootstrapConfigs: readonly BootstrapConfig[]
@@ -72,7 +72,10 @@ export interface CurrentTemplate {
   readonly specHash: SpecHashState
   /** The template of the pinned revision. It is set only while the pool is pinned. */
   readonly pinned?: StoredTemplate
-  /** The hash of the template in the pool's manifest. It is set only while the pool is pinned; otherwise it equals `specHash`. */
+  /**
+   * The hash of the template in the pool's manifest. It is set only while the pool is pinned, because at other times
+   * `specHash` is that hash.
+   */
   readonly applied?: SpecHashState
 }
 

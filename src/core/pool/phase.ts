@@ -27,7 +27,7 @@ export function poolPhase(facts: PoolFacts, planned: PartialPlan, upgrading: boo
 function isFailing(facts: PoolFacts, planned: PartialPlan, upgrading: boolean): boolean {
   const { by, failures, observed } = facts
   if (observed.crdProblem !== undefined) return true
-  // A pool that can still be refilled from an earlier template is not Failing, because a Failing pool refuses new leases.
+  // A pool that can still be refilled from an earlier template is not Failing, because a Failing pool may refuse new leases.
   if (facts.fallback !== undefined && facts.fallback.failures.consecutive < FAILING_AFTER) return false
   if (cannotCreate(facts, planned) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
   return failures.consecutive >= FAILING_AFTER && by.ready.length + by.leased.length === 0

@@ -1,6 +1,6 @@
 /**
- * Plans the deletion of a pool. Nothing is created, and unused members are recycled. Leased members stay until their leases end, and
- * quarantined ones until they are released. The finalizer is removed when no member is left.
+ * Plans the deletion of a pool. Nothing is created, and unused members are recycled. Leased members stay until their
+ * leases end, and quarantined ones until their quarantine ends. The finalizer is removed when no member is left.
  */
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'

@@ -86,8 +86,8 @@ const startDeadlines = ({ members }: PoolFacts): number[] =>
   members.filter(({ workloads }) => workloads?.notStarted.length).map(startingUntil)
 
 /**
- * Returns the notes of the plan together with the pool's notice. Ignored settings get a note even while the notice
- * shows a more urgent cause.
+ * Returns the notes of the plan together with the pool's notice and a note on ignored settings. If the notice is
+ * `UpgradeFailed`, nothing is added, because the plan already has that note.
  */
 function notesOf(facts: PoolFacts, { notes }: PartialPlan, notice: Note | undefined): readonly Note[] {
   if (notice === undefined || notice.reason === Reason.UpgradeFailed) return notes
@@ -147,7 +147,7 @@ function ineffectiveSettingNotes(facts: PoolFacts): Note[] {
   return [{ reason: Reason.FloorNeverSatisfied, message, level: 'Warning' }]
 }
 
-/** Warns about members that have been Recycling for longer than `creatingTimeout`, because they still count towards the pool's limit. */
+/** Warns about members that have been Recycling for longer than `creatingTimeout`. */
 function stuckRecycling({ by, options, now }: PoolFacts): Note[] {
   return by.recycling
     .filter((member) => member.recycleCause !== undefined && now - member.since > options.creatingTimeoutMs)

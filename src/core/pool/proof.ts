@@ -1,8 +1,8 @@
 /**
  * Decides whether the current template works. It is proven to work once one of its members is Ready and the workloads
- * of that member's addons have started. Until then the upgrade is held, so that a broken template does not replace a
- * working one. The result is stored in the pool's status, because that member may be leased and gone a moment later.
- * After the readiness gates are edited, a member must also have passed the new gates.
+ * of that member's addons have started. Until then the upgrade may be held (see `isPending`), so that a broken template
+ * does not replace a working one. The result is stored in the pool's status, because that member may be leased and gone
+ * a moment later. After the readiness gates are edited, a member must also have passed the new gates.
  */
 
 import type { UnstartedWorkload } from '../../api/v1alpha1/cluster-instance.ts'

@@ -18,10 +18,7 @@ export function riskyDefaults({ backend, addons, bootstraps, upgradePolicy }: Po
   ].filter((warning) => warning !== false)
 }
 
-/**
- * Returns the warnings about risky defaults as notes for a new pool. A pool from `--pool-file` gets none, because a
- * mistake in that file makes the command fail instead.
- */
+/** Returns the warnings about risky defaults as notes for a new pool. A pool that was created from `--pool-file` gets none. */
 export function riskyDefaultNotes({ metadata, spec }: ClusterPool): Note[] {
   if (metadata.annotations?.[Annotation.selfContained] === 'true') return []
   return riskyDefaults(spec).map((message) => ({ reason: Reason.RiskyDefault, message, level: 'Warning' }))

@@ -1,12 +1,12 @@
 /**
- * Computes the spec hash, 16 hex digits that cover everything a member is built from. The hash has four inputs, called
+ * Computes the spec hash, 16 hex digits that identify what a member is built from. The hash has four inputs, called
  * sources:
- * - `spec`: the template fields of the pool's spec, as listed in `template-fields.ts`.
+ * - `spec`: the fields of the pool's spec that `template-fields.ts` lists as `rolls`.
  * - `operator`: the operator's configuration, for vkobe pools only.
  * - `bootstraps`: the content of each BootstrapConfig.
  * - `workload`: the backend's fingerprint of what it would create now.
  *
- * An addon's `holdUpgrade`, the order of keys and explicitly written defaults do not affect the hash.
+ * An addon's `holdUpgrade`, the order of keys and most explicitly written defaults do not affect the hash.
  */
 
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'

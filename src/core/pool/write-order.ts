@@ -1,8 +1,8 @@
 /**
  * Orders the writes of a pool's plan into steps. The writes within one step may be sent concurrently. The status comes
  * first, because failure records and the highest index must be stored before Kobe acts on them. Creates are independent
- * of each other and are sent in batches. Stored templates are updated and deleted last, so that a refused write to a
- * Secret cannot keep a member from being created.
+ * of each other and are sent in batches. `StoreRecord` and `DeleteTemplate` come last, so that a refusal of these
+ * writes cannot keep a member from being created.
  */
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Plan } from '../plan.ts'

@@ -63,8 +63,8 @@ export function leaseEntry(
 ): LeaseEntry {
   const { metadata, status } = lease
   const reason = findCondition(status?.conditions, ConditionType.Bound)?.reason
-  // A cause other than `warm` is never overwritten. Every lease eventually reaches the front of the queue, where the
-  // cause would read `warm` and hide what delayed it before.
+  // A cause other than `warm` is not overwritten. When the lease reaches the front of the queue, the cause would read
+  // `warm` and hide what delayed it before.
   const isSettled = !isPending(lease) || (known?.cause ?? 'warm') !== 'warm'
   const causeNow = (): string | undefined => {
     if (reason === Reason.AllLeased) return 'ceiling'

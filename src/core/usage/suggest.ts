@@ -1,5 +1,5 @@
 /**
- * Suggests size settings for a pool. A problem must show both in the usage record and in a replay with the current
+ * Suggests size settings for a pool. Long waits must show both in the usage record and in a replay with the current
  * settings. So nothing is suggested for waits that no size would have prevented, or that a later change of the settings
  * has already fixed.
  */

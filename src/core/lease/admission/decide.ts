@@ -114,8 +114,8 @@ function overQuota({ principal }: LeaseRequest, { leases, pending }: World): Lea
 }
 
 /**
- * The most unacknowledged teardown receipts that a principal may have. A receipt is never deleted unread, so at this
- * limit Kobe refuses new leases that would produce more.
+ * With this many unacknowledged teardown receipts, a principal is refused new leases that would produce more. The limit
+ * is needed because Kobe keeps a receipt until it is acknowledged.
  */
 const MAX_UNACKNOWLEDGED = 100
 

@@ -75,10 +75,7 @@ function decide(subject: Subject, { verb, to, clear }: PoolCommand): Decision {
   }
 }
 
-/**
- * Reports which commands would change the pool now, so that the web page offers only those. `restart` is left out
- * because it always changes the pool.
- */
+/** Reports which of `undo`, `pause` and `resume` would change the pool now, so that the web page offers only those. */
 export function usefulCommands({ pool, specHash }: PoolObserved): Record<'undo' | 'pause' | 'resume', boolean> {
   const history: History = pool.status ?? {}
   const current = currentRevision(history)
@@ -132,8 +129,8 @@ function restart({ observed: { specHash }, history }: Subject): Decision {
 }
 
 /**
- * Handles an undo without `--to` on a pool that is already pinned by changing nothing. Otherwise a retried pipeline, or
- * a second person responding to the same alert, would discard a good revision.
+ * Changes nothing when an undo without `--to` reaches a pool that is already pinned. Otherwise a retried pipeline, or a
+ * second person responding to the same alert, would discard a good revision.
  */
 function repeatedUndo({ observed, history, current }: Subject): Accepted {
   const further = `\`kobe pool undo ${observed.pool.metadata.name} --to REVISION\` pins another`

@@ -9,7 +9,10 @@ import { placesTaken } from '../snapshots/room.ts'
 import { hasTrial, missingCurrent } from '../target.ts'
 import { currentRevision, describePause, describePin, describeReapplied, undoAdvice } from './history.ts'
 
-/** Appends the suggestion to run `kobe pool undo` to a message, if an undo would help. Callers add any other advice after it. */
+/**
+ * Appends the suggestion to run `kobe pool undo` to a message, if the current template is on trial and there is a
+ * revision to return to.
+ */
 export function withUndo(message: string, { trial, observed, history }: PoolFacts): string {
   return trial?.undoTo === undefined
     ? message
@@ -65,7 +68,7 @@ export function endOfPinNotes({ observed: { pool }, history }: PoolFacts): Note[
 
 /**
  * Reports that edited readiness gates cannot be tried because the pool is at its member limit. Editing the gates
- * replaces no member, so room appears only when a lease uses one up.
+ * replaces no member, so the edit itself makes no room for a new one.
  */
 export function untestedGates(facts: PoolFacts, planned: PartialPlan): Note | undefined {
   const { proof, trial, options, observed } = facts

@@ -90,8 +90,8 @@ function withStoredGates(revisions: Revision[], { pool, templates }: PoolObserve
 }
 
 /**
- * Returns the initial history of a pool that a Kobe release without revisions managed. The template that this release
- * stored as its fallback becomes revision 1.
+ * Returns the initial history of a pool that was managed by an earlier Kobe release, which had no revisions. The
+ * template that was stored as the pool's fallback becomes revision 1.
  */
 function revisionOfEarlierRelease({ templates }: PoolObserved, now: number): Revision[] {
   const template = templates.earlierRelease

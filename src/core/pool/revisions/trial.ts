@@ -61,7 +61,7 @@ function whyUnstarted({ observed: { pool }, proof }: Facts, { workloads }: Membe
 
 /**
  * Returns a failure message if an addon has still not started `creatingTimeout` after it was first seen unstarted. A
- * used member's workloads were last checked before its lease, so it counts only as of the time at which it became
+ * member that has been leased may have an old result, so its result is dated to the time at which the member became
  * Ready.
  */
 function overdueAddon(facts: Facts, unstarted: readonly Member[], since: string | undefined): string | undefined {

@@ -1,7 +1,8 @@
 /**
- * The drifted-creating rule recycles a member that is still Creating from an outdated template. It does so at once,
- * regardless of `maxRecycling`, `minReadyDuringUpgrade` or a pause. This makes a rollback fast, and keeps a bad
- * template from blocking a later good one. Members of the revision that a fallback or a pause serves are exempt.
+ * The drifted-creating rule recycles a member that is still Creating from an outdated template. It does so regardless
+ * of `maxRecycling`, `minReadyDuringUpgrade` or a pause, but not during a backoff. This makes a rollback fast, and
+ * keeps a bad template from blocking a later good one. Members of the revision that a fallback or a pause serves are
+ * exempt.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'

@@ -5,8 +5,8 @@
  *   reconciles cannot exceed the limit. A member that has been Recycling for longer than `creatingTimeout` stops
  *   counting, so that it cannot stall the upgrade.
  * - At least `minReadyDuringUpgrade` members, outdated or not, stay Ready.
- * - The member is not the last Ready one while a replacement is being created or could be. So a pool with size 1,
- *   `maxSurge: 1` and `minReadyDuringUpgrade: 0` gets its replacement first.
+ * - The member is not the last Ready one, or `mustKeepOne` lets the last one go. So a pool with size 1, `maxSurge: 1`
+ *   and `minReadyDuringUpgrade: 0` gets its replacement first.
  * - The new template has worked, if the pool waits for that. Until then, one member is recycled only if the new
  *   template cannot be tried without freeing its slot.
  *
@@ -121,8 +121,8 @@ function decide(facts: PoolFacts, planned: PartialPlan, wanted: number): Decisio
 }
 
 /**
- * Reports whether the last Ready member must be kept, which is the case if a replacement is being created or there is
- * room to create one first.
+ * Reports whether the last Ready member must be kept, because a replacement is being created or there is room to create
+ * one first. It is not kept if `maxSurge` is 0, or if the host cannot schedule the replacement.
  */
 function mustKeepOne({ options, by, members, now }: PoolFacts, planned: PartialPlan): boolean {
   if (options.maxSurge === 0) return false

@@ -1,7 +1,7 @@
 /**
  * Reports whether the operator's own earlier writes have yet to reach its cache, which may then lack members that
  * already exist. Rules that count members, such as scale-up, scale-down and drifted-ready, are skipped then. Rules that
- * recycle individual members, such as the unhealthy rule, still run, because their writes are conditional on the
+ * judge each member on its own, such as the unhealthy rule, still run, because their writes are conditional on the
  * member's UID and resourceVersion.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'

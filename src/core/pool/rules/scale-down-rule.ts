@@ -58,8 +58,8 @@ function shrink(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
 
 /**
  * Removes surplus members while an upgrade is paused, waiting or failed. Members that are kept from leases are removed
- * first, and members of the last template that worked are removed last. One member of the new revision is kept and not
- * counted; otherwise a small pool would give up its last working member for one that does not work.
+ * first, and members of the last template that worked are removed last. The member that tries the new revision is kept
+ * and not counted; otherwise a small pool would give up its last working member for one that does not work.
  */
 function shrinkHalted(facts: PoolFacts, planned: PartialPlan): RuleOutcome {
   const { options, withdrawn, proof, observed, trial } = facts

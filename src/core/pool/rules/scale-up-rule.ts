@@ -1,7 +1,7 @@
 /**
  * The scale-up rule creates members until the Ready members and the up-to-date Creating members reach the target. A
- * member that an earlier rule recycles is replaced in the same reconcile. The following limit how many are created, and
- * the tightest limit is named in the note:
+ * member that an earlier rule recycles can be replaced in the same reconcile. The following limit how many are created,
+ * and the tightest limit is named in the note:
  * - The template is unknown or unsupported.
  * - The host cannot schedule a member.
  * - The pool's member limit is reached. Recycling and quarantined members count too, unless they are stranded on a lost

@@ -1,4 +1,4 @@
-/** The unhealthy rule recycles all Unhealthy and Failed members, regardless of backoff, `minReadyDuringUpgrade` or a pause. */
+/** The unhealthy rule recycles Unhealthy and Failed members, regardless of backoff, `minReadyDuringUpgrade` or a pause. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
 import { recycle } from '../recycle.ts'

@@ -87,7 +87,7 @@ export function needsGolden(facts: PoolFacts): boolean {
 export function goldenOrigin(facts: PoolFacts, planned: PartialPlan): Origin | undefined {
   const { snapshots, failures, unsupported, options, now } = facts
   const { settings } = snapshots
-  // No golden member is created while ordinary members of the template fail, because it would fail too.
+  // No golden member is created while ordinary members of the template fail, because it would probably fail too.
   const mayTry =
     failures.consecutive === 0 && unsupported.length === 0 && now >= (snapshots.failures.nextAttemptAt ?? 0)
   if (settings === undefined || !needsGolden(facts) || !mayTry || !hasSpareRoom(facts, planned)) return undefined

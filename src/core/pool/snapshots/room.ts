@@ -1,6 +1,6 @@
 /**
  * Shares the slots under a pool's member limit between ordinary members and golden members, which are built only for a
- * snapshot. Ordinary members always come first.
+ * snapshot. Ordinary members have priority.
  */
 import { type PartialPlan, type PoolFacts, remaining } from '../facts.ts'
 import { placesOf } from '../member.ts'
