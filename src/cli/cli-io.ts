@@ -14,7 +14,7 @@ export interface CliIo {
   /** The name by which the user called the CLI: `kobe`, or `kubectl kobe` for the plugin. */
   readonly program?: string
   readonly onSignal?: (listener: (signal: EndingSignal) => void) => () => void
-  /** Asks the user a question and returns the answer. It is undefined if there is no terminal. */
+  /** Asks the user a question and returns the answer. This function is absent if there is no terminal. */
   readonly ask?: (question: string) => Promise<string>
   /** The clock for retries and polling. Defaults to the system clock. */
   readonly clock?: Clock

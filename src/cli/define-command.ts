@@ -36,7 +36,10 @@ export interface CommandDefinition {
   readonly examples?: readonly Example[]
   readonly args?: readonly ArgumentDefinition[]
   readonly options?: readonly OptionDefinition[]
-  /** True if the command does not call Kobe's API. It then lacks options such as `--endpoint` and `--target`. */
+  /**
+   * True if the command does not call the API of a configured endpoint. It then does not get the shared
+   * `TARGET_OPTIONS`, such as `--target`.
+   */
   readonly offline?: boolean
   readonly subcommands?: readonly CommandEntry[]
   /** Runs the command, and returns its exit code; undefined means 0. A command that only groups subcommands has no `run`. */
@@ -104,7 +107,7 @@ export interface CommandContext {
   onSignal(listener: (signal: EndingSignal) => void): () => void
   /** Returns true if the reader of stdout has closed the pipe. */
   readonly isStdoutClosed?: () => boolean
-  /** Asks the user a question and returns the answer. It is undefined if there is no terminal. */
+  /** Asks the user a question and returns the answer. This property is undefined if there is no terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined
   /** Returns the API client for the chosen endpoint. Throws a `KobeError` if no endpoint is configured. */
   api(): Promise<KobeApi>
@@ -120,7 +123,7 @@ export function defineCommand(definition: CommandDefinition): CommandDefinition 
 export const firstGiven = ({ options }: CommandInput, names: readonly OptionName[]): OptionName | undefined =>
   names.find((name) => options[name] !== undefined)
 
-/** Returns the value of a string option, or undefined if it was not given. */
+/** Returns the value of a string option, or undefined if it was not given and has no default. */
 export function stringOption(input: CommandInput, name: StringOptionName): string | undefined {
   const value = input.options[name]
   return typeof value === 'string' ? value : undefined

@@ -30,7 +30,7 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
   return EXIT.failure
 }
 
-/** Converts an expected error to a UserError. Returns undefined for any other error, which is then reported as a bug. */
+/** Converts an expected error to a UserError. Returns undefined for any other error. */
 export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)

@@ -116,7 +116,10 @@ function createContext(command: Command, io: CliIo): CommandContext {
   }
 }
 
-/** Returns how long the user is willing to wait, in milliseconds, or undefined if the command was not asked to wait. */
+/**
+ * Returns how many milliseconds to wait for a local Kobe that is still starting. It is undefined unless the command is
+ * a `wait` command or was given `--wait-timeout`.
+ */
 function patienceOf(command: Command): number | undefined {
   const { waitTimeout, timeout }: { waitTimeout?: string; timeout?: string } = command.opts()
   if (command.name() === 'wait') return parseTypedDuration(timeout) ?? Number.POSITIVE_INFINITY

@@ -53,7 +53,10 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   143: 'terminated (SIGTERM)',
 }
 
-/** `UnfinishedRun`: the fix tells how to continue, repeat or give up a run of `kobe node maintain` or `kobe node retire`. */
+/**
+ * `UnfinishedRun` marks an error whose advice says how to continue, repeat or give up a run of `kobe node maintain` or
+ * `kobe node retire`.
+ */
 type UserErrorCode = 'UnfinishedRun'
 
 interface UserErrorOptions {
@@ -100,7 +103,10 @@ export function userErrorOf(error: KobeError): UserError {
   return new UserError(messageOf(error), { why: error.why, fix: error.fix ?? fix, exitCode, cause: error })
 }
 
-/** Returns the error's message with "profile" replaced by "pool". The HTTP API's error texts call a pool a profile. */
+/**
+ * Returns the error's message. If the error refuses a pool, "profile" is replaced by "pool", because the HTTP API's
+ * error texts call a pool a profile.
+ */
 function messageOf({ reason = '', message }: KobeError): string {
   const isAboutPool = ['pool_not_found', 'pool_forbidden', 'invalid_profile'].includes(reason)
   return isAboutPool ? message.replace(/profile/i, 'pool') : message

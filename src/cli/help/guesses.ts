@@ -132,7 +132,8 @@ const READING =
 
 /**
  * Returns advice for a `word` that is not among `commands`. `path` is the program's name, followed by the commands
- * before that word. A word that resembles a read-only verb is never corrected to a command that changes something.
+ * before that word. A misspelt word is compared with the read-only verbs first, to avoid suggesting a command that
+ * changes something.
  */
 export function commandGuess(path: readonly string[], word: string, commands: readonly string[]): string | undefined {
   const [program, ...parents] = path

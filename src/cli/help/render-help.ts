@@ -54,7 +54,7 @@ const optionRow = (option: OptionDefinition): Row => [
 const commandRows = (entries: readonly CommandEntry[]): Row[] =>
   entries.filter(({ hidden }) => !hidden).map(({ name, summary }) => [name, summary])
 
-/** Wraps a long example command with backslashes. It never breaks between an option and its value, or inside quotes. */
+/** Wraps a long example command with backslashes. It does not break inside quotes, or between a `--long` option and its value. */
 function commandLines(command: string): string[] {
   if (command.length + 2 <= COLUMNS) return [`  ${command}`]
   const lines = [' ']

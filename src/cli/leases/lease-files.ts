@@ -48,8 +48,8 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
 }
 
 /**
- * Returns the caller's identity, or undefined if the server does not answer. That is safe, because file records from
- * older versions have no identity either.
+ * Returns the caller's identity, or undefined if the request fails. A file record may lack the identity, as those from
+ * older versions do.
  */
 async function identityOf(api: KobeApi): Promise<string | undefined> {
   const status = await api.call('getStatus', {}, { timeoutMs: 5_000, patienceMs: 2_000 }).catch(ignoreError())

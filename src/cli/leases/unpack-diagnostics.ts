@@ -1,6 +1,6 @@
 /**
- * Unpacks a diagnostics bundle. Its content is untrusted: pod and container names are sanitized, and nothing is written
- * outside the directory, through a symlink or over an existing file.
+ * Unpacks a diagnostics bundle. Its content is untrusted, so the names in it are sanitized before they become file
+ * names. An existing file is overwritten only with `force`.
  */
 
 import { lstatSync, writeFileSync } from 'node:fs'
@@ -27,7 +27,7 @@ interface Log {
 
 /**
  * Returns the files to write for a bundle: `bundle.json` with all of it, and one file for each resource kind and each
- * log. Malformed entries appear only in `bundle.json`.
+ * log. A log entry without text appears only in `bundle.json`.
  */
 export function bundleFiles(bundle: Readonly<Record<string, unknown>>): readonly BundleFile[] {
   const { resources, logs } = bundle

@@ -159,8 +159,8 @@ export async function seedDemo(client: KubeClient, namespace: string, size: Demo
 }
 
 /**
- * Returns true once the demo's pods are Ready. It checks that every PodDisruptionBudget allows an eviction, which each
- * does only when all of its pods are Ready.
+ * Returns true once every PodDisruptionBudget in the demo's namespace allows an eviction. The demo's own budgets do so
+ * only when all of their pods are Ready.
  */
 export async function hasDemoStarted(client: KubeClient): Promise<boolean> {
   const { items } = await client.list(DISRUPTION_BUDGETS, { namespace: WORKLOAD_NAMESPACE })

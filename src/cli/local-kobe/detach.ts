@@ -20,10 +20,7 @@ import { comparableOptions, type UpOptions } from './up-options.ts'
 
 export const LAUNCHER = join(PACKAGE_ROOT, 'bin', 'kobe.js')
 const POLL_MS = 25
-/**
- * How long to wait for the background Kobe to be ready. It is longer than the sum of the timeouts that `kobe up` has
- * for its host, its caches and its pools.
- */
+/** How long to wait for the background Kobe to be ready. */
 const START_TIMEOUT_MS = 180_000
 
 interface Request {
@@ -53,8 +50,8 @@ export async function runDetached(
 }
 
 async function start(dir: StateDir, request: Request, context: CommandContext): Promise<number> {
-  // The log first gets a name with this process's ID, because another start may be under way. It is renamed once it is
-  // known that no other start has won.
+  // The log first gets a name with this process's ID, because another `kobe up --detach` may be starting at the same
+  // time. The log is renamed unless that other start takes the state directory.
   const log = `${dir.detachedLog}.${process.pid}`
   const file = openSync(log, 'w', 0o600)
   const child = spawn(process.execPath, [LAUNCHER, 'up', '--quiet', ...request.flags], {

@@ -43,8 +43,8 @@ const pathForLoss = (dir: StateDir, prefix: string): string =>
 const copiesFolder = (dir: StateDir): string => pathForLoss(dir, COPIES_PREFIX)
 
 /**
- * Returns true if the host has lost writes and no start has handled that yet. The folder with the members' copies also
- * counts as handled, because a start may have been killed before it wrote the marker file.
+ * Returns true if the host has lost writes and no start has handled that yet. The loss also counts as handled if the
+ * folder with the members' copies exists, because a start may have been killed before it wrote the marker file.
  */
 export const hasNewLoss = (dir: StateDir): boolean =>
   lostAt(dir.host) !== undefined && ![copiesFolder(dir), pathForLoss(dir, HANDLED_PREFIX)].some(existsSync)

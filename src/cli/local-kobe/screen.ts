@@ -26,7 +26,7 @@ export interface ScreenFacts {
   readonly logPath: string
   readonly memory: boolean
   readonly adopted: boolean
-  /** The number of simulated nodes, or undefined if the simulation is off. */
+  /** The number of nodes of `--simulate-nodes`, or undefined without that option. */
   readonly simulatedNodes: number | undefined
   readonly demo: Demo | undefined
   readonly namespace: string
@@ -71,7 +71,7 @@ export function printSummary(output: Output, facts: ScreenFacts, loginPath: stri
   output.line()
 }
 
-/** Prints the commands to try next in another terminal. It is used only when Kobe runs in the foreground. */
+/** Prints the commands to try next in another terminal. */
 export function printNextSteps(output: Output, facts: ScreenFacts, hasContainers = false): void {
   const kubeconfig = nearTo(facts.cwd, facts.hostKubeconfig)
   output.line('Next, in another terminal:')
@@ -111,8 +111,8 @@ function simulationRow(nodes: number | undefined): string[][] {
 /** Returns the shell commands that another terminal needs to find `kobe` and this server. */
 export function shellSetup(env: Variables, cwd: string, stateDir: string): string[] {
   const bin = env['PATH']?.split(delimiter).find((dir) => existsSync(join(dir, 'kobe')))
-  // If `kobe` was found in node_modules/.bin, that folder has to be exported, because npm adds it to the PATH only
-  // under `npm start` and `npx`.
+  // If `kobe` was found in node_modules/.bin, that folder has to be exported. npm puts it on the PATH of the commands
+  // that it runs, so another terminal would not have it.
   const isLocalInstall = bin?.endsWith(join('node_modules', '.bin')) === true
   return [
     ...(isLocalInstall ? [`export PATH=${shellQuoted(bin)}:"$PATH"`] : []),

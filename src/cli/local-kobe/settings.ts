@@ -36,8 +36,8 @@ export interface UpSettings {
   httpPort?: number
   storage?: 'sqlite' | 'memory'
   /**
-   * True once a start has set up this state directory. Later starts then do not create the default pool again if the
-   * user has deleted it.
+   * True once a start has set up this state directory. If the user then deletes the default pool, a plain `kobe up`
+   * does not create it again.
    */
   seeded?: boolean
   namespace?: string
@@ -50,7 +50,7 @@ export interface UpSettings {
   leases?: readonly HeldLease[]
   /**
    * The registered clusters and unfinished node operations, for commands that run while the host API server does not.
-   * The field is written at every change, so it is also correct after a power cut.
+   * The field is written at every change, because a crash would leave no time to write it.
    */
   nodeWork?: NodeWork | undefined
 }

@@ -33,7 +33,7 @@ export interface UpOptions extends ListenerOptions, PoolChoice {
   readonly keepExpiredMs?: number
   /** Whether to cancel unfinished node operations instead of resuming them. */
   readonly cancelOperations: boolean
-  /** The number of simulated nodes on the host API. If unset, the simulation is off. */
+  /** The number of nodes that `--simulate-nodes` simulates on the host API. */
   readonly simulateNodes?: number
   /** The demo to set up: `nodes` adds a managed cluster with simulated nodes, and `node-pools` adds two pools of simulated nodes. */
   readonly demo?: Demo
@@ -95,7 +95,7 @@ export function comparableOptions({
 
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080
-/** The Kubernetes version that the embedded host and the default pool's members report. */
+/** The Kubernetes version that the embedded host reports. It is also the default version of the default pool. */
 export { EMBEDDED_VERSION } from '../../backends/embedded/git-version.ts'
 
 export interface UpContext {

@@ -16,7 +16,7 @@ export interface PoolSummary {
   /** The number of members that the pool should keep Ready. */
   readonly target: number
   readonly details: string
-  /** True if the pool is being deleted, stalled, failing or full of quarantined members, so waiting for it is pointless. */
+  /** True if waiting for the pool is pointless, for example because it is being deleted, stalled or failing. */
   readonly blocked: boolean
   /** True if a lease could still get a member of an earlier template. Set only for the pool that the options of `kobe up` describe. */
   readonly isOutdated?: boolean
@@ -98,7 +98,7 @@ function problemOf(pool: ClusterPool): string | undefined {
 export const isSettled = ({ ready, leased, target, blocked, isOutdated }: PoolSummary): boolean =>
   blocked || (ready + leased >= target && !isOutdated)
 
-/** Resolves when Ready plus Leased members reach the target in every pool that is not blocked, or on abort. */
+/** Resolves when every pool is settled (see `isSettled`), or when `signal` aborts. */
 export function waitWarm(
   caches: Caches,
   signal: AbortSignal,

@@ -33,7 +33,7 @@ export async function findOperation(
   )
 }
 
-/** Warns if the operation being shown is older than the cluster's last one, which happens if the last one has been deleted. */
+/** Warns if the operation being shown is older than the cluster's last one, as when the last one has been deleted. */
 function noteIfEarlier(
   output: CommandContext['output'],
   { lastOperation }: Answer<'getCluster'>,

@@ -6,7 +6,7 @@ import { type CommandInput, givenList, type OptionDefinition } from '../define-c
 
 type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 
-/** The overrides that also apply to operations that terminate no machine. */
+/** The overrides that `kobe cluster upgrade` shares with the rollout commands. */
 export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--accept-damage', description: 'continue although an earlier operation left workloads short of Ready pods, or a hook failed' },
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },

@@ -46,8 +46,9 @@ const describeForcing = ({ cluster, forcesDrainAfter }: Forcing): string | undef
   `Pods that are still on a node of ${cluster} after ${forcesDrainAfter} of its drain will be deleted, despite their disruption budgets, and even if no controller recreates them.`
 
 /**
- * Prints the plan's summary before an operation starts, and returns the warnings that were printed. A refused plan is
- * not printed as text; the operation reports its own refusal, since the plan may already be out of date.
+ * Prints the plan's summary before an operation starts, and returns the plan's notes that this summary shows as
+ * warnings. A refused plan is not printed as text; the operation reports its own refusal, since the plan may already be
+ * out of date.
  */
 export function announcePlan(
   context: CommandContext,

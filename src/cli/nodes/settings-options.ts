@@ -35,7 +35,10 @@ export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
 
 export const hasSettings = (input: CommandInput): boolean => Object.keys(settingsOf(input)).length > 0
 
-/** Returns the settings for each group named by `--group`, or undefined if no setting was given. */
+/**
+ * Returns the settings for each group named by `--group`, or undefined if neither a group nor a setting was given.
+ * Throws if only one of the two was given.
+ */
 export function settingsOptions(input: CommandInput): SettingsByGroup | undefined {
   const settings = settingsOf(input)
   const groups = listOption(input, 'group')

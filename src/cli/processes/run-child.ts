@@ -1,6 +1,6 @@
 /**
- * Runs the user's command in this terminal and returns its exit code. A signal is forwarded to the command, which is
- * killed if it has not exited after the grace period.
+ * Runs the user's command in this terminal and returns its exit code. Signals are forwarded to the command, except for
+ * Ctrl-C on a terminal. After a forwarded signal, the command is killed if it outlasts the grace period.
  */
 import type { ChildProcess } from 'node:child_process'
 import { constants } from 'node:os'

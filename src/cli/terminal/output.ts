@@ -72,8 +72,8 @@ const columnsOf = ({ isTTY, columns }: Sink, format: OutputFormat | undefined): 
   isTTY && columns && format !== 'wide' ? Math.max(MIN_COLUMNS, columns) : Number.POSITIVE_INFINITY
 
 /**
- * Returns the lines as printable text, wrapped to the terminal's width. An indented line without a label such as `fix:
- * ` is not wrapped, because it may be a command to copy.
+ * Returns the lines as printable text, wrapped to the terminal's width. An indented line is wrapped only if it starts
+ * with a label such as `fix:`, because it may otherwise be a command to copy.
  */
 export function renderNote(lines: readonly string[], sink: Sink, format: OutputFormat | undefined): string {
   const fit = (line: string): string[] => {

@@ -8,8 +8,8 @@ const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu
 export const printable = (text: string): string => text.replace(CONTROLS, ' ')
 
 /**
- * Escapes the control characters U+007F to U+009F in serialized JSON or YAML. The serializers escape only those below
- * U+0020, but put these inside double quotes, where a `\u` escape is valid.
+ * Escapes the control characters U+007F to U+009F in serialized JSON or YAML. The serializers leave them unescaped, but
+ * always inside double quotes, where a `\u` escape is valid.
  */
 export const printableData = (serialized: string): string =>
   serialized.replace(/[\u007f-\u009f]/g, (char) => `\\u00${char.charCodeAt(0).toString(16)}`)

@@ -3,7 +3,7 @@
 import { folded } from './live/line.ts'
 import { printable } from './printable.ts'
 
-/** The minimum width that text gets beside a label, or in the last column of a table. */
+/** The usual minimum width that text gets beside a label, or in the last column of a table. */
 export const MIN_COLUMNS = 30
 /** The last column may be this narrow if the table would otherwise become lists, which take several times as many lines. */
 const NARROW_COLUMNS = 16
@@ -17,7 +17,7 @@ const widthsOf = (lines: readonly Cells[]): number[] =>
 const startOfLast = (widths: readonly number[], gap: number): number =>
   widths.slice(0, -1).reduce((sum, width) => sum + width + gap, 0)
 
-/** Returns true if the table fits into `columns`. The last column can wrap, so it needs at most `MIN_COLUMNS`. */
+/** Returns true if the table fits into `columns`. The last column can wrap, so it needs at most `room` characters. */
 function fits(lines: readonly Cells[], gap: number, columns: number, room = MIN_COLUMNS): boolean {
   const widths = widthsOf(lines)
   return startOfLast(widths, gap) + Math.min(widths.at(-1) ?? 0, room) <= columns

@@ -120,8 +120,9 @@ async function copyState(dir: StateDir, copy: StateDir, settings: UpSettings, { 
     const members = await copyMembers(dir, copy, signal)
     const after = await observe()
     if ((before === undefined) !== (after === undefined)) continue
-    // If a member's phase changed during the copy, the host's copy may list it as free while its own copy already has a
-    // tenant's data. Its files are therefore left out, so that a restored Kobe replaces the member.
+    // If a member's phase changed during the copy, the copied host may list the member as free although the member's
+    // copied files already hold a tenant's data. Those files are therefore left out, so that a restored Kobe replaces
+    // the member.
     const changed = members.filter((name) => before?.phases.get(name) !== after?.phases.get(name))
     for (const name of changed) await rm(join(copy.members, name), { recursive: true, force: true })
     return before ?? settings

@@ -13,7 +13,7 @@ import type { ClusterDescription } from './cluster-file.ts'
 
 /**
  * Loads the code that sets up the ServiceAccount. The import is lazy because it pulls in a Kubernetes client, which
- * other commands do not need.
+ * most commands do not need.
  */
 const loadAccess = () => import('../../../operator/start/access-command.ts')
 

@@ -3,7 +3,10 @@
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof SHELLS)[number]
 
-/** The completion script for bash. It uses only features of bash 3.2, which macOS ships. */
+/**
+ * The completion script for bash. It also runs in bash 3.2, which macOS ships, but offers no files there because that
+ * version lacks `compopt`.
+ */
 const BASH = `# bash completion of kobe. Load it in this shell:  eval "$(kobe completion bash)"
 _kobe() {
     local line directive=4

@@ -54,7 +54,7 @@ export function saveConfig(output: Output, path: string, content: Buffer | strin
   if (exposure !== undefined) output.note(`warning: ${exposure}`)
 }
 
-/** Converts a config to the fields of its file. Legacy field names are never written. */
+/** Converts a config to the fields of its file. */
 function toFileFormat({ currentTarget, targets }: StoredConfig) {
   return { ...(currentTarget === undefined ? {} : { current_target: currentTarget }), targets }
 }

@@ -22,7 +22,7 @@ import type { Tone } from '../../terminal/live/line.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 /**
- * Matches the environment variables that the demo's commands do not inherit, because they would point a command at the
+ * Matches the environment variables that the demo's commands do not inherit, because they could point a command at the
  * user's own Kobe, clusters or files.
  */
 const FOREIGN_VARIABLE = /^(KOBE_|KUBE|GITHUB_|OPERATOR_NAMESPACE$)/

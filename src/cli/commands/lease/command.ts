@@ -224,8 +224,8 @@ async function waitOrCancel(
 }
 
 /**
- * Replaces the advice of a timeout error for `--from-file`, where the request is cancelled. The usual advice is to keep
- * waiting, which would yield a cluster without the file's content.
+ * Replaces the advice in a timeout error of `--from-file`, because that option cancels the request on a timeout. The
+ * usual advice is to keep waiting, which would yield a cluster without the file's content.
  */
 function asCancelled(error: unknown): unknown {
   if (!(error instanceof KobeError) || error.code !== 'timeout') return error

@@ -35,7 +35,7 @@ function mismatchOf(lease: LeaseSummary, { pool, verified, from }: Wanted): stri
   return verified && lease.cleanup_mode === undefined ? 'was leased without --verified' : undefined
 }
 
-/** Extends a bound lease by `ttl`, if one is given. A rejected extension is only a warning, because the lease is still usable. */
+/** Extends a bound lease by `ttl`, if one is given. A refusal with status 400 is only a warning, because the lease is still usable. */
 export async function extendIfAsked(
   context: CommandContext,
   lease: LeaseSummary,

@@ -1,4 +1,4 @@
-/** Implements `kobe operator`, which runs the operator against an existing host cluster until it gets SIGTERM. */
+/** Implements `kobe operator`, which runs the operator against an existing host cluster until a signal stops it. */
 import { hostname } from 'node:os'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type LogLevel, processEnv, readChartSettings } from '../../../config.ts'
@@ -53,8 +53,8 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
       syncImage,
       log,
     })
-    // The operator refuses to start if the host knows none of the members in the state directory, because the
-    // kubeconfig's current context may have changed since the last start. In a pod, the host cannot change.
+    // With a kubeconfig, the operator refuses to start if the state directory has members and the host knows none of
+    // them. The kubeconfig's current context may have changed since the last start. In a pod, the host cannot change.
     if (options.kubeconfig !== undefined && (await backends.hasOnlyOrphans())) {
       const why = `the host ${client.server} has no ClusterInstance with the UID of any of them`
       const fix = 'use the kubeconfig and context that the operator ran with, or choose another --state-dir'

@@ -71,8 +71,8 @@ export async function showUntilResult(
       (sum, { revision, ready }) => (revision === status.revision ? sum : sum + ready),
       0,
     )
-    // Ending the progress line forces a new one for each replaced member. Without a terminal, a progress message that
-    // differs only in its numbers would be suppressed.
+    // Without a terminal, a progress message is suppressed if only its numbers have changed. Ending the progress line
+    // here makes each replaced member get a line anyway.
     if (outdated < lastOutdated && status.undoTo === undefined) output.progressDone()
     lastOutdated = outdated
     output.progress(`${name}: ${describeProgress(status)}`, { status })

@@ -7,7 +7,7 @@ import { requireServerRuntime } from '../../host/listener-options.ts'
 import { UserError, usageError } from '../../user-error.ts'
 
 /**
- * The V8 flags for a process that runs only the syncer. The syncer is mostly idle, and every pool member runs one, so
+ * The V8 flags for a process that runs only the syncer. The syncer is mostly idle, and each vkobe member runs one, so
  * memory matters more than speed. The flags turn off the optimizing compilers, also for the WebAssembly HTTP parser,
  * and keep the heap small. They are set in code because NODE_OPTIONS does not accept them.
  */

@@ -38,8 +38,8 @@ const PATIENCE_MS = 30_000
 const POLL_MS = 100
 
 /**
- * Creates the demo's workloads, and then the nodes of the new pool. The new nodes are added only once the workloads are
- * running, so that all pods start on the old pool.
+ * Creates the demo's workloads, waits for them to run, and then adds the nodes of the new pool. This order makes the
+ * pods start on the old pool.
  */
 export async function seedNodePools(client: KubeClient, world: SimulatedWorld): Promise<void> {
   const deadline = systemClock.monotonic() + PATIENCE_MS

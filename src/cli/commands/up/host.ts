@@ -59,7 +59,7 @@ function givenHost(path: string): HostHandle {
 
 /**
  * Returns a user-facing error if the host API server was too slow, or if the host of `--host-kubeconfig` was
- * unreachable or refused a request. Returns undefined for any other error.
+ * unreachable or denied access. Returns undefined for any other error.
  */
 export function givenHostError(error: unknown, { hostKubeconfig }: UpOptions): UserError | undefined {
   if (hostKubeconfig === undefined || !isKubeError(error)) return slowHostError(error)

@@ -10,12 +10,12 @@ import { describeTimeLeft } from '../../terminal/progress.ts'
 interface EndWait {
   readonly id: string
   readonly timeoutMs: number | undefined
-  /** Whether the wait also ends once the lease is Bound. */
+  /** Whether `waitForEnd` also returns once the lease is Bound. */
   readonly orBound: boolean
 }
 
 /**
- * Polls a lease until it has ended, and returns it. A deleted lease counts as ended.
+ * Polls a lease until it has ended (or, with `orBound`, is Bound), and returns it. A deleted lease counts as ended.
  * @throws KobeError if the timeout passes or the API fails.
  */
 export function waitForEnd(

@@ -31,7 +31,10 @@ const POLL_MS = 2_000
 const LIMITS = { timeoutMs: 2 * FINAL_WAIT_MS.strict, maxResponseBytes: 4 << 20 }
 const MAX_LINES = 20
 
-/** Fetches the cluster's simulation report. Returns a KobeError if the cluster does not answer, and undefined if it has no report. */
+/**
+ * Fetches the cluster's simulation report. Returns a KobeError if the cluster does not answer or returns a 5xx status,
+ * and undefined if it has no report.
+ */
 async function readReport(
   lease: Lease,
   path: string,
@@ -89,9 +92,9 @@ export async function isStrictCluster(lease: Lease, signal: AbortSignal): Promis
 }
 
 /**
- * Polls the cluster's simulation report, and prints once why each custom object is waiting, and on a strict cluster
- * also each workload. Returns a function that stops the polling and returns whether the cluster is strict, or undefined
- * if it never answered.
+ * Polls the cluster's simulation report, and prints once why each custom object is waiting. On a strict cluster, it
+ * does the same for workloads. Returns a function that stops the polling. That function resolves to whether the cluster
+ * is strict, or to undefined if the cluster never answered.
  */
 export function followSimulation(lease: Lease, say: Say, told: Told = new Set()): () => Promise<boolean | undefined> {
   const stop = new AbortController()

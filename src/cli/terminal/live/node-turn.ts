@@ -63,7 +63,7 @@ export class NodeTurn {
     return isWide ? `${words} (${step})` : words
   }
 
-  /** What the node is waiting for, or undefined if it has waited for less than `BRIEF_MS`. */
+  /** What the node is waiting for. It is undefined until the node has waited for `BRIEF_MS`, and while the user's command runs. */
   get obstacle(): string | undefined {
     const isCommand = this.node.step === 'Changing' && this.#words.command
     return isCommand || this.#seenAt - this.#obstacleSince < BRIEF_MS ? undefined : obstacleOf(this.node)

@@ -24,8 +24,8 @@ export interface Watched {
 }
 
 /**
- * Shows an operation's progress until it ends, and returns the exit code.
- * @throws UserError if the operation does not succeed, or KobeError on a timeout or an API error.
+ * Shows an operation's progress until it ends or the user stops watching, and returns the exit code.
+ * @throws UserError if the outcome counts as a failure, or KobeError on a timeout or an API error.
  */
 export async function watchOperation(
   context: CommandContext,

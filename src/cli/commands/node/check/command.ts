@@ -29,7 +29,7 @@ export const checkNodesCommand = defineCommand({
   ],
   async run(context, input) {
     const choice = clusterChoice(context, input)
-    // The import is lazy because the module pulls in the planner and a Kubernetes client, which other commands do not need.
+    // The import is lazy because the module pulls in the planner and a Kubernetes client, which most commands do not need.
     const { checkNodes } = await import('./check-nodes.ts')
     return await checkNodes(context, choice, listOption(input, 'accept'), scopeOf(input))
   },

@@ -58,7 +58,7 @@ function warningsOf({ damage, unverified, commanded = [] }: Leftovers): string[]
 }
 
 /**
- * Returns a warning for each node of a retirement whose command did not finish. If the Node is already deleted, the
+ * For a retirement, returns a warning for each node whose command did not finish. If the Node is already deleted, the
  * run's record is the only sign that its machine may still exist.
  */
 const unfinishedMachines = (record: RunRecord | undefined): string[] =>

@@ -24,7 +24,7 @@ export const maintainCommand = defineCommand({
   options: [...KUBECONFIG_OPTIONS, ...MAINTAIN_OPTIONS],
   async run(context, input) {
     requireCurrentNode('node maintain')
-    // The import is lazy because the module pulls in the controllers, which other commands do not need.
+    // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { maintain } = await import('./maintain.ts')
     return await maintain(context, input)
   },

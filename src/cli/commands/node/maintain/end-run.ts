@@ -55,7 +55,7 @@ function howToGoOn(record: RunRecord, { suspects }: RunResult): string {
 
 /**
  * Returns true if the run stopped at the time of `--until` and left nodes for a resume. The result lists at most
- * `MAX_LISTED` left-out nodes, so a full list is assumed to hide such a node.
+ * `MAX_LISTED` left-out nodes. If that list is full, one of the unlisted nodes is assumed to wait for a resume.
  */
 function isPostponed({ request: { until } }: Run, ended: OperationView | undefined): boolean {
   const { leftOut = [] } = ended?.result ?? {}

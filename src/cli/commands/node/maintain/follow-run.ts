@@ -39,8 +39,9 @@ const DUPLICATE_MS = 200
 const MAX_OUTAGE_MS = 300_000
 
 /**
- * Returns a logger that prints each distinct error that the controller will retry, once. Conflicts and connection
- * errors are not printed, because an outage is reported as a whole.
+ * Returns a logger that prints each distinct error of the controller once. It prints nothing while the lock is not
+ * held. It also skips conflicts, expired watches, and connection or authentication errors, because an outage is
+ * reported as a whole.
  */
 export function troubleLog({ context, lock }: Session): Log {
   const told = new Set<string>()

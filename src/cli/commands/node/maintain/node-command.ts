@@ -106,7 +106,8 @@ async function supervise(
   const problem = values && valuesProblem(values, command)
   if (problem !== undefined) throw new Error(problem)
   const [program = '', ...args] = values ? withValues(command, values) : command
-  // `SSH_ASKPASS_REQUIRE=never` keeps ssh from asking for a password in a window, which it would do because the command has no terminal.
+  // Without a terminal, ssh may ask for a password in a window. `SSH_ASKPASS_REQUIRE=never` prevents that, unless the
+  // user's environment overrides it.
   const env = {
     SSH_ASKPASS_REQUIRE: 'never',
     ...processEnv(),

@@ -70,7 +70,7 @@ export function openOutputFile(onLine: (line: string) => void): OutputFile {
   }
   const emit = (line: string): void => onLine(stripVTControlCharacters(line))
   function read(): void {
-    // If the bytes that were read last have changed, reading starts over. Without the `cat` relay, the command can truncate the file.
+    // Without the `cat` relay, the command can truncate the file. So if the bytes that were read last have changed, reading starts over.
     if (!bytesAt(offset - last.length, last.length).equals(last)) [offset, last] = [0, Buffer.alloc(0)]
     const chunk = bytesAt(offset, CHUNK_BYTES)
     if (chunk.length === 0) return

@@ -74,8 +74,9 @@ export function newRecord(request: MaintainRequest, stored: StoredRun | undefine
 }
 
 /**
- * Throws if a resume has fewer `--healthy-if` or `--next-if` checks than the original run. Only their number is stored,
- * not their commands, so the resume would otherwise continue unchecked without anybody noticing.
+ * Throws if a resume has fewer `--healthy-if` or `--next-if` checks than the original run, unless `--without-checks` is
+ * given. The record stores only the number of checks, not their commands, so the resume would otherwise continue
+ * unchecked without anybody noticing.
  */
 function requireChecksAgain({ options, dropsChecks }: MaintainRequest, record: RunRecord): void {
   const given: Readonly<Record<string, number>> = options.checks ?? {}

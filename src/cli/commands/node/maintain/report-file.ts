@@ -48,7 +48,7 @@ export async function askRequester({ cluster, context: { signal } }: Session): P
   return `${user ?? `the user of context ${cluster.context}`} on ${hostname()}`
 }
 
-/** Writes a file, and returns the reason if that fails. It does not throw, so that a failed write does not hide the run's result. */
+/** Writes a file. If the write fails, returns the reason instead of throwing, so that the failure does not hide the run's result. */
 function trySave(path: string, text: string): string | undefined {
   try {
     saveFile(path, text)

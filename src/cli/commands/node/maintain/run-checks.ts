@@ -54,7 +54,7 @@ export class RunChecks implements RunnerChecks {
     return result.outcome
   }
 
-  /** Returns one sentence for each failed check that `message` mentions, which quotes the last line of that check's output. */
+  /** Returns one sentence for each failed check that `message` mentions. The sentence quotes the last line of that check's output. */
   lastLinesFor(message: string): string[] {
     return [...this.#lastFailures.values()]
       .filter(({ check, node = '', line }) => line && message.includes(`${check.name} fails`) && message.includes(node))

@@ -74,8 +74,8 @@ function printRetired({ context: { output } }: Run, result: RunResult, ended: Op
 }
 
 /**
- * Prints the nodes that stay cordoned, with the reasons. If the only such node is the one that failed, the reason is
- * left out, because the error that follows gives it.
+ * Prints the nodes that stay cordoned, with the reasons. If the only such node is the one that failed, and its command
+ * has ended, the reason is left out because the error that follows gives it.
  */
 function printStillCordoned({ context, store }: Run, result: RunResult, ended: OperationView | undefined): void {
   const [{ node = '' } = {}, another] = result.cordoned

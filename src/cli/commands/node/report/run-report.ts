@@ -39,7 +39,7 @@ export function systemRow({ node, rebooted, before, after }: SystemView): string
 export const keptReportPath = ({ env }: CommandContext, run: string): string =>
   join(env.configHome, 'kobe', 'reports', `${encodeURIComponent(run)}.json`)
 
-/** Returns the saved report of a run, or undefined if no run of this name has ended on this machine. */
+/** Returns the saved report of a run, or undefined if this machine has no report under that name. */
 export function readKeptReport(context: CommandContext, run: string): RunReport | undefined {
   const path = keptReportPath(context, run)
   const report: unknown = existsSync(path) ? parseJson(readUserFile(path)).value : undefined

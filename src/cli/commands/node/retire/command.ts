@@ -26,7 +26,7 @@ export const retireCommand = defineCommand({
   options: [...KUBECONFIG_OPTIONS, ...RETIRE_OPTIONS],
   async run(context, input) {
     requireCurrentNode('node retire')
-    // The import is lazy because the module pulls in the controllers, which other commands do not need.
+    // The import is lazy because the module pulls in the controllers, which most commands do not need.
     const { retire } = await import('../maintain/maintain.ts')
     return await retire(context, input)
   },

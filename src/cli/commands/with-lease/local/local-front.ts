@@ -1,6 +1,7 @@
 /**
- * Serves the HTTP and HTTPS ports of `kobe with-lease --local`. Until the operator has started, requests for the leased
- * cluster are relayed straight to it. Afterwards, every request is handed to the operator.
+ * Serves the HTTP and HTTPS ports of `kobe with-lease --local`. Until the operator has started, ordinary requests for
+ * the leased cluster are relayed straight to that cluster. Other requests start the operator. Once it runs, it handles
+ * all requests.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'

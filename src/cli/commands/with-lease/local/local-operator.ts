@@ -1,6 +1,6 @@
 /**
- * Starts the host API server and the operator of `kobe with-lease --local`. This file is loaded lazily, so a short
- * command never loads it.
+ * Starts the host API server and the operator of `kobe with-lease --local`. This file is loaded lazily, because a short
+ * command may finish without needing the operator.
  */
 import { randomBytes } from 'node:crypto'
 import type { Draft } from '../../../../api/resource.ts'

@@ -1,7 +1,7 @@
 /**
- * Runs the temporary Kobe of `kobe with-lease --local`. The host API server, the operator and the members all run in
- * this process, which starts fastest and leaves no process behind, however this one ends. A simulated cluster starts
- * before the operator, which follows when a request needs it, or after a few seconds.
+ * Runs the temporary Kobe of `kobe with-lease --local`. The host API server, the operator and the simulated members all
+ * run in this process, so they start fast and cannot outlive it. With the default pool, the cluster usually starts
+ * first. The operator then follows when a request needs it, or after a few seconds.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -125,8 +125,8 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
 }
 
 /**
- * Opens Kobe's ports without starting the operator. Returns an API client that creates the first lease by itself if it
- * can, and starts the operator for any other call.
+ * Opens Kobe's ports without starting the operator, and returns an API client. If it can, the client creates the first
+ * lease by itself, and then also answers `getLease` and `releaseLease`. Any other call starts the operator.
  */
 async function serveOnDemand(
   given: Omit<LocalParts, 'publicUrl'>,
