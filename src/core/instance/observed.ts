@@ -107,7 +107,7 @@ export interface Evidence {
 
 /**
  * The lease that is using or has used the instance (see `holderOf`), or else the lease that the instance names. The
- * cache may not show a new binding yet, so a state that would get the member recycled must come from a direct API read.
+ * cache may not show a new lease or binding yet, so `absent` must rest on a direct API read or on an observed deletion.
  */
 export type LeaseOfInstance =
   | { readonly state: 'none' }

@@ -11,7 +11,7 @@ import type { LastProbe, QueueView } from './queue-view.ts'
 /**
  * The instance that the lease's `status.binding` names, matched by UID. The cached instance is trusted if it has this
  * lease's binding or is free. Otherwise the cache may lag behind Kobe's own write, so the instance is read from the API
- * server. `absent` comes only from such a read.
+ * server. `absent` comes from such a read, or from a deletion that the cache has seen.
  */
 export type BoundInstance =
   | { readonly state: 'none' }
@@ -24,7 +24,10 @@ export interface LeaseObserved {
   readonly lease: ClusterLease
   /** The pool that `spec.poolRef` names, or undefined if it does not exist. */
   readonly pool: ClusterPool | undefined
-  /** Every Pending lease of the pool, including this one. The queue is computed from these leases and is not stored. */
+  /**
+   * Every Pending lease of the pool, including this one. It may be empty if this lease is not Pending. The queue is
+   * computed from these leases and is not stored.
+   */
   readonly pending: readonly ClusterLease[]
   /** Every instance of the pool. */
   readonly instances: readonly ClusterInstance[]
