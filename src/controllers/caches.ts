@@ -25,9 +25,9 @@ export const BY_CLUSTER = 'cluster'
 /** The informers that the controllers and the HTTP API share, so that each sees the others' writes at once. */
 export interface ControllerCaches {
   readonly pools: Informer<ClusterPool>
-  /** The ClusterInstances, with the indexes `BY_POOL`, `BY_NAME` and `BY_LEASE`. */
+  /** The ClusterInstances. Their indexes include `BY_POOL`, `BY_NAME` and `BY_LEASE`. */
   readonly instances: Informer<ClusterInstance>
-  /** The ClusterLeases, with the indexes `BY_POOL` and `BY_INSTANCE`. */
+  /** The ClusterLeases. Their indexes include `BY_POOL` and `BY_INSTANCE`. */
   readonly leases: Informer<ClusterLease>
   readonly bootstraps: Informer<BootstrapConfig>
   readonly policies: Informer<AccessPolicy>

@@ -1,7 +1,7 @@
 /**
- * Orders the two writes that take a pool member out of Ready: reserving it for a lease, and recycling it because it is
- * outdated. Each write has a precondition only on its own member. If they overlapped, one member's reservation could be
- * stored first, and another's recycle would then leave fewer Ready members than `minReadyDuringUpgrade`.
+ * Orders two kinds of write that take a pool member out of Ready: reserving it for a lease, and recycling it because it
+ * is outdated. Each write has a precondition only on its own member. If they overlapped, one member's reservation could
+ * be stored first, and another's recycle would then leave fewer Ready members than `minReadyDuringUpgrade`.
  */
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 

@@ -23,10 +23,7 @@ import type { UsageLog } from './pool/usage-log.ts'
 
 export { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from './caches.ts'
 
-/**
- * The operator settings that affect how members are built. They are an input of a pool's spec hash, and are recorded in
- * each member's `status.createdWith`.
- */
+/** The facts about this operator that are recorded in a member's `status.createdWith`. `syncImage` is also an input of the spec hash. */
 export interface OperatorFacts {
   readonly version: string
   /** The syncer image from `KOBE_SYNC_IMAGE`. Only vkobe pools use it. */
@@ -65,7 +62,7 @@ export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly sessions: Sessions
   /** The providers that run machines, by type. */
   readonly providers: ReadonlyMap<string, Provider>
-  /** The connection to each managed cluster's provider, with its caches and backoff. Every provider call goes through one. */
+  /** The connection to each managed cluster's provider, with its caches and backoff. */
   readonly providerLinks: ProviderLinks
   /** Runs the health checks of the managed clusters. */
   readonly health: HealthMonitor

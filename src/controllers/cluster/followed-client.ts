@@ -140,7 +140,7 @@ class FollowedWatch {
 const cacheKey = ({ plural }: ResourceType, { fieldSelector = '' }: Selectors = {}): string =>
   `${plural}?${fieldSelector}`
 
-/** Wraps a client to track its watches. `changed` is called whenever the result of `isFollowing` may have changed. */
+/** Wraps a client to track its watches. `changed` is called when a watch opens or ends. */
 export function followClient(inner: KubeClient, clock: Clock, changed: () => void): FollowedClient {
   const watches = new Map<string, FollowedWatch>()
   const listeners = new Set<LapseListener>()

@@ -163,8 +163,8 @@ function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedNode): str
 }
 
 /**
- * Reports whether a Node has no control plane role and does not run etcd. This overrides the type that the provider
- * reports, because a worker is taken down without a check of etcd's quorum.
+ * Reports whether a Node has no control plane role and does not run etcd. If it has either, it is not treated as a
+ * worker even if the provider calls it one, because a worker is taken down without a check of etcd's quorum.
  */
 const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)

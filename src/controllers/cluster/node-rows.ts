@@ -9,7 +9,7 @@ import { requestedRestart } from '../../core/nodes/state/restart.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { type ObserveOptions, observeMembers } from './observe-cluster.ts'
 
-/** Returns one row for each node, sorted by the order of `spec.nodeGroups` and then by name. */
+/** Returns one row for each node that is in a node group, sorted by the order of `spec.nodeGroups` and then by name. */
 export async function nodeRows(
   deps: ControllerDeps,
   cluster: ManagedCluster,

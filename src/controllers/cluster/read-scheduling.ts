@@ -1,7 +1,7 @@
 /**
  * Reads the objects other than pods and nodes that decide where pods can run and how many should run. None of these
  * kinds is required. A kind that cannot be watched, for example because the role may only list it, is listed on demand.
- * A kind that cannot be listed either is reported in `unreadable`.
+ * A failed list is reported in `unreadable`, except that of the Events about pod sandboxes.
  */
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'

@@ -173,8 +173,8 @@ function startOptionalCaches(options: CachesOptions, stop: AbortSignal) {
 }
 
 /**
- * Calls `notify` for the events that need a reconcile. It ignores node heartbeats and pods that no operation waits for,
- * because a large cluster never stops changing.
+ * Calls `notify` for the events that need a reconcile. A large cluster never stops changing, so node heartbeats are
+ * ignored. A pod event counts only if the pod's node is cordoned, or a running operation waits for the event.
  */
 function subscribe(
   { nodes, pods, budgets }: Pick<SessionCaches, 'nodes' | 'pods' | 'budgets'>,

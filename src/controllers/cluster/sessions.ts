@@ -62,7 +62,7 @@ export interface Sessions {
    * @throws if no client can be created for the cluster
    */
   of(cluster: ManagedCluster): Promise<ClusterSession>
-  /** Calls the listener with a cluster's key whenever one of its nodes or pods has changed, or `notify` was called. */
+  /** Calls the listener with a cluster's key when its caches see a change that needs a reconcile, or `notify` is called. */
   on(listener: (cluster: string) => void): () => void
   /** Calls the listeners for a change that the informers do not see, such as a late answer from the provider. */
   notify(cluster: string): void

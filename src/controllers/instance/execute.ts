@@ -126,7 +126,7 @@ function note(pass: InstancePass, evidence: Partial<InstanceMemory['evidence']>)
   pass.memory.evidence = { ...pass.memory.evidence, ...evidence }
 }
 
-/** Returns the member and its backend, or a message that says which is missing. Callers report that message as a failure of the member. */
+/** Returns the member and its backend, or a message that says which of them is missing. */
 function withBackend(pass: InstancePass): ServedMember | { readonly missing: string } {
   const member = memberOf(pass.deps, pass.observed.instance)
   if (member === undefined) return { missing: 'status.createdWith is missing' }

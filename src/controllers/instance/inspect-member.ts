@@ -20,7 +20,7 @@ import type { ControllerDeps } from '../deps.ts'
 import { memberOf } from './member-target.ts'
 import { fitLabel } from './setup/bootstraps/run-job.ts'
 
-/** Returns the state of each part of a member. It never throws: a part that cannot be looked up has the state `unknown`. */
+/** Returns the state of each part of a member. A failed lookup does not throw, but gives its part the state `unknown`. */
 export async function inspectMember(
   deps: ControllerDeps,
   instance: ClusterInstance,

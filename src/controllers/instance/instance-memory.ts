@@ -20,7 +20,7 @@ export interface InstanceMemory {
 
 export interface InstanceMemories {
   of(uid: string): InstanceMemory
-  /** Drops the backend's earlier results, because the member may have changed. */
+  /** Drops the results of `ensure`, `destroy` and unfinished copies, because the member may have changed. */
   memberChanged(uid: string): void
   /** Records that the kubeconfig Secret that this process published was deleted. */
   kubeconfigLost(uid: string): void

@@ -1,6 +1,6 @@
 /**
- * Collects the input of `planInstance`, mostly from the caches. Anything that would end a member's use (a lease or pool that seems to be
- * gone) is read from the API server, because a cache may lag behind the write that bound it.
+ * Collects the input of `planInstance`, mostly from the caches. A lease or pool that is merely missing from its cache
+ * is read from the API server. The cache may lag behind, and a wrong `absent` would get the member recycled.
  */
 
 import type { KubeObject } from '../../api/resource.ts'

@@ -21,7 +21,7 @@ export async function createConnectToken(deps: ControllerDeps, lease: ClusterLea
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
     const present = await client.get(SECRETS, tokenRef(lease))
-    // An existing token of this lease is kept. It was created before a crash, or by a request whose response was lost.
+    // An existing token of this lease is kept. The HTTP API may have created it, or an earlier attempt of this controller.
     caches.secrets.record(isTokenOf(present, lease) ? present : await replaceForeign(deps, present, lease))
   }
 }

@@ -30,7 +30,7 @@ export function auditReceipt(log: Log, receipt: TeardownReceipt, lease: ClusterL
   audit(log, `cleanup.${receiptState(receipt)}`, { ...(lease && leaseAuditFields(lease)), ...names, receipt })
 }
 
-/** Counts a cleanup once per state, however often its receipt is updated. */
+/** Counts a cleanup in the metric, unless the lease already has a receipt in the same state. */
 export function countReceipt(
   { metrics }: ControllerDeps,
   receipt: TeardownReceipt,

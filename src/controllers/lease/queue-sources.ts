@@ -105,7 +105,10 @@ export function createQueueSources(
   ]
 }
 
-/** Returns the parts of a pool that affect its queue, for comparison. The member counts are left out, because they change all the time. */
+/**
+ * Returns the parts of a pool that affect its queue, for comparison. The exact member counts are left out, because they
+ * change all the time.
+ */
 function queueInputs(pool: ClusterPool): string {
   const { phase, creating = 0, observedGeneration, nextAttemptAt, conditions } = pool.status ?? {}
   const findings = [ConditionType.CapacityBlocked, ConditionType.Stalled]

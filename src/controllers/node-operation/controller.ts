@@ -35,7 +35,10 @@ import { createPreviews } from './preview.ts'
 /** The delay between a node or pod event and the reconcile, so that a burst of events causes only one. */
 const DEBOUNCE_MS = 50
 
-/** The minimum interval between an operation's status writes within one phase. It limits the number of writes for each node. */
+/**
+ * The minimum interval between an operation's status writes, unless `urgentPart` has changed. It limits the number of
+ * writes for each node.
+ */
 const STATUS_INTERVAL_MS = 2_000
 
 export function createOperationController(deps: ControllerDeps, statusIntervalMs = STATUS_INTERVAL_MS): Controller {

@@ -47,7 +47,10 @@ export interface OperationSubject {
   readonly cluster: ManagedCluster
 }
 
-/** Reads an operation and its ManagedCluster from the API server, which must precede every action. Returns undefined if either is gone. */
+/**
+ * Reads an operation and its ManagedCluster from the API server, as is done before a guarded action. Returns undefined
+ * if either is gone or was recreated.
+ */
 export async function freshSubject(
   { client, caches }: ControllerDeps,
   { operation, cluster }: OperationSubject,
@@ -99,8 +102,8 @@ export async function observeOperation(
   const obstacles = groups && (await observeObstacles(seen, groups, freshControlPlane ? CALL_TIMEOUT_MS : undefined))
   const mayClaim = cluster.status?.operation === undefined && !hasEnded(operation)
   const upgrade = mayClaim ? await observeUpgrade(seen, operation.spec) : {}
-  // Freezes are read last, and from the API server before any action. A lagging watch must not let another node go down
-  // after a freeze was created.
+  // Freezes are read last, and from the API server whenever other data is read afresh. A lagging watch must not let
+  // another node go down after a freeze was created.
   const triggers = await readTriggers(deps, cluster, { fresh: freshness !== Freshness.Cached })
   const freezes = freezesFor(cluster, triggers)
   return {

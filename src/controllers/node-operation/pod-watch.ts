@@ -27,7 +27,7 @@ import { podsToPlanWith } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 
 /**
- * The maximum number of buffered pod events, which pile up only while reconciles fail. Beyond it, the events are
+ * The maximum number of buffered pod events, which pile up while no reconcile consumes them. Beyond it, the events are
  * dropped and that period is recorded as unwatched.
  */
 const MAX_EVENTS = 100_000

@@ -160,8 +160,8 @@ async function previewRun(
 }
 
 /**
- * Converts a preview's most serious findings to notes. The loss of emptyDir data is not reported, because nearly every
- * pod has an emptyDir.
+ * Converts a preview's most serious findings to notes. The loss of emptyDir data is not reported, because so many pods
+ * have an emptyDir.
  */
 function notesOf({ findings, notes }: DrainsPreview): readonly Note[] {
   const news = findings.filter(({ kind }) => kind !== 'EmptyDir').toSorted(worstFirst)

@@ -1,6 +1,6 @@
 /**
- * Builds the timeline of each operation from its reconciles, and stores it periodically. A failure to store it never
- * delays the operation.
+ * Builds the timeline of each operation from its reconciles, and stores it periodically. A failure to store it is
+ * logged, and does not fail the operation's reconcile.
  */
 
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'

@@ -18,8 +18,8 @@ import type { Addon } from '../../api/v1alpha1/cluster-template.ts'
 import { parseHelmIgnore } from './helm-ignore.ts'
 
 /**
- * How often a pool checks its local charts for changes. The interval is short, so that an edit is noticed before a
- * `kobe lease --fresh` that follows it has started.
+ * How often a pool checks its local charts for changes. The interval is short, so that an edit is normally noticed
+ * before the user's next `kobe lease --fresh` has started.
  */
 export const CHART_POLL_MS = 200
 /**
@@ -47,7 +47,10 @@ export interface LocalCharts {
   /** Returns the digest of each file, by its path within the chart. If `path` is a single file, such as an archive, its key is ''. */
   filesOf(path: string): Map<string, string>
   digestOf(path: string): string
-  /** Returns the digest under version 1 of the spec hash, which leaves out hidden files and does not apply the rules of `.helmignore`. */
+  /**
+   * Returns the digest under version 1 of the spec hash. That version leaves out hidden files other than `.helmignore`,
+   * and does not apply the rules in that file.
+   */
   formerDigestOf(path: string): string
 }
 

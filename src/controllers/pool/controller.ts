@@ -24,7 +24,7 @@ import { observePool } from './observe.ts'
 import { createFailingAddonGauge, observePoolMetrics } from './pool-metrics.ts'
 import { readRestoredTemplates } from './stored-templates.ts'
 
-/** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration. */
+/** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration, within `BURST_MS`. */
 const BURST_FACTOR = 50
 const BURST_MS = { least: 100, most: 1_000 }
 
@@ -144,7 +144,10 @@ function poolsOfSecret({ labels, ownerReferences = [] }: KubeObject['metadata'])
   return ownerReferences.filter(({ kind }) => kind === CLUSTER_POOLS.kind).map(({ name }) => name)
 }
 
-/** Reports whether only a pool's status has changed. That is usually the controller's own write, and needs no immediate reconcile. */
+/**
+ * Reports whether a change has left a pool's spec, annotations, finalizers and deletion state alone. Such a change is
+ * usually the controller's own status write, and needs no immediate reconcile.
+ */
 const isOnlyStatus = (now: ClusterPool, before: ClusterPool): boolean =>
   now.metadata.uid === before.metadata.uid &&
   now.metadata.generation === before.metadata.generation &&

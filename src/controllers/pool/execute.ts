@@ -1,4 +1,7 @@
-/** Executes a pool plan in the order of `writeOrder`. A write conflict ends the pass, and the next pass plans from the new state. */
+/**
+ * Executes a pool plan in the order of `writeOrder`. A conflict on the pool ends the pass, whereas a conflict on a
+ * member only skips that write. The next pass plans from the new state.
+ */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -91,7 +94,7 @@ async function createObject(pass: PoolPass, name: string): Promise<ClusterInstan
     // its initial status.
     if (isKubeError(error, 'AlreadyExists')) return undefined
     // After Unreachable or Timeout the member may exist, so the expectation stays and the create is retried. Any other
-    // error means that nothing was created.
+    // error is taken to mean that nothing was created.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
     // The member's name is removed from the recorded message, because it differs with every attempt.
     if (isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'ServerError'))

@@ -86,8 +86,8 @@ export function storedTemplates(deps: ControllerDeps, pool: ClusterPool): Stored
 }
 
 /**
- * Returns the pool with the template that new members must use: the revision pinned by `kobe pool undo`, if there is
- * one. Without a pin, no Secret is read.
+ * Returns the pool with its current template, which is the revision pinned by `kobe pool undo` if there is one. Without
+ * a pin, no Secret is read.
  */
 export function withPin(deps: ControllerDeps, pool: ClusterPool): Omit<CurrentTemplate, 'specHash'> {
   return pool.status?.pin

@@ -1,4 +1,7 @@
-/** The health checks that send no requests, because they need only what every reconcile already observes. */
+/**
+ * Implements the health checks of nodes, machines, etcd and PodDisruptionBudgets. They send no requests, because they
+ * need only what a reconcile has already observed.
+ */
 
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { budgetName, budgetState } from '../../../core/drain/budgets.ts'

@@ -54,8 +54,8 @@ export function listed(names: readonly string[], what: string): CheckFailure {
 }
 
 /**
- * Reports whether the running operation is expected to deal with this node, so that its being down fails no health
- * check. That covers the current batch, replacement nodes, and nodes that an earlier operation left stopped, marked or
+ * Reports whether the running operation is expected to deal with this node, so that health checks can excuse its being
+ * down. That covers the current batch, replacement nodes, and nodes that an earlier operation left stopped, marked or
  * without a machine.
  */
 export function isWorkOfRun({ cluster }: CheckInput, member: ClusterNode): boolean {

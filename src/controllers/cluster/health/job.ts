@@ -1,7 +1,7 @@
 /**
- * The `job` health check runs a Job in the cluster, passes if the Job succeeds, and always deletes it afterwards. If
- * the operator dies meanwhile, the Job's deadline and TTL remove it, and the next attempt first deletes any Job that is
- * left.
+ * The `job` health check runs a Job in the cluster, passes if the Job succeeds, and deletes it afterwards whatever the
+ * outcome. If that deletion fails or the operator dies, the Job's deadline and TTL remove it. The next attempt also
+ * deletes any Job that is left.
  */
 import { JOBS, type Job } from '../../../api/builtin/batch.ts'
 import type { PodTemplate } from '../../../api/builtin/pod.ts'

@@ -66,7 +66,7 @@ interface HealthMonitorOptions {
   readonly notify: (cluster: string) => void
   /** Runs the checks of `kobe node maintain`, which are commands on the user's machine. */
   readonly runCommand?: AsyncCheck | undefined
-  /** Called with the result of every run of a check. */
+  /** Called with each result that the monitor records. Aborted runs, and runs on a replica that is not the leader, are not recorded. */
   readonly checked?: (result: CheckResult) => void
 }
 

@@ -1,14 +1,16 @@
 /**
- * The `workloads` health check requires that every workload is available, and that none has more crashing or Pending
- * pods than when the operation began.
+ * The `workloads` health check requires that the selected workloads are available, and that none has more crashing or
+ * Pending pods than when the operation began. `toleratesUnavailable` decides whether workloads that were already
+ * unavailable then are excused.
  *
  * - A Deployment is available if its Available condition is true.
  * - A StatefulSet is available if all of its pods are.
- * - A DaemonSet is available if it has an available pod on each of its nodes that is up.
+ * - A DaemonSet is available if it lacks no more pods than there are nodes down.
  * - Pods in CrashLoopBackOff or Pending are counted per workload, not by name. A pod that was already broken, and is
  *   recreated under another name when its node is drained, therefore does not stop the operation.
  *
- * Pods on unavailable nodes are ignored: the operation took those nodes down, or another check reports them.
+ * Pods on unavailable nodes are not counted as crashing or Pending: the operation took those nodes down, or another
+ * check reports them.
  */
 
 import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/apps.ts'

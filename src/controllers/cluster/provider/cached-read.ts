@@ -16,7 +16,10 @@ export interface ReadPolicy {
 interface ReadRequest<T> {
   readonly load: () => Promise<T>
   readonly isStable: (value: T) => boolean
-  /** If set, the cache is bypassed: the caller waits up to this long for a read that starts after its request. */
+  /**
+   * If set, the cache is bypassed: the caller waits up to this long for a read that starts after its request. While
+   * reads are failing, the caller waits only briefly.
+   */
   readonly freshWithinMs: number | undefined
 }
 

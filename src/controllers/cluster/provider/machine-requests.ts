@@ -1,6 +1,6 @@
 /**
  * Remembers the last provider request for each machine and how it ended, so that the planner learns of refusals and
- * retries back off. The record is kept in memory only, so after an operator restart a request is sent once more.
+ * retries back off. The record is kept in memory only, so after an operator restart a request may be sent once more.
  */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'

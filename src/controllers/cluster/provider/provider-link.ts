@@ -1,7 +1,4 @@
-/**
- * Carries all calls to the provider of one cluster. The controllers and the HTTP API use the same link, so they share
- * its caches and backoff.
- */
+/** Connects one cluster to its provider. The controllers and the HTTP API use the same link, so they share its caches and backoff. */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { EtcdFacts } from '../../../core/nodes/model.ts'
@@ -25,7 +22,7 @@ import { MachineRequests } from './machine-requests.ts'
 import type { CallResult } from './provider-calls.ts'
 import { ProviderCalls } from './provider-calls.ts'
 
-/** The polling intervals of the machine list. With those of etcd below, a stable cluster costs five provider reads a minute. */
+/** The polling intervals of the machine list. With those of etcd below, a stable cluster is polled about five times a minute. */
 const MACHINES: ReadPolicy = { name: 'listMachines', stableMs: 20_000, changingMs: 10_000 }
 const ETCD: ReadPolicy = { name: 'etcdHealth', stableMs: 30_000, changingMs: 20_000 }
 /**
@@ -35,10 +32,10 @@ const ETCD: ReadPolicy = { name: 'etcdHealth', stableMs: 30_000, changingMs: 20_
 const SERVING: ReadPolicy = { name: 'serves', stableMs: Number.POSITIVE_INFINITY, changingMs: 30_000 }
 /**
  * The minimum interval between two updates of the machines' hooks. An update adds the hook to new machines and removes
- * it from those that need not wait for Kobe. It runs with the first poll of the machines after this interval.
+ * it from those that need not wait for Kobe. It runs in the cluster's first reconcile after this interval.
  */
 const HOOKS: ReadPolicy = { name: 'keepHooks', stableMs: 10_000, changingMs: 10_000 }
-/** The polling intervals of what the cloud would refuse or undo. This is read only while an operation is about to terminate machines. */
+/** How long an answer about what the cloud would refuse or undo is reused. It is read on demand, such as before machines are terminated. */
 const OBSTACLES: ReadPolicy = { name: 'obstacles', stableMs: 30_000, changingMs: 10_000 }
 
 interface Inventory {

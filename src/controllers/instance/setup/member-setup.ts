@@ -30,8 +30,9 @@ export type { SetupRequest } from './setup-request.ts'
 
 export interface MemberSetup {
   /**
-   * Makes as much progress as possible now. Each request to a member has a 5 s deadline, and no new object is started after 5 s. Concurrent
-   * calls for one UID share one check. A problem with a member, a URL or a manifest never throws.
+   * Makes as much progress as possible now. Each request to a member has a 5 s deadline, and no new object is started
+   * after 5 s. Concurrent calls for one UID share one check. A problem with a member, a URL or a manifest is reported
+   * in the result.
    */
   check(request: SetupRequest): Promise<GateEvidence>
   /**

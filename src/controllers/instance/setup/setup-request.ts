@@ -43,6 +43,6 @@ export interface SetupRequest {
    * up in order to be saved as a snapshot.
    */
   readonly lossOf?: Snapshots['lossOf'] | undefined
-  /** Called once for each part of an addon or bootstrap that is skipped, and for each warning from the member's API server. */
+  /** Called once for each distinct warning, such as about a bootstrap file that is skipped, or from the member's API server. */
   readonly onWarning?: (message: string) => void
 }

@@ -1,4 +1,4 @@
-/** The result of one setup step in a member. Expected outcomes are returned; only bugs throw. */
+/** The result of one setup step in a member. */
 import { KubeError } from '../../../kube/errors.ts'
 
 export type StepResult =
@@ -20,7 +20,7 @@ export function failed(message: string): UnfinishedStep {
   return { state: 'failed', message }
 }
 
-/** Runs a step. If the member does not respond or returns an unexpected error, the step is retried later. */
+/** Runs a step. If a request to an API server fails with a KubeError, the result is `waiting`, so the step is retried later. */
 export async function runStep(what: string, step: () => Promise<StepResult>): Promise<StepResult> {
   try {
     return await step()

@@ -119,8 +119,8 @@ export async function listWorkloads(client: KubeClient): Promise<Workload[]> {
 }
 
 /**
- * Looks up why the first few of these workloads do not start. Returns the workloads, with those that have a known cause
- * first.
+ * Looks up why the first few of these workloads do not start. Returns up to `MAX.recorded` of the workloads, with those
+ * that have a known cause first.
  * @throws KubeError if their pods or Events cannot be listed
  */
 export async function explain(workloads: readonly Workload[]): Promise<UnstartedWorkload[]> {

@@ -20,7 +20,7 @@ export type TryEvictions = (client: KubeClient, pods: readonly PodRef[]) => Prom
 
 /**
  * Returns a function that sends dry-run evictions and caches the results for each client. Callers within `KEPT_MS` of
- * the first share its results.
+ * the first get its results, even if they ask about other pods.
  */
 export function createSharedTrials(clock: Pick<Clock, 'monotonic'>): TryEvictions {
   const made = new WeakMap<KubeClient, { readonly at: number; readonly answers: Promise<TrialAnswers> }>()

@@ -1,6 +1,6 @@
 /**
- * Restricts user-supplied URLs to the public internet. The operator runs in a network that a pool's author may not have access to, so every
- * special range in the IANA registries is refused, as are cloud metadata services.
+ * Restricts user-supplied URLs to the public internet. The operator runs in a network that a pool's author may not have
+ * access to, so private, local and reserved ranges are refused, as are known cloud metadata services.
  */
 import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 

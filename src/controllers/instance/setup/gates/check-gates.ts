@@ -51,7 +51,10 @@ async function checkOnce(context: SetupContext, index: number, gate: ReadinessGa
   return result
 }
 
-/** Returns why one of the gates can never pass, or undefined if all can. This is checked before any setup starts. */
+/**
+ * Returns a message if the backend does not support one of the gates, or if a gate lacks a required field. This is
+ * checked before any setup starts.
+ */
 export function impossibleGate(gates: readonly ReadinessGate[], supported: ReadonlySet<string>): string | undefined {
   for (const gate of gates) {
     if (!supported.has(gate.type)) return `gate ${gate.type} can never pass on this backend`

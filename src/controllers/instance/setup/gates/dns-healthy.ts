@@ -5,7 +5,7 @@ import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'
 import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
 
-/** The name that every distribution gives its DNS service, whatever program serves it. */
+/** The conventional name of a cluster's DNS service, whatever program serves it. */
 const DNS_SERVICE = 'kube-dns'
 
 /** Matches the error of an image pull whose DNS lookup got no answer, as worded by Go's resolver and by musl's. */

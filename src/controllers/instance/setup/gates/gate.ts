@@ -1,4 +1,4 @@
-/** The input of a readiness gate. Each gate type is a small function in its own file. */
+/** The input of a readiness gate. Each gate type is a small function in this folder. */
 import type { ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
 import type { PublicFetch } from '../fetch/fetch-public.ts'
@@ -11,10 +11,7 @@ export interface GateContext {
   readonly instance: string
 }
 
-/**
- * Checks one readiness gate. A result's message states the actual and the desired state, and the caller prefixes it
- * with the gate's name.
- */
+/** Checks one readiness gate. A result's message says why the gate does not pass, and the caller prefixes it with the gate's name. */
 export type Gate = (context: GateContext, gate: ReadinessGate) => Promise<StepResult>
 
 /** The default namespace for gates that check the cluster's own services. */

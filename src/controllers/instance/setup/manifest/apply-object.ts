@@ -60,7 +60,7 @@ function nameOf({ metadata: { name, namespace } }: DraftObject): string {
   return namespace === undefined ? `${name}` : `${namespace}/${name}`
 }
 
-/** Places the object in its namespace, and drops the server-set fields that an exported object carries. */
+/** Places the object in its namespace. It also drops `managedFields`, `resourceVersion` and `uid`, which an exported object carries. */
 function placed(manifest: ManifestObject, type: ResourceType, fallback: string): DraftObject {
   const {
     managedFields: _fields,
