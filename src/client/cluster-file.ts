@@ -34,7 +34,8 @@ interface Lease {
 
 /**
  * Reads a file written by `kobe save` and verifies its checksum.
- * @throws KobeError with the code `config` if the file is unreadable or invalid. The error never quotes the content.
+ * @throws KobeError with the code `config` if the file is unreadable or invalid. The error quotes none of the saved
+ * objects.
  */
 export async function readClusterFile(path: string): Promise<ClusterFile> {
   const refusal = (why: string, fix = SAVE_AGAIN) => new KobeError('config', `${path} cannot be opened`, { why, fix })

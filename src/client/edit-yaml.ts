@@ -1,4 +1,7 @@
-/** Changes top-level fields of a YAML or JSON file by splicing its text, so that every other byte stays as it is. */
+/**
+ * Changes top-level fields of a YAML file by splicing its text, which keeps its comments and the layout of the other
+ * fields. A JSON file is serialized again as a whole.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isNode, isSeq, Lexer, type Pair, stringify, type YAMLSeq } from 'yaml'
 import { KobeError } from './errors.ts'

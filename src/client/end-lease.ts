@@ -3,7 +3,7 @@ import type { KobeApi } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, countDown, systemClock } from './retry.ts'
 
-/** The retry limits for a release. They are tight, because the idle timeout ends the lease even if the release fails. */
+/** The retry limits for releasing or keeping a lease. They are tight, because a lease that is not released still expires. */
 export const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
 
 export interface JobReport {
@@ -19,7 +19,7 @@ const FORK_PATIENCE_MS = 30_000
 
 /**
  * Releases a lease, and retries for up to 30 s while a fork (a lease that copies this cluster) is still pending. It is
- * meant for holders that end unattended. The wait is limited, because a queued fork may need the capacity that this
+ * meant for holders that end unattended. The retries are limited, because a queued fork may need the capacity that this
  * lease occupies.
  */
 export async function releaseAfterForks(api: KobeApi, id: string, report?: JobReport): Promise<boolean> {

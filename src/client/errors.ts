@@ -1,18 +1,18 @@
 /** Defines the client's error type, which has a message, a cause, a suggested fix, and a code to branch on. */
 
-/** The categories of client errors. If the server responded, the error's `reason` has the API's more exact code. */
+/** The categories of client errors. An error's `reason` may add the API's more exact code. */
 export const CLIENT_ERROR_CODES = [
   /** The endpoint, token or config file is missing or invalid. */
   'config',
-  /** A file cannot be written. */
+  /** A file cannot be written, locked or removed. */
   'file',
   /** The server did not respond: the connection was refused or broken, its certificate is untrusted, or it timed out. */
   'unreachable',
   /** The server rejected the request; see `status` and `reason`. */
   'refused',
-  /** The wait timed out. */
+  /** The time allowed for waiting, such as for a lease or an operation, has run out. */
   'timeout',
-  /** The lease ended before or during use. */
+  /** The lease ended before or during use, or its cluster went down or cut a session. */
   'ended',
   /** No progress is possible until someone fixes the cause. */
   'stalled',
@@ -36,9 +36,9 @@ export class KobeError extends Error {
   readonly why: string | undefined
   /** What the user can do about the error. */
   readonly fix: string | undefined
-  /** The HTTP status, or undefined if there was no response. */
+  /** The status of the HTTP response that caused the error, if it was recorded. */
   readonly status: number | undefined
-  /** The API's stable error code; see docs/reference/errors.md. */
+  /** A code that is more exact than `code`, usually the API's stable error code; see docs/reference/errors.md. */
   readonly reason: string | undefined
   /** The server's Retry-After value. */
   readonly retryAfterSeconds: number | undefined

@@ -20,7 +20,7 @@ export interface FollowOptions {
   /** Called with the current state, then after each change. */
   readonly onOperation?: ((operation: OperationView) => void) | undefined
   readonly onNote?: ((note: OperationNote) => void) | undefined
-  /** Called when the connection is lost, and with undefined when it is restored. */
+  /** Called with the error when the connection fails, and with undefined for each event after the first, which shows that it works. */
   readonly onTrouble?: ((error: KobeError | undefined) => void) | undefined
 }
 

@@ -29,14 +29,14 @@ export const DEFAULT_IDLE_TIMEOUT = '2m'
 const BEATS_PER_TIMEOUT = 4
 const MIN_PAUSE_MS = 500
 const RETRY_MS = 1_000
-/** A lease is extended at least this long before it expires, which leaves time to retry the extension. */
+/** An extension is due at least this long before the lease expires, which leaves time to retry it. */
 const MIN_MARGIN_MS = 5_000
 /** API reasons that mean the lease has ended. */
 const ENDED_REASONS: ReadonlySet<unknown> = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
 const READ_INTERVAL_MS = 5_000
 /**
- * The cluster is probed on every sixth read of the lease. The operator does not probe leased clusters, so only the
- * holder can find one that hangs. Probes are not more frequent, because each adds a line to the audit log.
+ * A cluster that is up is probed on every sixth read of the lease. The operator does not probe leased clusters, so the
+ * holder has to find one that hangs. Probes are not more frequent, because each adds a line to the audit log.
  */
 const READS_PER_PROBE = 6
 /** How long `check` waits for an unresponsive cluster to come back, or for the operator to report why it is down. */
@@ -170,8 +170,8 @@ class LeaseKeeper {
       this.expiresAt = (await this.#api.call('extendLease', input, limits)).expires_at
       this.#options.onExtended?.(this.expiresAt)
     } catch (error) {
-      // Status 400 means that the policy allows no more extensions, so the keeper stops trying and the lease runs until
-      // it expires. Any other error is rethrown.
+      // Unless the lease has ended, status 400 is taken to mean that the policy allows no more extensions. The keeper
+      // then stops extending, and the lease runs until it expires.
       if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error
       this.#extendBy = undefined
       this.#options.onTrouble?.(error)

@@ -48,7 +48,7 @@ const hashOf = (entry: Entry | undefined): string => hash('sha256', String(entry
 
 export const tokenHashOf = (lease: Kubeconfig): string => hashOf(lease.users?.[0])
 
-/** Returns the entries that Kobe wrote for the lease, and none that the user derived from them. */
+/** Finds the lease's cluster, user and context entries. Of several entries that match, it takes the one named after the lease. */
 export function entriesOf(config: Kubeconfig, { id, tokenHash }: LeaseMark) {
   const isNamed = ({ name }: Entry) =>
     name === id || (/^kobe-/.test(`${name}`) && `${name}-`.includes(`-${shortId(id)}-`))
@@ -84,8 +84,8 @@ function withMemo(entry: Entry, memo: Memo): Entry {
 }
 
 /**
- * Reports whether Kobe created the file, which is so if it has a lease's cluster entry without `keep-file`. That
- * includes the files of earlier Kobe releases, which overwrote the whole file and wrote no extension.
+ * Reports whether Kobe created the file, which is so if it has a lease's cluster entry without `keep-file`. Earlier
+ * Kobe releases overwrote the whole file and wrote no extension, so their files count too.
  */
 export const isMadeByKobe = ({ clusters }: Kubeconfig): boolean =>
   (clusters ?? []).some(
@@ -122,13 +122,13 @@ export function withoutLease(config: Kubeconfig, mark: LeaseMark): Kubeconfig {
   const { cluster, user, context } = entriesOf(config, mark)
   if ((cluster ?? user ?? context) === undefined) return config
   const previous = memoOf(cluster)['previous-context']
-  // `gone` is the name of the lease's context. If the user has already run `kubectl config delete-context`,
-  // current-context still has that name, so it is taken from the cluster entry.
+  // `gone` is the name of the lease's context. If the user has already run `kubectl config delete-context`, the entry
+  // is missing but current-context still names it. The name is then taken from the cluster entry.
   const gone =
     context?.name ?? (config.contexts?.some(({ name }) => name === cluster?.name) ? undefined : cluster?.name)
   const isGone = (name: unknown) => gone !== undefined && name === gone
-  // A lease that was added later may have saved this lease's context as its previous context. It inherits this lease's
-  // previous context instead.
+  // A lease that was added later may have saved this lease's context as its previous context. That later lease inherits
+  // this lease's previous context instead.
   const heirs = (config.clusters ?? []).filter(
     (entry) => entry !== cluster && isGone(memoOf(entry)['previous-context']),
   )

@@ -56,7 +56,7 @@ async function configOf(file: UserFile): Promise<Kubeconfig> {
   return value
 }
 
-/** Throws if `addLease` would reject the file's content, so that no cluster is leased in vain. */
+/** Throws if the file exists but is not a valid kubeconfig, so that no cluster is leased in vain. */
 export async function checkKubeconfig(path: string): Promise<void> {
   await configOf(read(path))
 }

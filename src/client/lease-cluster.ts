@@ -46,7 +46,7 @@ export interface LeaseClusterOptions {
    * default, the request is refused.
    */
   readonly waitForQuota?: boolean | undefined
-  /** Cancels the request when it aborts. It has no effect once the cluster is bound. */
+  /** Cancels the request when it aborts. It has no effect once `leaseCluster` has resolved. */
   readonly signal?: AbortSignal | undefined
   /** The base URL of the Kobe server. By default, it is found in the same way as by the `kobe` command. */
   readonly endpoint?: string | undefined
@@ -56,14 +56,14 @@ export interface LeaseClusterOptions {
   readonly ca?: string | undefined
   /** Called when the request for the lease has failed and will be repeated after `pauseMs`. */
   readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
-  /** Called on each poll while the lease waits for a cluster. The lease has its queue position, the reason and an estimate. */
+  /** Called on each poll while the lease waits for a cluster. The lease may give its queue position, a reason and an estimated wait. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
   /**
-   * Called when a heartbeat failed and will be retried, an extension was rejected, the cluster is not ready, or an
-   * aborted request may have left a lease behind.
+   * Called for problems that do not end the lease. For example, a heartbeat failed and will be retried, an extension
+   * was rejected, the cluster is not ready, or an aborted request may have left a lease behind.
    */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
-  /** Called if the lease ends before `release`, which means that the cluster is gone. The error's `why` has the cause. */
+  /** Called if the lease ends before `release`, so that the cluster can no longer be used. The error's `why` has the cause. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 

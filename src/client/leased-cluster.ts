@@ -22,17 +22,20 @@ export interface LeasedCluster extends AsyncDisposable {
   readonly url: string | undefined
   /** Set if the cluster was not known to be built from the pool's current template when it was leased. The text says why. */
   readonly outdated: string | undefined
-  /** A warning that names an addon which had not started in the cluster. It is set only while the pool's upgrade is held or has failed. */
+  /** A warning that names an addon which had not started in the cluster. It is set only if the cluster's template has never worked. */
   readonly warning: string | undefined
   /** The content of the kubeconfig. Treat it as a credential. */
   readonly kubeconfig: string
-  /** The path of a temporary kubeconfig file with mode 0600. `release` removes the file. */
+  /** The path of a temporary kubeconfig file with mode 0600. `release` removes the file, unless you have added to it. */
   readonly kubeconfigPath: string
   /** When the lease ends unless it is extended (RFC 3339). */
   readonly expiresAt: string | undefined
   /** Aborts if the lease ends before `release`. Its reason is a `KobeError` with the code `ended`, whose `why` has the cause. */
   readonly signal: AbortSignal
-  /** Rejects with a `KobeError` of code `ended` if the lease has ended, or the cluster is down and stays down for 15 seconds. */
+  /**
+   * Rejects with a `KobeError` of code `ended` if the lease has ended, the cluster stays down for 15 seconds, or the
+   * exit code of a command in the cluster was lost. After `release` or `keep`, it checks nothing.
+   */
   check(): Promise<void>
   /** Releases the cluster. It is safe to call this twice, or after the lease has ended. */
   release(): Promise<void>

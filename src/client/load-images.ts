@@ -117,7 +117,7 @@ function pathOfOwnNode({ metadata: { name, labels } }: GuestNode, member: string
 /**
  * Reports whether a node's `images` already have the archive's image under its name. The ID from the user's container
  * engine is the digest of either the image's manifest or its configuration. containerd also lists an image under the
- * latter, so the ID is first looked up as a name.
+ * digest of its configuration, so the ID is first looked up as a name.
  */
 function hasImage(images: ReadonlyMap<string, string>, { image }: Load['archive']): boolean {
   return image !== undefined && images.get(fullName(image.name)) === (images.get(image.id) ?? image.id)
@@ -239,7 +239,7 @@ function remedyFor([node]: readonly GuestNode[]): string {
 
 /**
  * Streams the archive to `ctr import` on every node, and returns the image names in it. Each chunk is written to all
- * nodes before the next is read, so only one chunk is in memory.
+ * nodes before the next is read, so the archive does not pile up in memory.
  */
 async function importArchive(load: Load, pods: ReadonlyMap<string, string>): Promise<string[]> {
   const { nodes, archive, signal } = load

@@ -14,7 +14,7 @@ export function makeFolder(path: string): void {
   for (const folder of missing) makeOne(folder)
 }
 
-/** Reports whether the path is a directory. A path that cannot be inspected counts as missing, so that `mkdir` reports the error. */
+/** Reports whether the path is a directory. An inaccessible path counts as missing, so that `mkdir` reports the error. */
 const isFolder = (path: string): boolean => path === dirname(path) || statOf(path)?.isDirectory() === true
 
 const INACCESSIBLE = new Set(['EACCES', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'])

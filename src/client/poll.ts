@@ -1,11 +1,11 @@
-/** Polls the API until a value meets a condition. A short outage of the server does not end the wait. */
+/** Polls the API until a value meets a condition. A short outage of the server does not end the polling. */
 import type { CallOptions, KobeApi } from './api.ts'
 import { type ClientErrorDetails, KobeError } from './errors.ts'
 import { ATTEMPT_TIMEOUT_MS, isTransient, OUTAGE_PATIENCE_MS, systemClock } from './retry.ts'
 import { wasSent } from './transport.ts'
 
 export interface Poll<T> {
-  /** The shortest time from the start of one read to the start of the next. */
+  /** The time from the start of one read to the start of the next. A slow read lengthens it, and the deadline may shorten it. */
   readonly intervalMs: number
   /** How long to poll, in milliseconds. By default there is no limit. */
   readonly timeoutMs?: number | undefined
@@ -16,7 +16,7 @@ export interface Poll<T> {
   readonly isLongPoll?: boolean
   /** Reads the current value. It must pass `options` on to its API call. */
   read(options: CallOptions, leftMs: number): Promise<T>
-  /** Reports whether the value is the awaited one. It may throw to end the wait. */
+  /** Reports whether the value is the awaited one. It may throw to end the polling. */
   isDone(value: T, leftMs: number): boolean | Promise<boolean>
   /** Returns the message and details of the timeout error. `last` is undefined if no read succeeded. */
   timedOut(last: T | undefined): ClientErrorDetails & { readonly message: string }

@@ -13,8 +13,8 @@ export function whyNotResumable({ type, strategy, phase, progress }: Operation):
 }
 
 /**
- * Returns a request for the nodes that the rollout has not finished. Overrides of safety checks are not copied, because
- * they apply to a single operation.
+ * Returns a request for the nodes that the rollout has not finished. The rollout's `overrides` of safety checks are not
+ * copied, because they apply to a single operation.
  */
 export function restOfRollout(operation: Operation): RolloutRequest {
   const { uid, restart, selector, groups, maxUnavailable, allowLastWorker } = operation

@@ -1,5 +1,5 @@
 /**
- * Decides for all of the client's requests whether and when a failure is retried.
+ * Decides whether and when a failed request to Kobe's API is retried.
  * - A failure that is known to be temporary is retried for the whole of `patienceMs`. Examples are a busy server, an
  *   ingress that answers in its place, and a lost replica, which receives requests until Kubernetes notices the loss.
  * - A failure that may be a wrong port or a bug is retried only briefly, which is enough to get past a killed replica.
@@ -26,23 +26,23 @@ export const systemClock: Clock = {
 
 export interface RetryOptions {
   readonly signal?: AbortSignal | undefined
-  /** How long after the first attempt a retry may still start. Default 30 s; 0 turns retries off. */
+  /** How long after the start of the first attempt a retry may still start. Default 30 s; 0 turns retries off. */
   readonly patienceMs?: number | undefined
-  /** The maximum number of retries. By default, only `patienceMs` limits them. */
+  /** The maximum number of retries. By default, this option sets no limit. */
   readonly maxRetries?: number | undefined
   /**
    * Whether the server is known to exist. If so, a refused connection or a 500 counts as an outage and is retried for
    * the whole of `patienceMs`.
    */
   readonly expectServer?: boolean | undefined
-  /** Called before the pause that precedes each retry. `isBrief` is true if the retries will end within three seconds. */
+  /** Called before the pause that precedes each retry. `isBrief` is true if the failure gets only a few quick retries. */
   readonly onRetry?: ((error: KobeError, pauseMs: number, isBrief: boolean) => void) | undefined
 }
 
 const DEFAULT_PATIENCE_MS = 30_000
 /** How long to retry during an outage. It is enough for a server to restart, or for Kubernetes to notice a lost node. */
 export const OUTAGE_PATIENCE_MS = 75_000
-/** The timeout of one attempt of a request that is retried if it fails. A long poll adds its waiting time to this. */
+/** A timeout for one attempt that is shorter than the default, for callers that can try again. A long poll adds its waiting time. */
 export const ATTEMPT_TIMEOUT_MS = 15_000
 const BRIEF_RETRIES = 4
 const BACKOFF = { baseMs: 125, maxMs: 2_000 }

@@ -1,4 +1,7 @@
-/** Writes files that belong to the user. It preserves their links, owner and mode, and a failed write leaves the old content. */
+/**
+ * Writes and locks files on the user's machine. `saveFile` preserves a file's links, owner and mode, and leaves the old
+ * content if the disk is full.
+ */
 
 import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
@@ -119,7 +122,7 @@ export function exposureOf(path: string): string | undefined {
   return `${path} holds a token, and other users can read it; \`chmod 600\` makes it private`
 }
 
-/** The age at which a lock file counts as left by a dead process. A live one holds it for milliseconds, or keeps touching it. */
+/** The age at which a lock file counts as left by a dead process. A live process holds the lock briefly, or keeps touching it. */
 const STALE_LOCK_MS = 5_000
 const LOCK_RETRY_MS = 10
 

@@ -63,7 +63,8 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
 type Warn = (message: string) => void
 
 /**
- * Returns the endpoint to use, with its CA and credentials. `warn` is called for each unknown field in a config file.
+ * Returns the endpoint to use, with its CA and credentials. `warn` is called for each unknown field in the config files
+ * that it reads.
  * @throws KobeError with the code `config` if no endpoint is known, or a setting is invalid.
  */
 export async function resolveTarget(

@@ -71,7 +71,7 @@ export const ANSWER_TIMEOUT_MS = 90_000
  * it first picked, even if that pod is lost. Only a new connection can reach another pod.
  */
 const CONNECT_TIMEOUT_MS = 10_000
-/** The default size limit of a response. It is far larger than any response that Kobe sends. */
+/** The default size limit of a response. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Reads and parses the files that users supply. On invalid input, the functions throw a `KobeError` with the code
- * `config`. The error names the file and the line, but never quotes the content, which may be a credential.
+ * `config`. The error names the file, and the line if it is known. It avoids quoting values, which may be credentials.
  */
 import { X509Certificate } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'

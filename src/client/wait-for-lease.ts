@@ -13,7 +13,7 @@ export interface WaitOptions {
   /** How long to wait, in milliseconds. By default, the wait lasts as long as the server keeps the lease queued. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** Called on each poll that finds the lease still waiting. It may throw to end the wait. */
+  /** Called on each poll that finds the lease still waiting. It may throw to end the polling. */
   readonly onWaiting?: ((lease: LeaseDetail) => void | Promise<void>) | undefined
 }
 
@@ -125,7 +125,7 @@ export function adviceForStall({ name, undoTo, pinned }: Pick<PoolView, 'name' |
 
 /**
  * Reports whether the pool's stall keeps this lease from being bound. A stalled pool still hands out the Ready members
- * it has, and a pool in which only the upgrade is stalled also replaces them.
+ * it has. If only its upgrade is stalled, it also creates new members in their place.
  */
 function stallBlocksLease({ stalled, ready }: PoolView, { reason }: LeaseDetail): boolean {
   if (stalled === undefined) return false
