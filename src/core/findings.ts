@@ -21,7 +21,7 @@ interface FindingContext {
   readonly now: number
 }
 
-/** Returns the conditions with each finding set or removed. All other conditions keep their content and position. */
+/** Returns the conditions with each finding set or removed. All other conditions keep their content and order. */
 export function withFindings(
   before: readonly Condition[] | undefined,
   findings: Findings,

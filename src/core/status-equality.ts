@@ -1,7 +1,6 @@
 /**
  * Reports whether two statuses are equal, in which case nothing has to be written. Key order and undefined fields are
- * ignored. It runs in every reconcile of every object, so it allocates nothing and does not descend into identical
- * objects.
+ * ignored. It runs very often, so it copies nothing and does not descend into identical objects.
  */
 export function sameStatus(left: unknown, right: unknown): boolean {
   if (left === right) return true

@@ -19,7 +19,7 @@ export interface AllowList {
 }
 
 export interface Findings {
-  /** The paths of the fields that were left out. */
+  /** The paths of the fields that were left out with a warning. */
   readonly dropped: string[]
   /** The fields for which the object is refused, each as `path (reason)`. */
   readonly refused: string[]

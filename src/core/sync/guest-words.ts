@@ -6,7 +6,10 @@ import { referencesOf } from './pod-model.ts'
 
 const isPod = (object: KubeObject): object is Pod => Array.isArray((object as Partial<Pod>).spec?.containers)
 
-/** Returns the message with the guest's names in place of the host's for the object, its namespace, and what a pod refers to. */
+/**
+ * Replaces the host's names in the message with the guest's. It covers the object, its namespace, and for a pod the
+ * objects that the pod refers to.
+ */
 export function inGuestWords(message: string, about: KubeObject, place: HostPlace): string {
   const { namespace = '', name } = about.metadata
   const names = [name, ...(isPod(about) ? Object.values(referencesOf(about)).flat() : [])]

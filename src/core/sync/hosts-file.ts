@@ -22,7 +22,10 @@ done <"$3" >"$4"`
 const ofNodeShare = (amounts: Readonly<Record<string, string>> = {}) =>
   Object.fromEntries(Object.entries(amounts).filter(([name]) => /^(cpu|memory|ephemeral-storage)$/.test(name)))
 
-/** Returns the host pod's `spec` with the init container that writes the hosts file, and with that file mounted in every container. */
+/**
+ * Adds the init container that writes the hosts file to the host pod's `spec`. The file is mounted in each container
+ * that has no mount of its own at /etc/hosts.
+ */
 export function withFullName(spec: PodSpec, domain: string, image: string, hostAssignsUsers = false): PodSpec {
   const { containers, initContainers = [], volumes = [], hostname = '' } = spec
   const { requests, limits } = containers[0]?.resources ?? {}

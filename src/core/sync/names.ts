@@ -4,10 +4,7 @@ import { sha256Hex } from '../../base/sha256.ts'
 
 const PREFIX = 'vkobe.kobe.kunobi.ninja'
 
-/**
- * The label of every object that the syncer creates, in the guest or on the host. The syncer does not treat an object
- * without this label as its own.
- */
+/** The label by which the syncer recognizes its own objects: the host copies, and guest objects such as mirrored nodes. */
 export const SYNCED_LABEL = `${PREFIX}/synced`
 /** The label of a host object that names the namespace of its guest object. */
 export const NAMESPACE_LABEL = `${PREFIX}/namespace`

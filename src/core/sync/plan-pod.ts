@@ -102,8 +102,8 @@ const endGuest = (guest: Pod, now: number): Action[] => [
 ]
 
 /**
- * Plans for a host pod that has the right name but is not this guest pod's copy. It belongs to an earlier guest pod,
- * and is then deleted, or to somebody else.
+ * Plans for a host pod that has the right name but is not this guest pod's copy. If it belongs to an earlier guest pod,
+ * it is deleted. If it belongs to somebody else, it is left alone.
  */
 function planStranger(guest: Pod | undefined, host: Pod, now: number): Plan {
   const isOurs = guestOf(host) !== undefined
@@ -140,7 +140,7 @@ function planCreation(observed: ObservedPod, guest: Pod, now: number): Plan {
     const message = `The PersistentVolumeClaim ${claim} is missing or not usable yet; see its Events.`
     return planWaiting(guest, { type: 'Normal', reason: 'WaitingForClaim', message }, now)
   }
-  // IMPORTANT: the pod is created after its ConfigMaps and Secrets. The kubelet retries a missing volume only after up to two minutes.
+  // IMPORTANT: the pod is created after its ConfigMaps and Secrets. The kubelet can take two minutes to retry a missing volume.
   const actions: Action[] = [
     ...[...referred.configMaps.values()].flatMap((pair) => planReference(CONFIG_MAPS, pair, place)),
     ...[...referred.secrets.values()].flatMap((pair) => planReference(SECRETS, pair, place)),

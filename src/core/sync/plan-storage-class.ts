@@ -6,8 +6,8 @@ import { NOTHING, type Pair, type Plan } from './plan.ts'
 import type { SyncPolicy } from './settings.ts'
 
 /**
- * Returns the names of the StorageClasses that the guest may use, with its default first. If the pool lists none, that
- * is only the host's default class, or like in Kubernetes the newest of several.
+ * Returns the names of the StorageClasses that the guest may use, with its default first. If the pool sets no list, the
+ * guest gets only the host's default class. Of several defaults, the newest counts, as in Kubernetes.
  */
 export function allowedClasses(policy: SyncPolicy, hostClasses: readonly KubeObject[]): readonly string[] {
   const defaults = hostClasses

@@ -15,7 +15,7 @@ export interface Pair<T> {
   readonly host: T | undefined
 }
 
-/** The settings that every planner gets besides the objects it observes. */
+/** The syncer's settings and host namespace, which several planners need besides the objects they observe. */
 export interface Surroundings {
   readonly settings: Pick<SyncerSettings, 'apiIp' | 'dnsIp' | 'clusterDomain' | 'syncerHost' | 'ports' | 'policy'>
   readonly place: HostPlace

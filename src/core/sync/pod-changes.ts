@@ -1,6 +1,6 @@
 /**
- * Copies to the host pod what can change in a running guest pod: labels, images, resources, the deadline, tolerations
- * and ephemeral containers.
+ * Copies changes of a running guest pod to its host pod: labels, Downward API values, autoscaler annotations, images,
+ * resources, the deadline, tolerations and ephemeral containers.
  */
 import { type Container, type ContainerStatus, PODS, type Pod } from '../../api/builtin/pod.ts'
 import { allowed, type Findings } from './allow-list.ts'

@@ -1,6 +1,6 @@
 /**
- * Lists the fields of a guest's pod that may be copied to the host. It refuses everything that the `baseline` Pod
- * Security level refuses, and more.
+ * Lists the fields of a guest's pod that may be copied to the host. What the `baseline` Pod Security level forbids is
+ * refused or, like `hostPort`, dropped.
  */
 
 import { DEFAULT_CAPABILITIES, isDefaultCapability, SAFE_SYSCTLS } from '../../base/pod-baseline.ts'

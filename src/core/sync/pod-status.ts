@@ -1,4 +1,4 @@
-/** Computes the status of a guest pod from the status of its host pod. Nothing in it is written back to the host. */
+/** Computes the status of a guest pod from the status of its host pod. */
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import type { Container, ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
 import { gatedReadiness } from '../../api/readiness-gates.ts'
@@ -8,7 +8,7 @@ import { inGuestWords } from './guest-words.ts'
 import type { HostPlace } from './names.ts'
 import { hasSpecOf } from './pod-changes.ts'
 
-/** The conditions that the host's scheduler and kubelet set. Other conditions belong to the guest's controllers. */
+/** The conditions that the host's scheduler and kubelet set. Other conditions, except `DISRUPTION`, belong to the guest's controllers. */
 const HOST_CONDITIONS = new Set([
   ...['PodScheduled', 'PodReadyToStartContainers', 'Initialized', 'ContainersReady', 'Ready'],
   ...['PodResizePending', 'PodResizeInProgress'],
@@ -73,7 +73,7 @@ export function guestStatus(guest: Pod, host: Pod, place: HostPlace, now: number
 type Observer = Pick<PodStatus, 'observedGeneration'>
 type Requester = Pick<Container, 'name' | 'resources'>
 
-/** Removes from a container's status the requests and limits that the guest did not set, which the host's LimitRange has added. */
+/** Removes from a container's status the requests and limits that the guest did not set. A LimitRange on the host may have added them. */
 function withoutDefaults(status: ContainerStatus, { resources: own = {} }: Requester): ContainerStatus {
   const only = <T>(seen: Readonly<Record<string, T>> = {}, wanted: object = {}) => {
     const kept = Object.entries(seen).filter(([name]) => Object.hasOwn(wanted, name))

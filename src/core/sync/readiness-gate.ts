@@ -1,7 +1,7 @@
 /**
  * Sets the host pod's readiness gate from the gates of the guest's pod, because the host routes Service traffic by the
- * readiness of host pods. One gate represents all of the guest's, whose own names could trigger a controller on the
- * host.
+ * readiness of host pods. One gate represents all of the guest's gates, because their own names could trigger a
+ * controller on the host.
  */
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { closedGates } from '../../api/readiness-gates.ts'

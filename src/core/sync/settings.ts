@@ -5,7 +5,7 @@ import type { Toleration } from '../../api/builtin/pod.ts'
 export interface SyncPolicy {
   /** Selects the host nodes that guests see and run their pods on. By default, that is all nodes. */
   readonly nodeSelector?: Readonly<Record<string, string>>
-  /** The tolerations that are added to every host pod. A guest's own tolerations give no access to tainted nodes. */
+  /** The tolerations that are added to every host pod. Of a guest pod's own tolerations, only those for node outages are copied. */
   readonly tolerations?: readonly Toleration[]
   readonly priorityClassName?: string
   readonly runtimeClassName?: string
@@ -24,7 +24,7 @@ export interface SyncPolicy {
   readonly serviceTypes?: readonly ('NodePort' | 'LoadBalancer')[]
   /** Whether LoadBalancer Services get node ports even if `serviceTypes` does not allow NodePort. */
   readonly loadBalancerNodePorts?: boolean
-  /** The annotations that are added to the host copy of each LoadBalancer Service. */
+  /** The annotations that are added to each host copy of type LoadBalancer. */
   readonly loadBalancerAnnotations?: Readonly<Record<string, string>>
 }
 
@@ -55,7 +55,7 @@ export interface SyncerSettings {
   readonly hostKubeconfig?: string
   /** The host namespace for the guest's pods. The member's own pod and objects are not in it. */
   readonly hostNamespace: string
-  /** The name of the ConfigMap in `hostNamespace` that owns the syncer's host objects. The syncer creates this ConfigMap. */
+  /** The name of the ConfigMap in `hostNamespace` that owns the syncer's host objects, except for claims. The syncer creates it. */
   readonly owner: string
   /** The cluster IP of the host Service at which pods reach the guest's API, on port 443. */
   readonly apiIp: string

@@ -14,8 +14,8 @@ import { fileSourcesOf } from './pod-model.ts'
 
 export const RENEW_AT = syncerKey('renew-at')
 /**
- * The annotation of a token Secret that records the node its tokens were issued for. The first tokens are issued before
- * the pod has a node, so that the kubelet need not wait for them, and are replaced once it has one.
+ * The annotation of a token Secret that records the node its tokens were issued for. The first tokens are usually
+ * issued before the pod has a node, so that the kubelet need not wait for them. They are replaced once it has one.
  */
 const ISSUED_ON = syncerKey('node')
 

@@ -41,8 +41,8 @@ const PLAIN_PATH = /^[\w/.~%:@!$&*+,=()|?^[\]-]*$/
 const REGEX_ANNOTATION = /\/(use-regex|rewrite-target)$/
 
 /**
- * Reports whether nginx could compile the path as a regular expression. One invalid pattern fails every later reload of
- * the controller, for all of its hosts. The check adjusts for nginx's PCRE, which unlike JavaScript has inline flags
+ * Estimates whether nginx could compile the path as a regular expression. One invalid pattern fails every later reload
+ * of the controller, for all of its hosts. The check adjusts for nginx's PCRE, which unlike JavaScript has inline flags
  * and possessive quantifiers, has no empty character class, and is strict about POSIX classes.
  */
 function compiles(path: string): boolean {

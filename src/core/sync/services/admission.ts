@@ -15,7 +15,7 @@ import { isInAdmission } from './plan-service.ts'
 export const WEBHOOK_NAME = 'services.vkobe.kobe.kunobi.ninja'
 
 /**
- * Returns the guest's MutatingWebhookConfiguration. It spells out every default, so that the stored object equals this
+ * Returns the guest's MutatingWebhookConfiguration. It spells out the defaults, so that the stored object equals this
  * one and is not written again.
  */
 export function webhookConfiguration(url: string, caBundle: string): Draft<MutatingWebhookConfiguration> {
@@ -55,8 +55,8 @@ export function planAdmission(
   { guest, host: hostCopy }: Pair<Service>,
   context: ServiceContext,
 ): Admission {
-  // A create of an existing Service is left unchanged. With the stored Service's IP it would fail as Invalid, but
-  // clients expect AlreadyExists.
+  // A request to create a Service that already exists is left unchanged. If it were given the stored Service's IP, it
+  // would fail as Invalid, but clients expect AlreadyExists.
   if (guest !== undefined && (operation === 'CREATE' || guest.spec?.type !== 'ExternalName'))
     return { kind: 'Unchanged' }
   const builtIn = builtInOf(service.metadata)

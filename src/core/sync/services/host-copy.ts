@@ -13,8 +13,8 @@ export interface ServiceContext {
 }
 
 /**
- * The fields that are not copied to the host, with a warning. `externalIPs`, for example, would let a guest intercept
- * the host's traffic to any address.
+ * The fields that cause a warning because they are not copied to the host. `externalIPs`, for example, would let a
+ * guest intercept the host's traffic to any address.
  */
 const NOT_CARRIED = ['externalIPs', 'loadBalancerIP', 'loadBalancerClass', 'trafficDistribution'] as const
 
@@ -54,8 +54,9 @@ export function hostCopySpec({ metadata, spec = {} }: Draft<Service>, { settings
 }
 
 /**
- * Returns the host copy's metadata, and in `stale` the annotations to remove from it. A copy of another type than
- * LoadBalancer must lose the pool's load balancer annotations, because they alone make some controllers create one.
+ * Returns the host copy's metadata, and in `stale` the annotations to remove from it. A copy that is not of type
+ * LoadBalancer must lose the pool's load balancer annotations. Some controllers create a load balancer for those
+ * annotations alone.
  */
 export function hostCopyMetadata(guest: Draft<Service>, { place, settings }: ServiceContext) {
   const own = hostMetadata(guest, place)
@@ -92,7 +93,7 @@ function hostType(spec: ServiceSpec, { policy }: ServiceContext['settings']): st
   return (hasSelector(spec) && policy.serviceTypes?.find((type) => type === spec.type)) || 'ClusterIP'
 }
 
-/** Returns warnings about the type and the fields of a guest's Service that its host copy does not get. */
+/** Returns warnings if the host copy does not get the type of the guest's Service, or a field in `NOT_CARRIED`. */
 export function hostCopyNotes(spec: ServiceSpec, { settings }: ServiceContext): Note[] {
   const notes: Note[] = []
   const { type = 'ClusterIP' } = spec

@@ -27,7 +27,7 @@ import {
   type ServiceContext,
 } from './host-copy.ts'
 
-/** How long a host copy that the admission webhook created is kept without its guest Service. No API request lasts this long. */
+/** How long a host copy that the admission webhook created is kept without its guest Service. It exceeds the timeout of an API write. */
 const ADMISSION_MS = 120_000
 const HOST = { side: 'host', type: SERVICES } as const
 

@@ -1,4 +1,7 @@
-/** Copies the EndpointSlices of Services without a selector to the host. For other Services, the host creates its own slices. */
+/**
+ * Copies the EndpointSlices of Services that have a cluster IP but no selector to the host. For a Service with a
+ * selector, the host creates its own slices.
+ */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import { ENDPOINT_SLICES, type EndpointSlice, SERVICE_NAME_LABEL } from '../../../api/builtin/networking.ts'
