@@ -5,7 +5,7 @@ import { isWithin, type Zone } from '../../core/dns/records.ts'
 import type { Log } from '../../kube/log.ts'
 import { askUpstream, type HostDns } from './upstream.ts'
 
-/** Answers one DNS message. It resolves to undefined if the message is not a valid query. */
+/** Answers one DNS message. It resolves to undefined if the message cannot be decoded or is not a query. */
 export type Responder = (message: Buffer, transport: 'udp' | 'tcp') => Promise<Buffer | undefined>
 
 interface Reply {
@@ -79,8 +79,8 @@ const pointsInto = (record: Answer, domain: string): boolean =>
   (record.type === 'PTR' || record.type === 'CNAME') && isWithin(record.data.toLowerCase(), domain)
 
 /**
- * Decodes a message, or returns undefined if it is malformed. Such a message gets no answer, which could be reflected
- * to a forged sender address.
+ * Decodes a message, or returns undefined if it is malformed. A malformed message is not answered, because its sender
+ * address may be forged.
  */
 function decoded(message: Buffer): DecodedPacket | undefined {
   try {

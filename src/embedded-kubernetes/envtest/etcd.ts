@@ -17,7 +17,7 @@ const DIRECT_USE = 'a program connected to etcd, whose API the stand-in does not
 
 /**
  * Matches the etcd flags that can be ignored, because they concern only addresses, logs, the disk or elections. Other
- * flags, such as size limits, would change what a client of the API server sees.
+ * flags, such as size limits, could change what a client of the API server sees.
  */
 const HARMLESS_FLAG =
   /^(data-dir|wal-dir|name|.*-urls|initial-cluster.*|log.*|debug|unsafe-no-fsync|heartbeat-interval|election-timeout)$/

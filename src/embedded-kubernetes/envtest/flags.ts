@@ -1,7 +1,7 @@
 /** Parses the command-line flags that envtest passes to kube-apiserver and etcd. */
 import { Unsupported } from './setup.ts'
 
-/** The values of each flag, in order, by its name without dashes. */
+/** The values of each flag, in order, by its name without the leading dashes. */
 export type Flags = ReadonlyMap<string, readonly string[]>
 
 /** Reads `--name=value`, `--name value` and `--name`. */

@@ -20,8 +20,8 @@ const APPLIED = [
 ]
 
 /**
- * The flags that are accepted and ignored, because they concern only logs, capacity, or the address at which pods would
- * reach the server.
+ * The flags that are accepted and ignored, because they concern only logs, profiling, capacity, shutdown, or the
+ * address at which pods would reach the server.
  */
 const WITHOUT_EFFECT = [
   'advertise-address',
@@ -70,8 +70,8 @@ export function missingParts(flags: Flags): string[] {
 }
 
 /**
- * Reports whether a --runtime-config item, such as `batch/v1=true`, is accepted. It is if it matches what the server
- * serves anyway, or turns on all, alpha or beta APIs, which only causes a warning.
+ * Reports whether a --runtime-config item, such as `batch/v1=true`, is accepted. An item that matches what the server
+ * serves anyway is accepted. So are `api/all`, `api/alpha` and `api/beta` when turned on, which only cause a warning.
  */
 function isUsualApi(item: string): boolean {
   const [name = '', value = 'true'] = item.split('=')

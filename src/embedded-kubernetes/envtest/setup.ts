@@ -6,7 +6,7 @@
 export interface Setup {
   readonly garbageCollection: boolean
   readonly workloads: boolean
-  /** The flags of either server, without their dashes, that the user has chosen to have ignored instead of refused. */
+  /** The flags of either server that the user wants ignored instead of refused, without their leading dashes. */
   readonly ignoredFlags: readonly string[]
 }
 

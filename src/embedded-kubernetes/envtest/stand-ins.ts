@@ -10,7 +10,7 @@ const HEADER = '#!/bin/sh\n# Written by kobe envtest.\n'
 
 const isThere = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined
 
-/** Returns the path of a file in `folder` that `writeStandIns` would overwrite although Kobe did not write it, if there is one. */
+/** Looks in `folder` for a kube-apiserver or etcd that Kobe did not write, and returns its path. `writeStandIns` would overwrite it. */
 export function foreignProgram(folder: string): string | undefined {
   const isOurs = (path: string) => lstatSync(path).isFile() && readFileSync(path, 'latin1').startsWith(HEADER)
   return PROGRAMS.map((name) => join(folder, name)).find((path) => isThere(path) && !isOurs(path))
@@ -30,7 +30,7 @@ export function writeStandIns(folder: string, setup: Setup, env: Variables): Rec
   linkKubectl(folder, env)
   return {
     KUBEBUILDER_ASSETS: folder,
-    // These two variables take precedence over KUBEBUILDER_ASSETS, which kubebuilder's Makefile overwrites.
+    // kubebuilder's Makefile overwrites KUBEBUILDER_ASSETS, but these two variables take precedence over it.
     TEST_ASSET_KUBE_APISERVER: join(folder, 'kube-apiserver'),
     TEST_ASSET_ETCD: join(folder, 'etcd'),
     // A value of `true` that is left over in the user's shell would run the suite against the user's current cluster.

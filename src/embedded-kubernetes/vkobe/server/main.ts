@@ -35,7 +35,7 @@ export const isExplained = (error: unknown): error is Error => isExplainedBySync
 
 /**
  * Runs the API server, the controllers and the syncer until the signal aborts. If one of them fails, all stop, and the
- * kubelet restarts the process.
+ * kubelet restarts the process. The exception is a lost store; see `sync`.
  */
 export async function runGuestServer(command: ServerCommand, signal: AbortSignal): Promise<void> {
   const { log } = command
@@ -48,7 +48,7 @@ export async function runGuestServer(command: ServerCommand, signal: AbortSignal
     log.error({ ...damaged }, 'an object is damaged in the store, and was set aside')
   const ended = new AbortController()
   const running = AbortSignal.any([signal, ended.signal])
-  // The controllers start only after the syncer is ready. They have no work before that, and their connections would delay it.
+  // The controllers start only after the syncer is ready, because their connections would delay the syncer's start.
   const ready = Promise.withResolvers<void>()
   const parts = [
     sync({ ...command, onReady: ready.resolve }, running).finally(() => ended.abort()),
@@ -98,7 +98,7 @@ function serverOptions(settings: ServerSettings, syncer: SyncerSettings, read: R
 
 /**
  * Returns the pool's RuntimeClass as an initial object, so that a guest's pod can name it without creating it. The
- * handler is a placeholder, because the host's class of that name decides.
+ * handler is a placeholder, because pods run with the handler of the host's class of that name.
  */
 function runtimeClasses({ policy: { runtimeClassName: name } }: SyncerSettings) {
   if (name === undefined) return []

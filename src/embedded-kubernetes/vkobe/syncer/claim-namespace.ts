@@ -3,8 +3,8 @@
  * guest's store and the leading syncer.
  *
  * The syncer that started last leads, and an earlier one stops when it sees that. Unlike a Lease, this needs no
- * renewals and no wait after a restart. It is safe that both run for a moment, because every write has preconditions
- * and the names of host objects are deterministic.
+ * renewals and no wait after a restart. Both may run for a moment, but they cannot create duplicates, because the names
+ * of host objects are deterministic.
  */
 import { CONFIG_MAPS, type ConfigMap } from '../../../api/builtin/core.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'

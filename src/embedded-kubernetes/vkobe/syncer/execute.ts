@@ -22,9 +22,10 @@ export async function execute(frame: Frame, actions: readonly Action[]): Promise
   const rejected: unknown[] = []
   for (const action of actions) {
     await executeOne(frame, action, writers).catch((error: unknown) => {
-      // AlreadyExists is treated as a conflict and retried, because it only means that the cache does not show the object yet.
+      // AlreadyExists is treated as a conflict and retried, because it usually means that the cache does not show the object yet.
       if (isKubeError(error, 'AlreadyExists')) throw new KubeError('Conflict', error.message, error.details, error)
-      // A rejected status is thrown only after the other actions have run, so that it cannot keep a pod from being deleted.
+      // The error of a rejected status patch is thrown only after the other actions have run, so that it cannot keep a
+      // pod from being deleted.
       if (action.kind !== 'PatchStatus' || !isKubeError(error, 'Invalid', 'Forbidden')) throw error
       rejected.push(error)
     })

@@ -16,8 +16,8 @@ import type { Log } from '../../../kube/log.ts'
 export interface Side {
   readonly client: KubeClient
   /**
-   * Returns the shared cache of a resource type. It covers all namespaces of the guest, or the guest's one namespace on
-   * the host. Call this while the part is being created, so that the cache is filled before any part starts.
+   * Returns the shared cache of a resource type. On the host, a namespaced type is cached only in the guest's host
+   * namespace. Call this while the part is being created, so that the cache is filled before any part starts.
    */
   cache<T extends KubeObject>(type: ResourceType<T>): Informer<T>
 }

@@ -40,7 +40,8 @@ export function createHostAccessPart(
     if (dnsProblem === undefined) return
     await report(dnsProblem).catch((err: unknown) => log.warn({ err }, 'cannot report that DNS does not answer yet'))
   }
-  // The syncer becomes Ready only after DNS has answered or the problem is reported, so that a member without DNS is never leased.
+  // The syncer becomes Ready only after it has checked DNS and tried to report a problem. That keeps a member without
+  // DNS from being leased.
   let firstAnswer: Promise<void> | undefined
   const start = (): Promise<void> => (firstAnswer ??= askDns())
 

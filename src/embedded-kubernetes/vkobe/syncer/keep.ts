@@ -7,7 +7,10 @@ import { keyOf, objectKey } from '../../../kube/object-key.ts'
 import { execute } from './execute.ts'
 import type { Frame } from './frame.ts'
 
-/** Returns a controller that creates `wanted` in the guest and reverts changes to it. Its first reconcile waits for `after`. */
+/**
+ * Returns a controller that creates `wanted` in the guest and reverts changes to the fields that `wanted` sets. Its
+ * first reconcile waits for `after`.
+ */
 export function keepInGuest(frame: Frame, type: ResourceType, wanted: DraftObject, after?: Promise<void>): Controller {
   const { namespace, name = '' } = wanted.metadata
   const cache = frame.guest.cache(type)

@@ -1,6 +1,6 @@
 /**
- * Creates the syncer's HTTPS servers that only the guest's API server calls. Both run in the same pod, so the servers
- * listen on loopback.
+ * Creates the syncer's HTTPS servers that only the guest's API server calls. That API server runs in the syncer's pod,
+ * so the servers listen on loopback.
  */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -28,7 +28,7 @@ export interface PairSpec<T extends KubeObject> {
   sources?(controller: Controller): readonly (() => void)[]
 }
 
-/** The delay before a rejected write is retried. A timer is needed, because no event says that a full quota has room again, for example. */
+/** The delay before a rejected write is retried. A timer is needed, because the cause, such as a full quota, can end without an event. */
 const REJECTED_RETRY_MS = 10_000
 
 export function createPairController<T extends KubeObject>(frame: Frame, spec: PairSpec<T>): Controller {
@@ -98,8 +98,8 @@ export async function syncPair<T extends KubeObject>(
 }
 
 /**
- * Reports whether an action is too risky to take on cached data, which may be stale. A deletion or a claim marked Lost
- * cannot be undone, and a pod or claim that the host has lost must not be created again.
+ * Reports whether an action is too risky to take on cached data, which may be stale. Deleting an object or marking a
+ * claim Lost cannot be undone. A pod or claim that the host has lost must not be created again.
  */
 const isFinal = (action: Action): boolean =>
   action.kind === 'Delete' ||

@@ -1,6 +1,6 @@
 /**
- * Warns the guest's users about Ingresses and NetworkPolicies that are not copied to the host, where their effect would
- * not be confined to this guest.
+ * Warns the guest's users about Ingresses and NetworkPolicies that are not copied to the host. A plain copy there could
+ * affect more than this guest.
  */
 import { INGRESSES, NETWORK_POLICIES } from '../../../../api/builtin/networking.ts'
 import { apiVersionOf, type KubeObject } from '../../../../api/resource.ts'

@@ -105,7 +105,7 @@ function generatedName(prefix: string | undefined): string | undefined {
 
 /**
  * Turns a failure into the status with which the webhook denies the Service. Admission runs before the guest's
- * validation, so the host is also the first to find a mistake in the Service.
+ * validation, so an invalid Service may be rejected by the host first.
  */
 function refusal(error: unknown, service: Draft<Service>): object {
   const { name = '' } = service.metadata
