@@ -29,7 +29,7 @@ document.addEventListener('visibilitychange', () => {
  */
 export function useOverview(query: Query): Overview {
   const [overview, setOverview] = useState<Overview>({})
-  // A background tab closes its stream, because a browser opens at most six connections to one server.
+  // A background tab closes its stream, because a browser opens at most six HTTP/1.1 connections to one server.
   const isVisible = tabIsVisible.value
   useEffect(() => {
     if (!isVisible) return undefined
@@ -41,8 +41,8 @@ export function useOverview(query: Query): Overview {
 }
 
 /**
- * Polls data that the stream does not carry. It calls `read` at once, whenever `version` changes, and again after the
- * delay that `pauseMs` returns, if it returns one.
+ * Polls data that the stream does not carry, while the tab is visible. It calls `read` at once, whenever `version`
+ * changes, and again after the delay that `pauseMs` returns, if it returns one. A failed read is retried after 5 s.
  */
 export function usePolled<T>(
   read: () => Promise<T>,

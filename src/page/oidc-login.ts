@@ -62,7 +62,7 @@ export async function finishLogin(): Promise<Tokens> {
   const attempt: Attempt | null = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null')
   sessionStorage.removeItem(STORAGE_KEY)
   history.replaceState(null, '', location.pathname)
-  // The state must match this tab's attempt. Otherwise somebody could send a link that logs the tab in to their own account.
+  // The state must match this tab's attempt. Otherwise an attacker could send a link that logs the tab in to the attacker's account.
   if (attempt?.state !== answer.get('state')) throw new Error('This login was not begun in this tab. Log in again.')
   const { codeVerifier, redirectUri, view } = attempt
   if (view !== '') location.replace(view)

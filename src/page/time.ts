@@ -2,7 +2,7 @@ import { signal } from '@preact/signals'
 
 let offsetMs = 0
 
-/** The server's time, in epoch milliseconds. It changes every second. */
+/** An estimate of the server's time, in epoch milliseconds. It changes every second. */
 export const now = signal(Date.now())
 setInterval(() => {
   now.value = Date.now() + offsetMs

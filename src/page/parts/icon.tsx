@@ -16,7 +16,7 @@ const PATHS = {
 }
 export type IconName = keyof typeof PATHS
 
-/** Renders an icon. It is hidden from screen readers, because it always comes with text that says the same. */
+/** Renders an icon. It is hidden from screen readers, so a text or label beside it must convey its meaning. */
 export const Icon = ({ name }: { name: IconName }) => (
   <svg class={`icon icon-${name}`} viewBox="0 0 16 16" aria-hidden="true">
     <path d={PATHS[name]} />

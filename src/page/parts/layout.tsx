@@ -1,4 +1,4 @@
-/** The parts that every view is made of. */
+/** The layout components that the views share. */
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'

@@ -1,4 +1,4 @@
-/** Reports the outcome of an action. A success disappears by itself, and a failure stays until it is dismissed. */
+/** Reports the outcome of an action. A success disappears by itself, and a failure stays until it is dismissed or replaced. */
 import { signal } from '@preact/signals'
 import { errorMessage } from '../../base/error-message.ts'
 import { Icon } from './icon.tsx'

@@ -1,7 +1,4 @@
-/**
- * Tells users about leases of theirs that ended without being released by them. A notice stays until it is dismissed,
- * even after its lease is deleted.
- */
+/** Tells users when one of their leases has ended although they did not release it. A notice stays even after its lease is deleted. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { Item } from '../live.ts'

@@ -130,7 +130,7 @@ function NodeSteps({ node, pods }: { node: Node; pods: Parameters<typeof Moves>[
  */
 const MAX_PLANNED_UNASKED = 50
 
-/** Loads the plan for the rest of the operation, and reloads it whenever a node starts or finishes. */
+/** Loads the plan for the rest of the operation while that section is open, and reloads it when a node starts or finishes. */
 function useRemaining(operation: OperationItem) {
   const { type, progress, cancelRequested, ended } = operation
   const canPlan = (type === 'Rollout' || type === 'Upgrade') && progress !== undefined && !cancelRequested && !ended

@@ -105,7 +105,7 @@ function headingOf(pool: PoolItem, members: Members, view: 'list' | 'pool') {
   }
 }
 
-/** Matches the reasons of the pool's notes that explain a wait. Other notes report single steps, which the member tiles already show. */
+/** Matches the reasons of the notes that explain why a pool is waiting. The member tiles already show its single steps. */
 const WAITS = /^(AtCeiling|Backoff|CapacityBlocked|CreatesLimited|HoldingFor\w+|UpgradePaused)$/
 
 function whyWaiting({ notes, floor }: PoolItem, members: Members): string[] {
