@@ -1,8 +1,8 @@
 /**
  * Defines the interface of a backend, which creates and destroys the members of a pool. Controllers use backends only
  * through this file.
- * Every call returns the observed state quickly: provisioning continues in the background and the controller calls
- * again. All calls are idempotent. Every backend, including the fake one, passes the suite in
+ * A backend reports the state that it observes, and the controller calls again until the work is done. Calls must
+ * therefore be idempotent. Every backend, including the fake one, is tested with the suite in
  * `test/contract/backend-contract.ts`.
  */
 import type { DraftObject, ResourceType } from '../api/resource.ts'
@@ -98,8 +98,8 @@ export interface MemberProblem {
   readonly reason?: Reason
   readonly message: string
   /**
-   * The delay until the next call, in place of the usual interval. It is set when the wait will end soon and
-   * `subscribe` will not report that.
+   * The delay until the next call, in place of the usual interval. A backend sets it if it expects the state to change
+   * soon without a `subscribe` event.
    */
   readonly validForMs?: number
 }
@@ -153,8 +153,8 @@ export interface BackendCapabilities {
 export interface Backend {
   readonly type: string
   /**
-   * Returns what this backend would create from a template, as plain JSON without names or secrets. The result is the
-   * `workload` input of the spec hash, so a change in it replaces the pool's members.
+   * Returns what this backend would create from a template, as plain JSON that does not depend on a member's name or
+   * secrets. The result is the `workload` input of the spec hash, so a change in it replaces the pool's members.
    */
   fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
   /** Returns the readiness gates for a pool that specifies none. Without gates, a member is ready once its API server responds. */
@@ -175,7 +175,7 @@ export interface Backend {
   probe(target: MemberTarget): Promise<ProbeResult>
   /**
    * Returns the admin kubeconfig of a running member, as YAML.
-   * @throws BackendError with the code NotReady or NotFound if the member is not running.
+   * @throws BackendError with the code NotReady or NotFound if the backend has no kubeconfig to return.
    */
   kubeconfig(target: MemberTarget): Promise<string>
   destroy(target: MemberTarget): Promise<DestroyState>

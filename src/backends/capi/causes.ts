@@ -70,7 +70,7 @@ function oneLine(message: string | undefined): string | undefined {
   return line !== undefined && line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}...` : line
 }
 
-/** Explains why the host refused a request, or returns undefined if the error is not a refusal. */
+/** Explains a server error or a refusal (Forbidden, Invalid or BadRequest) from the host. Returns undefined for other errors. */
 export function refusalCause(error: KubeError): MemberProblem | undefined {
   if (error.code === 'ServerError') {
     // Every write to a Cluster passes through a webhook of Cluster API's manager, so a server error suggests that the manager is down.

@@ -47,8 +47,8 @@ export async function findCluster(member: CapiMember): Promise<CapiCluster | und
 }
 
 /**
- * Returns a problem if Cluster API's manager is down. The Cluster's conditions cannot show that, because they keep
- * their last values. A dry-run create does show it, because it calls the manager's webhook.
+ * Returns a problem if Cluster API's manager seems to be down. The Cluster's conditions cannot show that, because they
+ * keep their last values. The check is therefore a dry-run create, which calls the manager's webhook.
  */
 export async function findManagerOutage({ client, kinds, target }: CapiMember): Promise<MemberProblem | undefined> {
   try {

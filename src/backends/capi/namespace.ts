@@ -1,6 +1,6 @@
 /**
- * Creates and deletes the namespace of a member with `namespacePerMember`. The operator has rights in that namespace
- * only through the RoleBinding that it creates there.
+ * Creates and deletes the namespace of a member with `namespacePerMember`. The operator creates a RoleBinding in that
+ * namespace, which gives it the rights to manage the member's objects.
  * IMPORTANT: the namespace is deleted last, and never while it contains a Cluster. Deleting it earlier would remove the
  * machines and their network at the same time.
  */
@@ -20,7 +20,10 @@ import { type CapiMember, findNamespace, hasRun, isOwn, type OnHost } from './me
 import { nameTaken } from './provision.ts'
 import { renderBinding, renderNamespace } from './render.ts'
 
-/** Creates the namespace and its RoleBinding if they are missing. Returns undefined once the operator can work in the namespace. */
+/**
+ * Creates the namespace of a member that has not run yet, and the RoleBinding if it is missing. Returns undefined once
+ * both exist, and otherwise the member's state.
+ */
 export async function prepareNamespace(member: CapiMember): Promise<MemberProblem | undefined> {
   const { client, target } = member
   const wanted = renderNamespace(target)

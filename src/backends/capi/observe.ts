@@ -77,8 +77,8 @@ async function reach(target: MemberTarget, cluster: CapiCluster, kubeconfig: str
 }
 
 /**
- * Returns the member's kubeconfig, or undefined if there is none yet. The Secret is read on every call, because
- * providers renew the credential in it.
+ * Returns the member's kubeconfig, a problem if it is unusable, or undefined if there is none yet. The Secret is read
+ * on every call, because providers renew the credential in it.
  */
 export async function readKubeconfig({ client, target }: CapiMember): Promise<string | MemberProblem | undefined> {
   const name = kubeconfigNameOf(target.name)

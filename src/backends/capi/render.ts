@@ -31,8 +31,8 @@ export const instanceOfKubeconfig = (secret: string): string | undefined =>
 export const hasOwnNamespace = ({ backend }: CapiTemplate): boolean => backend.capi?.namespacePerMember === true
 
 /**
- * Returns the namespace of the member's Cluster. A member's own namespace ends in a hash of its UID, which separates
- * members with the same name, and is shortened to fit the limit of 63 characters.
+ * Returns the namespace of the member's Cluster. If the member has its own namespace, the name is kept within 63
+ * characters and ends in a hash of the member's UID. The hash separates members that have the same name.
  */
 export function namespaceOf(input: CapiInput): string {
   const { name, namespace, uid = '' } = input

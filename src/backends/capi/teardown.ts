@@ -1,8 +1,8 @@
 /**
  * Deletes the objects of a `capi` member.
- * IMPORTANT: while the Cluster exists, nothing else is deleted, because Cluster API removes workers, control plane and
- * infrastructure in that order. Afterwards Kobe deletes the provider objects that Cluster API never adopted, and then
- * the Secrets.
+ * IMPORTANT: while the member has its Cluster, Kobe deletes nothing else, because Cluster API removes workers, control
+ * plane and infrastructure in that order. Afterwards Kobe deletes the provider objects that Cluster API never adopted,
+ * and then the Secrets.
  */
 import { SECRETS } from '../../api/builtin/core.ts'
 import { type CapiCluster, CLUSTER_NAME_LABEL } from '../../api/cluster-api.ts'

@@ -1,7 +1,7 @@
 /**
  * Implements snapshots and forks of embedded members. A snapshot is one file beside the members' folders, named after
- * the golden member that it was saved from. A fork is written directly into the folder of its new member, so no other
- * copy of a lease's data ever exists.
+ * the golden member that it was saved from. A fork is written directly into the folder of its new member, so that it
+ * leaves no copy of a lease's data elsewhere.
  */
 import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
@@ -59,7 +59,7 @@ export function createCopies(launcher: Launcher, membersDir: string): Required<P
   }
 }
 
-/** Turns an error into the final state Failed. A retry would fail in the same way, because the whole copy happens on this machine. */
+/** Turns an error into the final state Failed. A retry is unlikely to help, because the whole copy happens on this machine. */
 const orFailure = (work: () => Promise<CopyState>): Promise<CopyState> =>
   work().catch((error: unknown) => ({ state: 'Failed', message: errorMessage(error) }))
 

@@ -1,7 +1,7 @@
 /**
  * Implements the backend `embedded`, whose members run next to the operator. A member is Kobe's own API server in its
- * own process or in a shared one (see `isolation`), or a container with real nodes. Members outlive the operator, which
- * finds them again after a restart.
+ * own process or in a shared one (see `isolation`), or a container with real nodes. Members in detached processes
+ * outlive the operator, which finds them again after a restart.
  */
 
 import { realpathSync } from 'node:fs'
@@ -84,7 +84,10 @@ export interface EmbeddedBackend extends Backend {
   readonly peek: Launcher['peek']
   /** Assigns a member that was started without a ClusterInstance to the ClusterInstance with the given UID. */
   readonly reassign: Launcher['reassign']
-  /** Stops every member and keeps its data, so the next `ensure` resumes it. */
+  /**
+   * Stops the members and keeps their files, so that `ensure` can resume those with storage `sqlite`. A container with
+   * that storage is left running.
+   */
   stopAll(): Promise<StopReport>
   /** Removes an orphaned member or snapshot. It works like `destroy`, but needs no ClusterInstance. */
   destroyMember(member: { readonly name: string; readonly uid: string }): ReturnType<Backend['destroy']>
@@ -189,7 +192,8 @@ function fingerprint(
   const version = versionOf(spec, cluster) ?? cluster.version
   const nodes = simulatedNodesOf(spec, options)
   // The default number of nodes is left out of the spec hash, so that pools which were stored without the setting keep
-  // their hash and their members. For a migrated pool the default is 0, as it was when that pool was stored.
+  // their hash and their members. A `migrated` pool was created before the field `workloads` existed, so its default is
+  // 0.
   const defaultNodes = migrated ? 0 : simulatedNodesOf({ type: 'embedded' }, options)
   const simulatedNodes = nodes === defaultNodes ? undefined : nodes
   return omitUndefined({

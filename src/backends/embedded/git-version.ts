@@ -1,6 +1,6 @@
 /** Derives the version that a member reports at `/version` from the version that its pool requests. */
 
-/** The Kubernetes version whose API embedded members serve, whichever version they report. */
+/** The Kubernetes version whose API Kobe's own API server implements, whichever version a member reports. */
 export const EMBEDDED_VERSION = 'v1.36.3'
 
 /** The regular expression for a valid Kubernetes version. It has no backslashes, because the CRD also embeds it in a CEL string. */

@@ -79,7 +79,7 @@ export class HostStartError extends CodedError<string> {
 const uid = 'host'
 const defaultTimeoutMs = 20_000
 const endTimeoutMs = 15_000
-/** The start errors that a retry does not fix. */
+/** The start errors that `startHost` reports at once, instead of waiting for another attempt. */
 const fatalCodes: ReadonlySet<string> = new Set(['PortTaken', 'NoSpace', 'NoPermission'])
 
 /** Starts the host, or adopts the one that is already running. While the returned handle is open, the host is restarted if it dies. */
@@ -170,8 +170,8 @@ async function stopExisting(host: Host, { code }: LaunchState): Promise<void> {
 }
 
 /**
- * Throws if the state folder has a host with another storage type. Changing the type would lose stored data, or wrongly
- * suggest that data in memory is kept.
+ * Throws if the state folder has a host with another storage type, unless that host has already lost its data. Changing
+ * the type would lose stored data, or wrongly suggest that data in memory is kept.
  */
 function refuseOtherStorage(spec: LaunchSpec, before: LaunchState | undefined): void {
   const found = before?.code === 'DataLost' ? undefined : before?.storage

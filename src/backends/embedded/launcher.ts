@@ -1,9 +1,9 @@
 /**
- * Starts, adopts, restarts and destroys control planes in detached processes.
+ * Starts, adopts, restarts and destroys control planes, which by default run in detached processes.
  *
- * Every call returns the state that is observed now. Provisioning, restarts and exits continue in the background and are
- * reported through `subscribe`. All state is in the members' folders, so a launcher may be killed between any two writes, and
- * the next call on that member resumes the work. Calls on one member are serialized.
+ * A call reports the state that is observed now. Provisioning, restarts and exits continue in the background and are
+ * reported through `subscribe`. Each member's state is recorded in its folder, so a launcher may be killed between any
+ * two writes, and the next call on that member resumes the work. Calls on one member are serialized.
  */
 
 import { readdir } from 'node:fs/promises'
@@ -66,7 +66,7 @@ export interface Credentials {
 }
 
 export interface Launcher {
-  /** Creates the member if it is missing. An existing member is not compared with the spec. */
+  /** Creates the member if it is missing, and starts it if it is not running. A running member is not restarted to match the spec. */
   ensure(spec: LaunchSpec): Promise<LaunchState>
   /** Works like `ensure`, but returns undefined instead of creating a missing member. */
   inspect(name: string, uid: string): Promise<LaunchState | undefined>
@@ -75,17 +75,17 @@ export interface Launcher {
    * without restarting it.
    */
   peek(name: string, uid: string): Promise<LaunchState | undefined>
-  /** Returns the address and keys of a member, or undefined if it has never been ready. */
+  /** Returns the address and keys of a member, or undefined if there is no such member or it has not been ready yet. */
   credentials(name: string, uid: string): Promise<Credentials | undefined>
   /** Restarts a member with the objects of a snapshot or fork in place of its own. Call it until the member is `Running`. */
   load(load: Load): Promise<LaunchState | undefined>
   /** Gives a member another UID. */
   reassign(name: string, uid: string): Promise<void>
-  /** Stops the process and keeps the files, so `ensure` can restart it. Call it until `gone` is true. */
+  /** Stops the member and keeps its files. A container with storage `sqlite` is left running. Call it until `gone` is true. */
   stop(name: string, uid: string): Promise<RemovalState>
-  /** Sends SIGTERM, then SIGKILL after 5 s, then removes the files. Call it until `gone` is true. */
+  /** Asks the member to stop, uses force after 5 s, and then removes its files. Call it until `gone` is true. */
   destroy(name: string, uid: string): Promise<RemovalState>
-  /** Lists all members in the state folder, whoever created them, except those that are only partly created. */
+  /** Lists the members in the state folder, whoever created them. A folder whose record is missing or corrupt is left out. */
   list(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Calls `listener` with the name of a member that may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (name: string) => void): () => void

@@ -1,6 +1,6 @@
 /**
- * Derives an embedded member's settings from its pool's spec. Optional settings are left undefined at their defaults,
- * so that they do not change the spec hash.
+ * Derives an embedded member's settings from its pool's spec. Most optional settings are left undefined at their
+ * defaults, so that they do not change the spec hash.
  */
 
 import { exactKubernetes } from '../../api/kubernetes-versions.ts'

@@ -11,8 +11,8 @@ export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('
 export const newTokens = (): Record<string, string> => ({ token: newPassword(), 'node-password': newPassword(16) })
 
 /**
- * Returns the content of a member's `authorities` Secret. The CA keys are the file names that k3s expects. The admin
- * certificate and key are never mounted into a pod.
+ * Returns the content of a member's `authorities` Secret. The entries of the two CAs have the file names that k3s
+ * expects. The admin certificate and key are not mounted into the member's pods.
  */
 export async function newAuthorities(): Promise<Record<string, string>> {
   const server = await createPki({ commonName: 'k3s-server-ca', hosts: [] })

@@ -5,8 +5,9 @@ import { DATASTORE_CA } from './render/volumes.ts'
 const FILE_PARAMETERS = ['sslcert', 'sslkey', 'sslcrl', 'passfile']
 
 /**
- * Returns why a member could not connect with the settings in the administrator's URL, or undefined if it could.
- * `serviceNamespace` is the pool's namespace, and is given only if members run in a different one.
+ * Returns why members cannot use the administrator's URL: it has one of the `FILE_PARAMETERS`, or a short host name
+ * that they cannot resolve. `serviceNamespace` is the pool's namespace, and is given only if members run in a different
+ * one.
  */
 export function whyNotForMembers(admin: URL, serviceNamespace: string | undefined): string | undefined {
   const file = FILE_PARAMETERS.find((key) => admin.searchParams.has(key))

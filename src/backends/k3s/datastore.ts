@@ -42,7 +42,7 @@ interface Admin {
 
 /**
  * Returns the content of the member's datastore Secret: a URL with a new password, and the CA. It tests the
- * administrator's connection first, so that a wrong address is never stored with a member.
+ * administrator's connection first, so that an address which the operator cannot reach is not stored with a member.
  */
 export async function newConnection(member: HostMember): Promise<Record<string, string>> {
   const { target, host, inCluster } = member
@@ -90,7 +90,7 @@ async function grantSchema(sql: Sql, role: string): Promise<void> {
   try {
     await sql`grant usage, create on schema public to ${sql(role)}`
   } catch (error) {
-    // A refusal is ignored. Servers other than Azure's do not need the grant, and may deny the administrator access to the new database.
+    // A refusal is ignored. Most servers do not need the grant, and some deny the administrator access to the new database.
     if (!KEPT_OUT.includes(codeOf(error))) throw error
   }
 }

@@ -1,7 +1,9 @@
 /**
- * Manages the parts of a vkobe member outside the namespace of its own pod: the guest namespace, in which the guest's
- * pods run on the host, the syncer's ClusterRoleBinding with the same name, and the volumes of the guest's claims. None
- * of these can have an owner reference to the member.
+ * Manages the parts of a vkobe member that lie outside the namespace of its own pod, and so cannot have an owner
+ * reference to the member:
+ * - the guest namespace, in which the guest's pods run on the host
+ * - the syncer's ClusterRoleBindings, which are named after the guest namespace
+ * - the volumes of the guest's claims
  */
 
 import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'

@@ -1,8 +1,8 @@
 /**
  * Adds members to a KobeStore, an etcd that several vkobe members share, and removes them again. The store's status
- * lists its members, and is written with a resourceVersion precondition, so its capacity is never exceeded. The Secret
- * `<member>-store` records where the member's keys are, so that they can still be deleted after the KobeStore is
- * edited.
+ * lists its members. It is written with a resourceVersion precondition, so that two members cannot both take the last
+ * slot. The Secret `<member>-store` records where the member's keys are, so that they can still be deleted after the
+ * KobeStore is edited.
  */
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { setCondition } from '../../api/v1alpha1/conditions.ts'
@@ -129,7 +129,7 @@ function healthOf({ clock }: HostMember, { status }: KobeStore, trouble: string 
   return { ready: trouble === undefined, conditions }
 }
 
-/** Updates the KobeStore's status. Returns false if a concurrent write for another member came first. */
+/** Updates the KobeStore's status. Returns false if another write to the KobeStore came first. */
 async function writeStatus({ host }: HostMember, store: KobeStore, changes: Partial<StoreStatus>): Promise<boolean> {
   const next = { ready: false, usedBy: [], ...store.status, ...changes }
   const patch = fencedStatusPatch(store, { ...next, currentClusters: next.usedBy.length })

@@ -10,7 +10,7 @@ export interface Release {
 
 /**
  * The image tags for each minor version, oldest first.
- * IMPORTANT: changing a row replaces the members of every pool with that version.
+ * IMPORTANT: the tags enter the spec hash, so changing one replaces the members of the pools that use it.
  */
 export const RELEASES: Readonly<Record<string, Release>> = {
   '1.31': { kubernetes: 'v1.31.14', etcd: '3.5.24-0' },

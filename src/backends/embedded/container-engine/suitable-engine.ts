@@ -8,7 +8,7 @@ import { processEnv } from '../../../config.ts'
 import { callEngine, type Engine, EngineError, findEngine, remoteAddress } from './engine.ts'
 import { isOnLoopback, loopbackProxies, usableProxies } from './proxies.ts'
 
-/** The settings with which the engine pulls images. They contain no credentials, because they are stored with each member. */
+/** The settings with which the engine pulls images. They must contain no credentials, because they are stored with each member. */
 export interface PullSettings {
   /** The URLs of the mirrors of each registry. */
   readonly mirrors: Readonly<Record<string, readonly string[]>>
@@ -122,8 +122,8 @@ function proxiesOf({
 }: DockerInfo): Pick<PullSettings, 'proxies'> & Pick<Description, 'warnings'> {
   // The nodes need no proxy variables under Docker Desktop, because it routes the traffic of containers through its proxy by itself.
   if (OperatingSystem.includes('Docker Desktop')) return { proxies: {}, warnings: [untested('with Docker Desktop')] }
-  // The node gets the daemon's proxy only if it has no login, which `docker info` masks, and is not on loopback, which
-  // the node cannot reach.
+  // The node does not get the daemon's proxies if one of them has a login or is on loopback. `docker info` masks a
+  // login, and the node cannot reach the daemon's loopback address.
   if (![HttpProxy, HttpsProxy].some((proxy) => proxy.includes('@') || isOnLoopback(proxy)))
     return { proxies: { HTTP_PROXY: HttpProxy, HTTPS_PROXY: HttpsProxy, NO_PROXY: NoProxy }, warnings: [] }
   const message = "the node cannot use the daemon's proxy, because that has a login or is on loopback"

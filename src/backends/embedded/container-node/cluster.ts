@@ -1,6 +1,6 @@
 /**
- * Prepares the nodes, addresses and certificates of a member that runs in a container. They are the same for Kobe's own
- * control plane and for the upstream one.
+ * Prepares the nodes, addresses and certificates of a member that runs in a container. This step is shared by Kobe's
+ * own control plane and the upstream one.
  */
 
 import { networkInterfaces } from 'node:os'
@@ -48,7 +48,7 @@ export interface Cluster {
 }
 
 export interface NodeControlPlane {
-  /** Returns the kubeconfig of a component on a node. `component` is `kubelet`, `kube-proxy`, or `manager` for this process. */
+  /** Returns the kubeconfig of a component on a node, such as `kubelet` or `kube-proxy`. The component `manager` is this process. */
   kubeconfigOf(component: string, machine: Machine): Promise<string>
   /** Returns the controllers that run in this process. */
   controllers(deps: ManagerDeps, signal: AbortSignal): ManagedController[]
@@ -97,8 +97,8 @@ export async function prepareCluster({ record, pki }: NodeStart): Promise<Cluste
 }
 
 /**
- * Repeats `check` until it stops throwing. It gives up after 80 percent of the start timeout, so that the user usually
- * sees this error rather than the launcher's timeout, which names only the step.
+ * Repeats `check` until it stops throwing. It gives up once this process has run for 80 percent of the start timeout.
+ * The user then usually sees this error rather than the launcher's timeout, which names only the step.
  */
 export async function untilStarted(what: string, check: () => unknown): Promise<void> {
   reportAwaited(what)

@@ -1,7 +1,7 @@
 /**
  * Runs as Kobe's process in the container of a member with `workloads: containers`. It starts a control plane and the
- * nodes' programs, and provides DNS, volumes, load balancers, metrics and image loading. Nothing is restarted: if a
- * part of the control node fails, the container exits.
+ * nodes' programs, and provides DNS, volumes, load balancers, metrics and image loading. A failed part of the control
+ * node is not restarted; the container exits instead.
  */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -88,8 +88,8 @@ const hostDnsOf = ({ machines }: Cluster): HostDns => ({
 
 /**
  * Waits until the cluster can run pods. Ready nodes are not enough: a pod is refused until the default ServiceAccount
- * exists, and cannot start without the CA's ConfigMap. While other nodes still have the not-ready taint, all pods would
- * land on the first node that loses it.
+ * exists, and cannot start without the CA's ConfigMap. Every node must also have lost its not-ready taint, or the first
+ * pods would all land on the same node.
  */
 async function untilUsable({ client, caches }: ManagerDeps, { machines, isUpstream }: Cluster): Promise<void> {
   for (const { name, index, podRange } of machines) {

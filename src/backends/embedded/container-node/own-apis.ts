@@ -51,8 +51,8 @@ export async function serveOwnApis(parts: Parts): Promise<void> {
     key: pki.servingKey,
     requestCert: true,
   })
-  // Only the API server's own client certificates are accepted. The CA also signs certificates for the cluster's users,
-  // who could otherwise bypass the API server's authorization.
+  // Only the two client certificates that the API server uses are accepted. The CA also signs certificates for the
+  // cluster's users, who could otherwise bypass the API server's authorization.
   const isApiServer = ({ socket }: IncomingMessage): boolean =>
     callers.includes((socket as TLSSocket).getPeerCertificate().fingerprint256)
   // Idle connections are never closed, because the API server does not retry a POST that it sent on a connection which was just closing.

@@ -9,9 +9,9 @@ export interface ServiceRange {
 }
 
 /**
- * Returns a Service range in the first /12 block, from 10.96.0.0 upwards, that contains none of `addresses`. An engine
- * that runs in a pod has its own cluster's DNS Service as its resolver, and a node with the same Service range would
- * forward DNS queries to itself.
+ * Returns a Service range in the first /12 block, from 10.96.0.0 upwards, that contains none of `addresses`. This
+ * matters if the container engine runs in a pod, where its resolver is the DNS Service of the outer cluster. With the
+ * same Service range as that cluster, the node would forward DNS queries to itself.
  */
 export function serviceRangeWithout(addresses: readonly string[], prefixLength: 12 | 16): ServiceRange {
   const used = addresses

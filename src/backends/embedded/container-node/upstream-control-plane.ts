@@ -47,7 +47,8 @@ export async function startUpstream(cluster: Cluster): Promise<NodeControlPlane>
   async function start(program: string, flags: Flags): Promise<void> {
     const common = {
       kubeconfig: writeSetting(control, `${program}.kubeconfig`, await kubeconfigOf(program, control)),
-      // Leader election is off. Each program runs only once, and would lose its Lease and exit after the machine has been asleep.
+      // Leader election is off, because there is only one copy of each program. With it, a program would lose its Lease
+      // and exit after the machine has been asleep.
       'leader-elect': false,
       'secure-port': 0,
     }

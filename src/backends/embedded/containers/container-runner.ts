@@ -1,7 +1,7 @@
 /**
  * Runs each member with `workloads: containers` as one container. A helper process, the link, runs for as long as the
- * container does and counts as the member's process, so observing a running member needs no call to the container
- * engine.
+ * container does, and counts as the member's process. Once a member has started, observing it therefore needs no call
+ * to the container engine.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'

@@ -1,5 +1,7 @@
 /**
- * Runs the link, the helper process of a member in a container. Its arguments are `FOLDER attached|detached LAUNCH`. It runs the engine's client, sends the node its code and settings, and forwards a loopback port to the API server. The container stops when this process does.
+ * Runs the link, the helper process of a member in a container. Its arguments are the member's folder, the mode
+ * (`attached` or `detached`) and the launch ID. It runs the engine's client, sends the node its code and settings, and
+ * forwards a loopback port to the API server. The container stops when this process does.
  */
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process'

@@ -5,7 +5,7 @@ import type { Isolation, NodeSettings, SimulationSettings, Storage } from '../re
 export interface LaunchSpec {
   /** The member's name, which is also the name of its folder. It may contain letters, digits, `-` and `.`. */
   readonly name: string
-  /** The member's UID. An existing member with the same name and another UID is never touched. */
+  /** The member's UID. If an existing member has the same name and another UID, `ensure` fails and leaves that member alone. */
   readonly uid: string
   /** If true, a member whose files are gone fails with the code `FilesMissing` instead of being created again. */
   readonly mustExist?: boolean

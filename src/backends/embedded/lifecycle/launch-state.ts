@@ -9,13 +9,13 @@ export interface LaunchState {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
   /** A description of the state and, if something is wrong, of what to do. */
   readonly message: string
-  /** A stable code for why the member is `Failed`, or for why its last start failed while it is `Provisioning`. */
+  /** A stable code for why the member is `Failed` or `Unschedulable`, or for why its last start failed while it is `Provisioning`. */
   readonly code?: string
   /** The error of the last crash while the member is `Provisioning`. */
   readonly lastCrash?: string
-  /** The storage type that the member was created with. Unset if its record could not be read or written. */
+  /** The storage type that the member was created with. It may be missing from a state that reports an error. */
   readonly storage?: Storage
-  /** The ID of the process that hosts the member. It is set only while the member is running. */
+  /** The ID of the process that hosts the member, if it is known. It is not set for a `Failed` member. */
   readonly pid?: number
   /** The member's address as `https://host:port`. It is set only while the member is running. */
   readonly url?: string
@@ -51,7 +51,7 @@ const adviceOf: Readonly<Record<string, Advice>> = {
   ENOMEM: () => 'the system has no memory for another process: lower the size of the pools',
 }
 
-/** The error codes which mean that the machine is out of resources. The member then waits as Unschedulable instead of failing. */
+/** The error codes which mean that the machine is out of resources. They map to the state Unschedulable instead of Failed. */
 const fullHost: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'EAGAIN', 'ENOMEM'])
 
 export function describeLaunchError(error: unknown, path: string, nodePath: string): LaunchState {
@@ -67,7 +67,7 @@ export function describeLaunchError(error: unknown, path: string, nodePath: stri
       : `${nodePath} cannot be run: install Node.js, or correct the path`
     return { state: 'Failed', code, message }
   }
-  // Any other ENOENT means that the member's folder was just removed. The next call recreates it.
+  // Any other ENOENT is taken to mean that the member's folder was just removed. The next call then finds the member missing.
   return { state: 'Provisioning', code, message: text }
 }
 

@@ -244,7 +244,7 @@ async function stepMember(
   )
   if (step.action === 'Start') return start(control, folder, step.record)
   if (step.record !== written) await folder.writeRecord(step.record)
-  // Lost writes are logged once for each start, because the record has no `launch.process` only until the member's first answer.
+  // Lost writes are logged only once for each start. The member's first answer sets `launch.process`, so later steps skip this.
   if (step.lostWrites !== undefined && record.launch?.process === undefined)
     control.log.warn({ member: record.name, lostWrites: true }, step.lostWrites)
   if (step.action === 'Kill' && isLaunched(step.record))

@@ -4,9 +4,9 @@
  * - The member has failed earlier or is being destroyed: it is Failed.
  * - It answers: it is Running.
  * - Its process is alive: it is Provisioning, and is killed if it does not answer within the start timeout.
- * - Its process has exited: the crash is counted. The member is Failed if its data was only in memory or in a container
- *   (even after a deliberate stop), if its storage is unusable (nothing is deleted), or if it has crashed five times
- *   without ever answering and the cause is not temporary.
+ * - It has been ready, and its data was only in memory or in a container: it is Failed, even after a deliberate stop.
+ * - Its storage is unusable, or its container has ended: it is Failed, and nothing is deleted.
+ * - It has crashed five times without ever answering, and the last cause is not temporary: it is Failed.
  * - Otherwise it is started when its backoff is over.
  */
 

@@ -1,6 +1,6 @@
 /**
- * Stops and destroys embedded members, first gracefully and then by force. A member is reported as gone only after that
- * has been observed.
+ * Stops and destroys embedded members, first gracefully and then by force. `destroy` reports a member as gone only
+ * after that has been observed.
  */
 
 import type { MemberFolder } from '../records/member-folder.ts'
@@ -18,10 +18,7 @@ export interface Removals {
    */
   readonly unrecordedStops: Set<string>
   stop(name: string, uid: string): Promise<RemovalState>
-  /**
-   * Stops a member and deletes its folder. An undefined `uid` matches any member with this name, which serves to finish
-   * a removal that is already in progress.
-   */
+  /** Stops a member and deletes its folder. An undefined `uid` matches any member with this name. */
   destroy(name: string, uid: string | undefined): Promise<RemovalState>
 }
 
@@ -118,7 +115,7 @@ async function readRecordOrProblem(folder: MemberFolder): Promise<MemberRecord |
   }
 }
 
-/** Removes a folder that has no record. Such a folder belongs to a member that never ran. */
+/** Removes a folder that has no record, such as that of a member whose creation was interrupted. */
 async function removeHalfCreated(folder: MemberFolder): Promise<RemovalState> {
   if ((await folder.list()) === undefined || (await folder.remove())) return removed
   return { gone: false, remaining: [folder.path] }

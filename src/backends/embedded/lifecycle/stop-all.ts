@@ -1,4 +1,4 @@
-/** Stops every member of a launcher and keeps its files, so that a later start can resume it. */
+/** Calls `Launcher.stop` for every member and waits for the results. The members' files are kept. */
 import type { Clock } from '../../../kube/clock.ts'
 import type { Launcher } from '../launcher.ts'
 

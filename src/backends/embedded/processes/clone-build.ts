@@ -1,6 +1,6 @@
 /**
- * Checks whether `dist` in a git clone of Kobe is up to date. If so, members run from `dist`, which starts in half the
- * time. Otherwise they run from the sources.
+ * Checks whether `dist` in a git clone of Kobe is up to date. If so, members run from `dist`, which starts faster.
+ * Otherwise they run from the sources.
  */
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'

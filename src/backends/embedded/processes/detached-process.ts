@@ -14,7 +14,7 @@ import { identify, isSameStart, type ProcessIdentity, startTimes } from './proce
 export interface DetachedProcessOptions {
   /** The Node.js executable. Defaults to the current one. */
   readonly nodePath?: string
-  /** The folder in which Node.js caches compiled code. By default there is no cache, and a start then takes several times as long. */
+  /** The folder in which Node.js caches compiled code. By default there is no cache, which makes a start slower. */
   readonly compileCacheDir?: string
   readonly nodeFlags?: readonly string[]
   /**

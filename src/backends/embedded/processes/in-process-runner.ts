@@ -1,4 +1,4 @@
-/** Runs members inside the launcher's own process. They start sooner than in a process of their own, and cannot outlive it. */
+/** Runs members inside the launcher's own process. They start sooner than in a process of their own, but end when the launcher does. */
 import type { Log } from '../../../kube/log.ts'
 import type { MemberRunner, OnChange } from '../lifecycle/member-runner.ts'
 import { ownIdentity } from '../programs/own-process.ts'

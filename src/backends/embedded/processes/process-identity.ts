@@ -7,9 +7,9 @@ import { promisify } from 'node:util'
 export interface ProcessIdentity {
   readonly pid: number
   /**
-   * An opaque value that differs for every process that ever had this PID. On Linux it is the boot ID and field 22 of
-   * `/proc/<pid>/stat` (clock ticks since boot). Elsewhere it is the `lstart` of `ps`, in UTC so that it survives a
-   * change of time zone.
+   * An opaque value that tells this process from others that have had the same PID. On Linux it is the boot ID and
+   * field 22 of `/proc/<pid>/stat` (clock ticks since boot). Elsewhere it is the `lstart` of `ps`, in UTC so that it
+   * survives a change of time zone.
    */
   readonly startTime: string
 }
@@ -127,8 +127,8 @@ export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Si
 }
 
 /**
- * Finds a living process by one of its command-line arguments. This is the only way to find a child whose parent was
- * killed before it could record the child's PID.
+ * Finds a living process by one of its command-line arguments. This also finds a child whose parent was killed before
+ * it could record the child's PID.
  */
 export async function findByArgument(argument: string): Promise<ProcessIdentity | undefined> {
   const pid = onLinux ? findInProc(argument) : await findWithPs(argument)

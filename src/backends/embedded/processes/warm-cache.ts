@@ -4,10 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startHost } from '../host-process.ts'
 
-/**
- * Fills the compile cache by starting one control plane in a temporary folder and destroying it. This takes about a
- * second and is meant to run during setup.
- */
+/** Fills the compile cache by starting one control plane in a temporary folder and destroying it. It is meant to run during setup. */
 export async function warmMemberCache(compileCacheDir: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kobe-warm-'))
   try {

@@ -1,8 +1,8 @@
 /**
  * The entry point of a member's own process: `node member-process.ts <folder> <launch id>`.
  * The process outlives the program that started it. It exits by itself when its folder is gone or the record there
- * names another launch, and shuts down cleanly on SIGTERM. The exit code is 0 after a requested stop, 1 if it could not
- * start or close, and 2 for wrong arguments.
+ * names another launch, and shuts down cleanly on SIGTERM. The exit code is 0 in those cases, 1 if it could not start
+ * or close, and 2 for wrong arguments.
  */
 
 import { SupersededError, startMemberServer } from './member-server.ts'

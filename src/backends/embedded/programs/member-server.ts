@@ -50,7 +50,10 @@ export class SupersededError extends Error {
   readonly code = 'Superseded'
 }
 
-/** Starts a member's control plane. On failure, it writes the reason to `failure.json` and throws. */
+/**
+ * Starts a member's control plane. If that fails, it writes the reason to `failure.json` and throws.
+ * @throws SupersededError if the member's record is gone or names another launch. No file is written then.
+ */
 export async function startMemberServer(options: MemberServerOptions): Promise<MemberServer> {
   const { folder, launchId } = options
   const record = readCurrentRecord(folder, launchId)

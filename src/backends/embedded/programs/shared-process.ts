@@ -66,8 +66,8 @@ async function main(folder: string, launchId: string, socket: string): Promise<v
 }
 
 /**
- * Removes the process's files and exits. The record is removed last, because no other process is started for this
- * folder while the record exists.
+ * Removes the process's files and exits. The record is removed last, because the launcher starts no other process for
+ * this folder while the record names a living one.
  */
 function leave(
   paths: { readonly folder: string; readonly launchId: string; readonly socket: string },

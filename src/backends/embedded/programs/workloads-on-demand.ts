@@ -47,10 +47,10 @@ const FILLING_MS = 5_000
  * Where a member's objects come from, which decides when the simulation starts:
  * - `inUse`: the simulation starts as soon as an object needs it.
  * - `atRest`: the objects were loaded from a file. They rarely need the simulation, and its start would delay the
- *   holder's first reads, so it waits for a write. The wait is limited, because the file may have been saved in the
- *   middle of a rollout.
- * - `beingFilled`: addons are being applied. The simulation shares the API server's thread and causes several times
- *   their work, so it waits for a pause in the writes. An addon that waits for a workload causes such a pause.
+ *   holder's first reads, so it waits for a write. It waits at most `REST_MS`, because the file may have been saved in
+ *   the middle of a rollout.
+ * - `beingFilled`: addons are being applied. The simulation shares the API server's thread and would slow them down, so
+ *   it waits for a pause in the writes. An addon that waits for a workload causes such a pause.
  */
 export type ObjectsState = 'inUse' | 'atRest' | 'beingFilled'
 
@@ -58,8 +58,8 @@ export interface RunningWorkloads {
   /** The checks of the cluster's objects for the simulation report. It is undefined if the member has no simulated nodes. */
   readonly review: ClusterReview | undefined
   /**
-   * Returns the findings for the simulation report. For a final report, it first waits until the simulation has acted
-   * on the last writes.
+   * Returns the findings for the simulation report. For a final report, it first waits a limited time for the
+   * simulation to act on the last writes.
    */
   findings(isFinal: boolean): Promise<Findings>
   stop(): Promise<void>
@@ -138,8 +138,8 @@ export async function pauseInWrites(
 }
 
 /**
- * Runs the simulation and restarts it after an error. It never rejects, so that the API server keeps serving whatever
- * happens to the simulation.
+ * Runs the simulation and restarts it after an error. Errors are only reported, so that a failing simulation does not
+ * stop the API server.
  */
 async function keepRunning(options: WorkloadsRun, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {

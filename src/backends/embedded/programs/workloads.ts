@@ -78,7 +78,7 @@ export async function runWorkloads(options: WorkloadsRun, signal: AbortSignal): 
   const client = createKubeClient({ kubeconfig: options.kubeconfig(), userAgent: COMPONENT })
   const report = (fields: object, message: string) => {
     const error = 'err' in fields ? fields.err : JSON.stringify(fields)
-    // A refused write is not logged as an error of Kobe. It comes from a mistake in the user's objects, which get an Event for it.
+    // A refused write is not logged as an error of Kobe, because it usually comes from a mistake in the user's objects.
     if (!isKubeError(error, 'Invalid', 'Forbidden', 'BadRequest')) options.onError(error, message)
   }
   const log: Log = { ...silentLog, warn: report, error: report, child: () => log }

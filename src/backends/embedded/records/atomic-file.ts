@@ -1,4 +1,4 @@
-/** Writes small JSON files atomically, so that a crash leaves either the old or the new content. */
+/** Writes small files atomically, so that a crash leaves either the old or the new content. */
 import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

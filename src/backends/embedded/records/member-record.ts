@@ -1,15 +1,16 @@
 /**
  * Defines the files in a member's folder. Members load this module too, so it imports nothing heavy.
- * The launcher writes:
+ * The main files that the launcher writes are:
  * - `member.json`: the member's settings and its current launch. This is the source of truth.
  * - `pki/*.pem`: the keys and certificates.
  * - `copy.txt`: the objects that the member starts with. It is kept until the member has answered.
- * The member writes:
+ * The main files that the member writes are:
  * - `ready.json`: its process and port, once it answers. The file is valid only for the launch that it names.
  * - `failure.json`: why the launch that it names could not start.
  * - `data.sqlite*`: its objects, with storage `sqlite`.
- * - `announcement.txt`: for a container, its forwarded port once it is ready. The launcher then writes `ready.json`.
- * - `log.txt` and `log.1.txt`: its output, limited in size.
+ * - `announcement.txt`: for a container, the steps of its start and then its forwarded port. The launcher then writes
+ *   `ready.json`.
+ * - `log.txt` and `log.1.txt`: its output.
  */
 
 import type { TokenRecord } from '../../../embedded-kubernetes/control-plane/index.ts'
@@ -21,10 +22,7 @@ export type Isolation = 'process' | 'shared' | 'container'
 export type Storage = 'sqlite' | 'memory'
 
 export interface Launch {
-  /**
-   * A random ID of this start, which is passed on the process's command line. The process exits when the member's
-   * record names another ID.
-   */
+  /** A random ID of this start. A member's own process gets it on the command line. The member stops when its record names another ID. */
   readonly id: string
   /** The time of the start, in epoch milliseconds. */
   readonly at: number
@@ -117,7 +115,7 @@ export interface MemberRecord {
   readonly copyOf?: string
   readonly desired: 'Running' | 'Stopped' | 'Destroyed'
   readonly launch?: Launch
-  /** Whether the member has ever been ready, in which case it may be in use and hold data. */
+  /** Whether the member has been ready, in which case it may be in use and hold data. Loading a snapshot or fork resets it. */
   readonly everReady: boolean
   /** The number of crashes since the last stable launch. */
   readonly crashes: number
@@ -185,7 +183,7 @@ export const pkiFile = {
   adminKey: 'admin.key.pem',
 } as const
 
-/** The error for a member's file with unexpected content, which means that something other than Kobe has changed it. */
+/** The error for a member's file whose content this version of Kobe cannot use. */
 export class CorruptRecordError extends Error {
   override readonly name = 'CorruptRecordError'
   readonly code = 'CorruptRecord'

@@ -42,7 +42,7 @@ export const widenWindow = (session: Http2Session): void => session.setLocalWind
 
 /**
  * Calls `onSilence` if nothing arrives for `MAX_SILENCE_SECONDS`, and returns a function that stops watching. It counts
- * timer ticks instead of reading a clock, so that a suspended machine loses only one tick.
+ * timer ticks instead of reading a clock, so that the time in which the machine was suspended counts as only one tick.
  */
 export function watchSilence(session: Http2Session, incoming: Readable, onSilence: () => void): () => void {
   let missed = 0

@@ -10,7 +10,7 @@ interface SharedControlClient {
 }
 
 /**
- * The time after which a request counts as unanswered. Starting a member takes only milliseconds, so a process that is
+ * The time after which a request counts as unanswered. Starting a member normally takes far less, so a process that is
  * silent this long has probably hung.
  */
 const defaultTimeoutMs = 10_000

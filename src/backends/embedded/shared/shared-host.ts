@@ -94,7 +94,10 @@ async function livingHost(
 }
 
 interface Requests {
-  /** Sends the request in the background and then calls `onChange`. Requests for the same launch are sent one at a time. */
+  /**
+   * Sends the request in the background and then calls `onChange`. It does nothing if the same request for this launch
+   * is still pending.
+   */
   send(path: '/start' | '/stop', folder: MemberFolder, record: LaunchedRecord): void
   /** Reports whether the shared process has confirmed that this launch is stopped. It returns true only once for each confirmation. */
   wasStopped(record: LaunchedRecord): boolean

@@ -2,8 +2,8 @@
  * Defines how the launcher talks to the process that hosts members with isolation `shared`. The protocol is HTTP with
  * JSON, over a socket that only this user can open. All requests may be repeated, and get 503 while the process is
  * exiting.
- * - `POST /start` takes a MemberRequest. It returns 200 once the member answers, or 422 after writing `failure.json`.
- * - `POST /stop` takes a MemberRequest. It returns 200 once nothing of that launch is left.
+ * - `POST /start` takes a MemberRequest. It returns 200 once the member answers, or 422 if the start fails.
+ * - `POST /stop` takes a MemberRequest. It returns 200 once that launch is no longer running.
  * - `GET /members` returns HostedMembers.
  */
 import { CorruptRecordError, type Launch } from '../records/member-record.ts'

@@ -1,4 +1,4 @@
-/** Renders all objects of a k3s member except its Secrets, in the order in which they are applied. */
+/** Renders the objects of a k3s member, except its anchor ConfigMap and Secrets, in the order in which they are applied. */
 import { stringify } from 'yaml'
 import { type Manifest, metadataOf } from '../../parts/render/manifest.ts'
 import { agentDisruptionBudget, agentStatefulSet } from './agents.ts'

@@ -20,9 +20,9 @@ esac`
 
 /**
  * Shell lines that recover a server whose Node still has the address of a replaced pod. k3s exits if its network policy
- * controller reads that old address, which also stops the controllers that would correct it. The script therefore runs
- * k3s without that controller until the Node has the new address. Meanwhile k3s listens only on loopback, because an
- * agent that joined would disable the controller too.
+ * controller reads that old address, and so never gets to correct it. The script therefore runs k3s without that
+ * controller until the Node has the new address. Meanwhile k3s listens only on loopback, because an agent that joined
+ * would disable the controller too.
  */
 const UPDATE_NODE_ADDRESS = `case $cause in *'failed to find interface with specified node ip'*)
   k3s server "$@" --disable-network-policy --bind-address=127.0.0.1 &

@@ -59,8 +59,8 @@ const NAME_MISSING_MODULE = `[ -e /proc/sys/net/bridge ] || [ -e /sys/module/br_
 
 /**
  * Shell lines that give k3s a resolver file without the first three search domains, which are the host cluster's. By
- * default k3s hands this pod's own file to guest pods, whose short names would then resolve to the host's Services. It
- * would also replace a link-local name server, such as a node-local DNS cache, with a public one.
+ * default k3s hands this pod's own file to guest pods, whose short names would then resolve to the host's Services. By
+ * default k3s also replaces a link-local name server, such as a node-local DNS cache, with a public one.
  */
 const OWN_RESOLVER = `sed -n -e '/^nameserver/p' -e 's/^search [^ ]* [^ ]* [^ ]* /search /p' /etc/resolv.conf >/var/lib/kobe/resolv.conf
 set -- --resolv-conf=/var/lib/kobe/resolv.conf "$@"`

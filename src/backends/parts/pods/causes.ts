@@ -51,7 +51,10 @@ function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
  */
 const OVERDUE_MS = 60_000
 
-/** Reports whether a deleted pod still exists because its node does not answer. */
+/**
+ * Reports whether a deleted pod seems to be stuck on a lost node: it has no finalizers, and its node is not ready or
+ * its deletion is overdue.
+ */
 export function isOnLostNode(pod: Pod, now: number): boolean {
   const { deletionTimestamp, finalizers = [] } = pod.metadata
   if (deletionTimestamp === undefined || finalizers.length > 0) return false

@@ -1,4 +1,7 @@
-/** Finds out why the pods of a member are not ready. Events are read only for objects that are stuck. */
+/**
+ * Finds out why the pods of a member are not ready. Events are read only for pending pods, unbound claims and
+ * StatefulSets that lack pods.
+ */
 
 import { STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
 import { PODS, type Pod } from '../../../api/builtin/pod.ts'

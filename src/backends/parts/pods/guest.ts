@@ -54,7 +54,7 @@ function urlOf(host: string | undefined, port: number | undefined): string | und
 }
 
 /**
- * Returns the guest cluster's `kube-system` namespace. Its UID changes exactly when the guest's data is lost.
+ * Returns the guest cluster's `kube-system` namespace. A change of its UID shows that the guest's data was lost.
  * @throws KubeError if the API server is not ready.
  */
 export async function systemNamespace(kubeconfig: string): Promise<Namespace> {

@@ -83,7 +83,7 @@ export class HostNamespace {
     return objects.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name))
   }
 
-  /** Returns every object of the member in this namespace, read directly from the API server. */
+  /** Returns the objects of the watched kinds that have the member's label, read directly from the API server. */
   async listAll(instanceUid: string): Promise<KubeObject[]> {
     const options = { namespace: this.name, labelSelector: `${Label.instanceUid}=${instanceUid}` }
     const lists = await Promise.all(this.#kinds.map((type) => this.client.list(type, options)))
@@ -95,7 +95,7 @@ export class HostNamespace {
     const fieldSelector = `involvedObject.uid=${metadata.uid}`
     const { items } = await this.client.list(EVENTS, { namespace: this.name, fieldSelector })
     const time = (event: KubeEvent) => Date.parse(event.lastTimestamp ?? event.eventTime ?? '') || 0
-    // Events within the same second keep the order of the list, which is correct because their names end in a nanosecond timestamp.
+    // Events within the same second are ordered by their place in the list. That works because their names end in a nanosecond timestamp.
     return items.toSorted((a, b) => time(a) - time(b)).reverse()
   }
 

@@ -85,8 +85,8 @@ export async function observe(member: HostMember): Promise<MemberState> {
 }
 
 /**
- * Chooses which problem to report. That of the pods usually wins, unless it has no reason and the guest reports a
- * refusal by the host, which then explains why its pod is not ready.
+ * Chooses between the pods' problem and the guest's. The pods' problem wins, unless it has no reason and the guest
+ * reports a refusal by the host. That refusal then explains why the pod is not ready.
  */
 const firstCause = (ofPods: MemberProblem | undefined, ofGuest: MemberProblem): MemberProblem =>
   ofGuest.reason === Reason.HostRefused && ofPods?.reason === undefined ? ofGuest : (ofPods ?? ofGuest)

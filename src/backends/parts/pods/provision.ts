@@ -1,7 +1,8 @@
 /**
  * Creates the objects of a member that are missing. Existing objects are not applied again, because a newer operator
  * would then restart the pods of a leased cluster. A pool applies a changed rendering by replacing its members instead.
- * Network policies are updated in place, because changing them restarts nothing.
+ * The network policies, the servers' PodDisruptionBudget and the anchor are updated in place, because that restarts
+ * nothing.
  */
 import { CONFIG_MAPS, SECRETS, type Secret } from '../../../api/builtin/core.ts'
 import { NETWORK_POLICIES } from '../../../api/builtin/networking.ts'
@@ -25,10 +26,11 @@ import { findOwn, type HostMember, MemberProblemError } from './member.ts'
 export type Anchored = HostMember['target'] & PodInput
 
 /**
- * Creates the anchor, a ConfigMap that owns all other objects of the member. The ClusterInstance owns the anchor,
- * except in two cases. The anchor may be in another namespace, which an owner reference cannot cross. Or the member is
- * leased: a foreground deletion, as GitOps tools do it, would delete its objects despite the finalizer that protects
- * the lease.
+ * Creates the anchor, a ConfigMap that owns the objects which Kobe creates for the member in the same namespace. The
+ * ClusterInstance owns the anchor, except in two cases:
+ * - The anchor is in another namespace, which an owner reference cannot cross.
+ * - The member is leased. A foreground deletion, as GitOps tools do it, would delete its objects despite the finalizer
+ *   that protects the lease.
  */
 export async function ensureAnchor(member: HostMember): Promise<Anchored> {
   const { target, host } = member

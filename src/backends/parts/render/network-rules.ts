@@ -17,7 +17,7 @@ const HASHED_RANGES = [
   '192.168.0.0/16',
 ]
 /**
- * The ranges that members may not reach by default. They contain the host's API server, nodes and pods, and the
+ * The ranges that members may not reach by default. They usually contain the host's API server, nodes and pods, and the
  * metadata services of clouds.
  */
 const PRIVATE_RANGES = [...HASHED_RANGES, '198.18.0.0/15', '240.0.0.0/4']

@@ -33,8 +33,8 @@ export const OWN_OBJECTS = [
 ] as const
 
 /**
- * Prepares the golden member, from which a snapshot is saved. It labels the objects with that member's identity, so
- * that Velero leaves them out of the backup.
+ * Prepares the golden member, from which a snapshot is saved. Objects that contain this member's own CA or addresses
+ * get a label that makes Velero leave them out of the backup.
  * @throws SnapshotError if the member already has Velero's CRDs.
  */
 export async function prepareGolden(guest: KubeClient): Promise<void> {

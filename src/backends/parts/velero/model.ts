@@ -50,7 +50,7 @@ export const STORAGE_LOCATIONS = velero<StorageLocation>('BackupStorageLocation'
 export const BACKUPS = velero<VeleroRequest>('Backup', 'backups')
 export const RESTORES = velero<VeleroRequest>('Restore', 'restores')
 
-/** An error that a retry would not solve. The backup or restore fails with its message. */
+/** An error that makes a backup or restore fail with its message, instead of being retried. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError'
 }

@@ -1,6 +1,6 @@
 /**
  * Manages a snapshot's record, a Secret on the host that says where the snapshot is stored. The record is created
- * before anything is written to the bucket and deleted last, so a snapshot without a record has no files. It is in
+ * before anything is written to the bucket and deleted last, so that Kobe can find the snapshot's files. It is in
  * Velero's namespace, where the author of a pool cannot point it at another server.
  */
 import { gunzipSync, gzipSync } from 'node:zlib'

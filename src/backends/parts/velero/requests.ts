@@ -8,7 +8,7 @@ import type { SnapshotRef } from '../../backend.ts'
  * deletion waits for every aggregated API.
  */
 export const GUEST_NAMESPACE = 'kube-system'
-/** The name of the objects that Kobe creates for Velero inside a member. */
+/** The name of most objects that Kobe creates for Velero inside a member. */
 export const HELPER = 'kobe-velero'
 /** The label of everything that only a backup or restore needs. Velero puts it on its CRDs, and Kobe on its helper objects. */
 export const HELPER_LABELS = { component: 'velero' }

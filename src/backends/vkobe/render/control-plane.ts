@@ -3,7 +3,7 @@ import { quantityOf } from '../../../api/quantity.ts'
 import { DEFAULT_CONTROLLERS } from '../../../api/v1alpha1/backend-vkobe.ts'
 import { PORTS, settingsOf, storePrefixOf, usesStore, type VkobeInput } from './input.ts'
 
-/** The folder in which the Secret `<member>-authorities` is mounted. Each container gets only the keys that its command line names. */
+/** The folder in which the Secret `<member>-authorities` is mounted. Each container gets only the keys that it needs. */
 export const PKI_DIR = '/etc/kobe/pki'
 export const STORE_TLS_DIR = '/etc/kobe/store'
 export const DATA_DIR = '/var/lib/etcd'

@@ -64,7 +64,10 @@ export const PLACEHOLDER_FACTS: HostFacts = {
   storeEndpoints: [],
 }
 
-/** The ports in the member's pod besides `proxyPort` and `metricsPort`. All but the DNS port listen only on loopback. */
+/**
+ * The fixed ports in the member's pod, apart from `METRICS_API_PORT`. Of these, only the DNS port is meant to be
+ * reached from outside the pod.
+ */
 export const PORTS = { dns: 53, etcd: 2379, etcdPeer: 2380, webhook: 9443, kubelet: 10_250 } as const
 
 /** The loopback port on which the syncer serves the metrics API in pools with `metricsApi`. */

@@ -1,7 +1,7 @@
 /**
- * Renders the quotas and network policies that confine a guest cluster on the host. The guest's pods may reach each
- * other, their member's pod and public addresses. The member's pod is confined too, because its API server calls
- * webhooks at any address that the guest names.
+ * Renders the quotas and network policies that confine a guest cluster on the host. By default, the guest's pods may
+ * reach each other, their member's pod and public addresses. The member's pod is confined too, because its API server
+ * calls webhooks at any address that the guest names.
  */
 
 import { CILIUM_POLICIES, NETWORK_POLICIES } from '../../../api/builtin/networking.ts'

@@ -1,4 +1,4 @@
-/** Renders all objects of a vkobe member except its Secrets. Each list is in the order in which the objects are created. */
+/** Renders the objects of a vkobe member, except its anchor ConfigMap, Secrets and CiliumNetworkPolicy. */
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import {
   type Block,

@@ -1,7 +1,7 @@
 /**
  * Renders the StatefulSet and the ConfigMap of a vkobe member's pod. With the upstream control plane, etcd and the API
- * server are sidecars, which start first and in order, and stop last. Otherwise the controller manager would exit while
- * it waits for them. The embedded control plane runs in the syncer's process instead.
+ * server are sidecars, which start first and in order, and stop last. If they were ordinary containers, the controller
+ * manager would start before they answer, and exit. The embedded control plane runs in the syncer's process instead.
  */
 import { quantityOf } from '../../../api/quantity.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'

@@ -80,7 +80,7 @@ export class Drills {
     return undefined
   }
 
-  /** Restarts the timer that ends an abandoned drill. Returns false if the drill with this ID has already ended. */
+  /** Restarts the timer that ends an abandoned drill. Returns false if no drill with this ID is running. */
   renew(id: string): boolean {
     if (this.#current?.id !== id) return false
     this.#current.abandonment.refresh()

@@ -1,6 +1,6 @@
 /**
- * Builds the runc configuration of a worker node. A worker has its own Linux namespaces, all privileges and devices of
- * the member's container, and that container's `/usr`.
+ * Builds the runc configuration of a worker node. A worker has its own Linux namespaces. It gets the capabilities, the
+ * devices and the `/usr` of the member's container.
  */
 
 import { lstatSync, readdirSync, readFileSync } from 'node:fs'
@@ -24,8 +24,8 @@ function ownCapabilities(): string[] {
 const OWN_IN_DEV = new Set(['/dev/console', '/dev/ptmx', '/dev/pts', '/dev/shm', '/dev/mqueue'])
 
 /**
- * Lists the devices under `path` for a worker. A worker gets all devices, because a privileged pod sees only those that
- * its node has. The kubelet also needs `/dev/kmsg`, where it learns of OOM kills.
+ * Lists the devices under `path` for a worker. Only `OWN_IN_DEV` is left out, because a privileged pod sees only the
+ * devices that its node has. The kubelet also needs `/dev/kmsg`, where it learns of OOM kills.
  */
 function devicesAt(path: string): object[] {
   if (OWN_IN_DEV.has(path)) return []
