@@ -1,6 +1,6 @@
 /**
- * Collects diagnostics from a cluster within time and size limits. Unreadable items are listed in `omitted`; collection
- * stops early only when the cluster is unreachable.
+ * Collects diagnostics from a cluster within time and size limits. An item that cannot be read is listed in `omitted`.
+ * The collection then goes on, unless the time is over or the cluster is unreachable.
  */
 import { LOG_CUT, NODE_API, NODE_API_GROUP, type ProgramLog } from '../api/node-api.ts'
 import type { KubeObject } from '../api/resource.ts'
@@ -55,7 +55,7 @@ interface PodLog {
 export interface Collected {
   readonly resources: Readonly<Record<string, readonly object[]>>
   readonly logs: readonly PodLog[]
-  /** One line for each item that is missing from the bundle, with the reason. */
+  /** Lines that say what is missing from the bundle, and why. */
   readonly omitted: readonly string[]
   /** The kinds that the cluster serves but that are never collected, such as Secrets. */
   readonly skipped: readonly string[]

@@ -1,4 +1,4 @@
-/** Redacts objects for a bundle: removes bookkeeping and anything that may contain a credential. */
+/** Redacts objects for a bundle. It removes bookkeeping, and hides the values whose field name or form suggests a credential. */
 
 import { LAST_APPLIED } from '../api/last-applied.ts'
 import type { DraftObject } from '../api/resource.ts'
@@ -28,7 +28,7 @@ const IN_TEXT = [
 /** A quick pre-check. Most texts contain none of these words, and the slower patterns of `IN_TEXT` are then skipped. */
 const SUSPECT = /@|key|passw|token|secret|authorization|bearer|eyJ/i
 
-/** Redacts the credentials in free text. Messages, annotations and logs often quote a connection string or a header. */
+/** Redacts the parts of a free text that match `IN_TEXT`. Messages, annotations and logs often quote a connection string or a header. */
 export const redactText = (text: string): string =>
   SUSPECT.test(text) ? IN_TEXT.reduce((rest, pattern) => rest.replace(pattern, `$1${LEFT_OUT}`), text) : text
 
@@ -43,8 +43,9 @@ function redactAnnotations(annotations: Readonly<Record<string, unknown>>): obje
 }
 
 /**
- * Returns a copy of the object without credentials. It hides the literal values of environment variables and probe
- * headers and the containers' arguments, and drops `managedFields` and kubectl's last-applied annotation.
+ * Returns a copy of the object in which recognized credentials are hidden. It also hides container arguments and the
+ * literal values of environment variables and probe headers. `managedFields` and kubectl's last-applied annotation are
+ * dropped.
  */
 export function redact(object: DraftObject): object {
   const { managedFields: _bookkeeping, ...metadata } = (object.metadata ?? {}) as Record<string, unknown>

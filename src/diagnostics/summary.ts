@@ -116,7 +116,7 @@ const isDefaultStatus = (status: Fields): boolean =>
 const isAbout = (event: Fields, { uid }: Fields): boolean =>
   uid !== undefined && fields(event['involvedObject'])['uid'] === uid
 
-/** Returns the last line in the log of the pod's container that has exited. */
+/** Returns the last log line of the pod's first waiting or failed container, if that container has exited with an error. */
 function lastWords(status: Fields, { namespace, name }: Fields, logs: Collected['logs']): string[] | undefined {
   const { container, exit } = stoppedContainer(status) ?? {}
   const log = logs.find((one) => one.namespace === namespace && one.pod === name && one.container === container?.name)
