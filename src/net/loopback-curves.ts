@@ -16,7 +16,7 @@ export const clientCurves = (url: URL): Curves => (isLoopback(url) ? { ecdhCurve
 
 /**
  * Returns a server's curves if it listens on loopback. By default, Node.js 24 would choose P-384 for a client that
- * offers no post-quantum key, which triples the cost of a handshake.
+ * offers no post-quantum key, which makes a handshake much more expensive.
  */
 export function serverCurves(host: string): Curves {
   const url = URL.parse(`https://${isIPv6(host) ? `[${host}]` : host}`)

@@ -6,8 +6,8 @@ export type RawHeaders = readonly string[]
 const HOP_BY_HOP =
   /^(connection|keep-alive|proxy-(authenticate|authorization|connection)|te|trailer|transfer-encoding|upgrade)$/
 /**
- * Request headers that are never forwarded. The destination must not learn the caller's credentials or trust an
- * identity that it claims.
+ * Request headers that are not forwarded. `Host` and `Expect` apply only to the relay. The others carry the caller's
+ * credential or an identity that it claims, which the destination must not get.
  */
 const IDENTITY = /^(authorization|host|expect|x-remote-.*)$/
 /** The prefix of the WebSocket subprotocol that carries a bearer token. Browsers use it because they cannot set headers on a WebSocket. */
@@ -25,7 +25,10 @@ export function subprotocolToken(protocols = ''): string | undefined {
   return carrier && Buffer.from(carrier.slice(TOKEN_SUBPROTOCOL.length), 'base64url').toString()
 }
 
-/** Returns the request headers to forward, without the caller's credentials and those whose lower-case name matches `withheld`. */
+/**
+ * Returns the request headers to forward. It drops the hop-by-hop and `IDENTITY` headers, a token in a WebSocket
+ * subprotocol, and the headers whose lower-case name matches `withheld`.
+ */
 export const requestHeaders = (raw: RawHeaders, withheld: RegExp): string[] =>
   endToEnd(raw, (name, value) => {
     if (IDENTITY.test(name) || withheld.test(name)) return undefined

@@ -31,7 +31,7 @@ export interface Answer {
 export interface Relay {
   readonly incoming: IncomingMessage
   readonly destination: Destination
-  /** Matches the names of request headers that are not forwarded. The caller's credentials are always removed as well. */
+  /** Matches the names of request headers that are not forwarded, in addition to those that `requestHeaders` always drops. */
   readonly withheld: RegExp
   readonly requestId?: string
   /** The time limit for connecting, or for a tunnel's whole handshake. The response has no limit, as it may be a watch. Default: 30 s. */

@@ -48,7 +48,10 @@ export class RequestError extends Error {
  */
 export const environmentProxy = (url: URL): URL | undefined => proxyFor(url, processEnv())
 
-/** Returns a URL that is safe to show in messages: without credentials, and without the query, where signed URLs carry their signature. */
+/**
+ * Returns a URL for use in messages: without its login, and without the query, where signed URLs carry their signature.
+ * A text that is not a URL is returned unchanged.
+ */
 export function shownUrl(url: string): string {
   const parts = URL.parse(url)
   return parts === null ? url : `${parts.protocol}//${parts.host}${parts.pathname === '/' ? '' : parts.pathname}`
