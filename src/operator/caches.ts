@@ -31,7 +31,7 @@ interface CacheOptions {
   readonly log: Log
 }
 
-/** How many deleted objects an informer remembers. Stale references to them resolve within seconds. */
+/** How many UIDs of deleted objects an informer remembers. The oldest are forgotten first. */
 const TOMBSTONES = 10_000
 
 export function createCaches({ client, namespace, clock, log }: CacheOptions): ControllerCaches {

@@ -93,8 +93,8 @@ export interface RunningOperator {
   /** Rejects on a fatal failure; resolves after `stop`. */
   readonly done: Promise<void>
   /**
-   * Gives up leadership at once, and stops the HTTP server when its open sessions have ended. Members keep running, and
-   * the caller must close the backends and the client.
+   * Gives up leadership at once. It stops the HTTP server when the open sessions have ended, or after
+   * `shutdownTimeoutMs`. Members keep running, and the caller must close the backends and the client.
    */
   stop(): Promise<void>
 }

@@ -60,7 +60,7 @@ async function missingRoles(client: KubeClient, need: Need): Promise<string[]> {
   for (const name of boundRoles(need))
     await client.get(CLUSTER_ROLES, { name }).catch((error: unknown) => {
       if (isKubeError(error, 'NotFound')) missing.push(name)
-      // Ignore Forbidden. An operator that may not read ClusterRoles got its permissions from the manifest that also defines these roles.
+      // Forbidden is ignored. If the operator may not read ClusterRoles, the role is assumed to exist.
       else if (!isKubeError(error, 'Forbidden')) throw error
     })
   return missing

@@ -79,7 +79,7 @@ export async function examineHost(examiner: Examiner): Promise<Finding[]> {
     ),
     ...examineChart(examiner),
     ...own.map((need) => examineRights(examiner, 'operator', need)),
-    // Read the installed schemas from the OpenAPI document, which every user may read. The chart does not let the operator read CRDs.
+    // Read the installed schemas from the OpenAPI document, which every user may read. The operator may lack the right to read CRDs.
     attempt(clock, { check: 'crds', subject: group }, async () =>
       judgeCrds(
         customResourceDefinitions(),
@@ -157,8 +157,9 @@ async function preconditionsOf({ client }: Examiner, { set, namespace }: Need): 
 }
 
 /**
- * Finds out whether the namespace admits privileged pods, with a dry run of a StatefulSet. The operator may neither
- * read the namespace nor create pods in it, but Pod Security admission also warns about a StatefulSet's pod template.
+ * Finds out whether the namespace admits privileged pods, with a dry run of a StatefulSet. The operator may lack the
+ * rights to read the namespace or to create pods in it, but Pod Security admission also warns about a StatefulSet's pod
+ * template.
  */
 async function tryPrivileged(client: KubeClient, namespace: string): Promise<PrivilegedTrial> {
   const name = 'kobe-doctor'

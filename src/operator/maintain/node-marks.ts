@@ -22,7 +22,10 @@ import { listInPages } from '../../kube/list-in-pages.ts'
 
 export const listNodes = (client: KubeClient): Promise<Node[]> => listInPages(client, NODES, trimNode)
 
-/** Returns when the node's owner annotation expires, if it was written by a maintenance run or an operator as `by` says. Otherwise 0. */
+/**
+ * Returns when the node's owner annotation expires, or 0 if it has none from the kind of owner in `by`: a maintenance
+ * run or an operator.
+ */
 function markedUntil(node: Node, by: 'run' | 'operator'): number {
   const owner = markOwnerOf(node)
   return owner !== undefined && isMaintenanceOwner(owner) === (by === 'run') ? momentOf(owner.until, 0) : 0
@@ -49,8 +52,9 @@ const mergeChanges = (changes: readonly NodeChange[]): NodeChange =>
   }))
 
 /**
- * Keeps an owner annotation on a node outside of the current batch, so that Kobe operators also stay away between
- * batches. The annotation expires later than any command that this process could leave running.
+ * Keeps an owner annotation on one node, so that Kobe operators also stay away between batches. A node outside of the
+ * current batch is preferred. The annotation is renewed when less than `commandTimeout` plus `nodeTimeout` is left, so
+ * that it outlasts a command that this process leaves running.
  * @throws KubeError if the node cannot be patched
  */
 export async function keepOwnerMark(

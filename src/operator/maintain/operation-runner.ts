@@ -74,7 +74,7 @@ const checkRunner =
 const { namespace } = MAINTAINED_CLUSTER
 /** How often the operation's status is written. Writes are cheap in memory, and progress lines should keep up with the commands' output. */
 const STATUS_INTERVAL_MS = 200
-/** How often the record is saved if only the NodeOperation's status has changed. That can wait, because no decision depends on it. */
+/** How often the record is saved if only the NodeOperation's status has changed. A change of the ManagedCluster's status does not wait. */
 const COPY_INTERVAL_MS = 5_000
 const SYNC_POLL_MS = 50
 
@@ -172,8 +172,8 @@ export class OperationRunner {
     this.#deps.providerLinks.of(this.cluster)?.machinesChanged()
     return await createClusterInsight(this.#deps).plan(this.cluster, {
       ...requestOf(record),
-      // Pass the user's selection if no nodes are chosen yet. A retirement chooses its nodes itself, but if it found
-      // none, the planner explains why the selector does not match.
+      // Pass the user's selection if no nodes are chosen yet. It is also passed if a retirement has found no nodes, so
+      // that the planner explains why the selection matches none.
       ...((record.nodes === undefined || (record.options.retirement && record.nodes.length === 0)) && record.selection),
     })
   }
@@ -224,7 +224,7 @@ export class OperationRunner {
     await this.copyTimeline()
   }
 
-  /** Copies the timeline into the run's record if the work on another node has ended since the last copy. */
+  /** Copies the timeline into the run's record if the work on more nodes has ended since the last copy. */
   async copyTimeline(): Promise<void> {
     const { store } = this.#options
     const timeline = await this.timeline()

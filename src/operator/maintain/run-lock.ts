@@ -76,7 +76,7 @@ export class RunLock {
   }
 
   /**
-   * Stops renewing the Lease and deletes it.
+   * Stops renewing the Lease, and deletes it if this process still holds it.
    * @throws KubeError if the deletion fails, in which case the Lease expires by itself
    */
   async release(): Promise<void> {

@@ -73,7 +73,8 @@ export class RunStore {
   }
 
   async #write(): Promise<void> {
-    // The first write waits for an expired lock to be renewed, because its failure ends the run. The controller retries later writes.
+    // The first write waits for an expired lock to be renewed, because the run ends if that write fails. The controller
+    // retries later writes.
     const isFirst = this.#saved === undefined
     if (isFirst) await this.#lock.renewIfLapsed()
     this.#requireLock()

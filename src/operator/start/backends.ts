@@ -19,13 +19,16 @@ import { keepWorkloadsOff } from './workloads-migration.ts'
 export interface OpenBackends {
   readonly all: readonly Backend[]
   migrate(installCrds: () => Promise<void>): Promise<void>
-  /** Removes the members on this machine, and the host namespaces of vkobe guests, whose ClusterInstance no longer exists. */
+  /**
+   * Removes the members on this machine whose ClusterInstance no longer exists, and the guest namespaces of vkobe
+   * members that are gone.
+   */
   destroyOrphans(): Promise<void>
-  /** Reports whether this machine has members and `destroyOrphans` would remove all of them. */
+  /** Reports whether this machine has members, and the host lists a ClusterInstance for none of them. */
   hasOnlyOrphans(): Promise<boolean>
   /** Reports whether a member on this machine is not serving yet, although its status from before Kobe's restart says Ready. */
   isResuming(instance: ClusterInstance): Promise<boolean>
-  /** Stops the members on this machine and keeps their data. */
+  /** Stops the members on this machine and keeps their files; see `EmbeddedBackend.stopAll`. */
   stopLocalMembers(): Promise<void>
   close(): Promise<void>
 }

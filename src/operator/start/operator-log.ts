@@ -7,7 +7,7 @@ import { errorMessage } from '../../base/error-message.ts'
 import { ConfigError, type LogLevel, processEnv } from '../../config.ts'
 import type { Log } from '../../kube/log.ts'
 
-/** Names of fields that must never reach a log, whatever object is passed by mistake. */
+/** The fields that are redacted in a log line, at its top level and one level below, in case a credential is logged by mistake. */
 const SECRET_FIELDS = [
   'token',
   'kubeconfig',
