@@ -64,7 +64,7 @@ export async function createPki(options: PkiOptions): Promise<Pki> {
   }
 }
 
-/** @throws Error if `caCert` or `caKey` is not the PEM of a CA created by `createPki` */
+/** @throws Error if `caCert` cannot be parsed, or `caKey` is not an ECDSA P-256 key in PKCS #8 PEM */
 export async function issueClientCertificate(request: ClientCertificateRequest): Promise<IssuedCertificate> {
   const { authority, notAfter } = await loadAuthority(request)
   return await issueClient(authority, request.user, request.groups, notAfter)

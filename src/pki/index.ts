@@ -1,4 +1,4 @@
-/** Issues certificates and renders kubeconfigs. The X.509 library is loaded only when a certificate is issued. */
+/** Issues certificates and renders kubeconfigs. This module loads the X.509 library on first use. */
 import type {
   ClientCertificateRequest,
   IssuedCertificate,

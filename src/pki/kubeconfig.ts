@@ -17,7 +17,7 @@ export type KubeconfigOptions = KubeconfigBase &
 
 /** Returns a kubeconfig in YAML with a single context. It contains a credential, so store it with mode 0600. */
 export function renderKubeconfig(options: KubeconfigOptions): string {
-  // The YAML is built by hand, because the YAML library is larger than all other code loaded to create a cluster.
+  // The YAML is built by hand, so that starting a cluster does not have to load the large YAML library.
   const name = JSON.stringify(options.name)
   const namespace = options.namespace === undefined ? [] : [`    namespace: ${JSON.stringify(options.namespace)}`]
   const lines = [
