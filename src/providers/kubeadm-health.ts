@@ -6,8 +6,8 @@
  * this is a live check of that member too. Members of etcd that have no Node are not seen.
  *
  * k3s has no static pods, and RKE2 refuses requests through the proxy because they are anonymous. Their API servers are
- * asked at the node's address, with the cluster's credentials. They report each etcd member in its Node's condition
- * `EtcdIsVoter`.
+ * asked at the node's address, with the cluster's credentials. Both distributions report each etcd member in its Node's
+ * condition `EtcdIsVoter`.
  */
 
 import { isIPv6 } from 'node:net'

@@ -2,10 +2,10 @@
  * Defines the interface of a provider, which runs the machines behind the nodes of a managed cluster. Controllers
  * depend on this interface, never on a specific provider.
  *
- * Every call returns quickly with the state that is observed now. Stopping, starting and creating continue in the
- * background, and the caller repeats the call until the machine is in the desired state. All calls are idempotent and
- * resumable: a provider relies on no state from earlier calls, so another process, or a restarted one, continues where
- * the last call left off. Every provider, including the fake, passes the suite in `test/contract/provider-contract.ts`.
+ * A call reports the state that is observed now. Stopping, starting and creating continue in the background, and the
+ * caller repeats the call until the machine is in the desired state. Calls must therefore be idempotent. They must also
+ * be resumable, so that another process, or a restarted one, can continue where the last call left off.
+ * `test/contract/provider-contract.ts` tests these rules.
  */
 
 import type { Node } from '../api/builtin/node.ts'
@@ -58,8 +58,8 @@ export interface ClusterApi {
 }
 
 /**
- * Returns a client with the cluster's credentials for one of its API servers, or undefined if that server's certificate
- * could not be verified.
+ * Returns a client with the cluster's credentials for one of its API servers. Returns undefined if the client would not
+ * verify that server's certificate against the cluster's CA.
  */
 export type ClientAt = (server: string) => (KubeClient & { close(): void }) | undefined
 
@@ -142,7 +142,7 @@ export interface Hooks extends Footprint {
 export interface Provider {
   readonly type: string
   capabilities(config: ClusterTarget['config']): ProviderCapabilities
-  /** Lists all machines of the cluster in any order, including those being created or terminated. Sends one request, or only a few. */
+  /** Lists all machines of the cluster in any order, including those being created or terminated. It should need only a few requests. */
   listMachines(cluster: ClusterTarget): Promise<readonly Machine[]>
   /** Requests a stop. Has no effect on a machine that is stopped or stopping. @throws NotFound */
   stop(cluster: ClusterTarget, machineId: string): Promise<Machine>
@@ -204,7 +204,10 @@ export interface Provider {
    * no settings of its own. Implemented by providers that have a notion of a cluster.
    */
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
-  /** Returns what the provider keeps in the cluster between operations, if anything. It is removed before the ManagedCluster is gone. */
+  /**
+   * Returns what the provider keeps in the cluster between operations, if anything. Kobe tries to remove it when the
+   * ManagedCluster is deleted.
+   */
   footprint?(cluster: ClusterTarget): Footprint | undefined
   /** Returns the provider's hooks on machines, if any. A deleted ManagedCluster stays until they are removed, however long that takes. */
   hooks?(cluster: ClusterTarget): Hooks | undefined
@@ -227,7 +230,7 @@ export type ProviderErrorCode =
   | 'Throttled'
   /** The machine's current state does not allow the call, or someone else changed the machine. Read it again. */
   | 'Conflict'
-  /** The call can never succeed with these arguments or credentials. It had no effect. */
+  /** The call was rejected or has failed, and repeating it will not help until the cause is fixed. */
   | 'Refused'
   /** A timeout or another failure that may be temporary. Whether the call had an effect is unknown. */
   | 'Transient'

@@ -21,7 +21,7 @@ export function asProviderError(cause: KubeError): ProviderError {
   const { message, details } = cause
   if (cause.code === 'TooManyRequests')
     return new ProviderError('Throttled', message, { cause, retryAfterMs: (details.retryAfterSeconds ?? 1) * 1000 })
-  // NotFound is a missing namespace here, never a missing machine.
+  // NotFound counts as a refusal, because it means that a Kubernetes object such as a namespace is missing, not a machine.
   const isRefusal = isKubeError(cause, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')
   return new ProviderError(isRefusal ? 'Refused' : 'Transient', message, { cause })
 }

@@ -18,7 +18,10 @@ export interface ListedInstance {
 }
 
 export interface ControlPlane {
-  /** The hosts of etcd members, oldest first, because a new instance with wrong user data may have started a separate etcd cluster. */
+  /**
+   * The hosts of etcd members, oldest first. Older hosts are preferred, because a new instance with wrong user data may
+   * have started a separate etcd cluster.
+   */
   readonly etcdHosts: readonly EtcdHost<DirectEtcd>[]
   /**
    * Reports whether the API server on the machine is ready.
@@ -66,8 +69,8 @@ export async function controlPlaneOf(
 }
 
 /**
- * Returns the control plane Nodes whose instance is gone. EC2 forgets a terminated instance's address, so only the
- * Node's name can identify the etcd member that it left behind.
+ * Returns the control plane Nodes that are not Ready and whose instance is no longer listed. EC2 forgets a terminated
+ * instance's address, so the etcd member that it left behind is identified by the Node's name or the instance ID.
  */
 function formerHosts(cluster: ClusterTarget, instances: readonly ListedInstance[]): EtcdHost<DirectEtcd>[] {
   return [...nodesByInstanceId(cluster)].flatMap(([id, node]) => {

@@ -1,4 +1,7 @@
-/** Finds the reasons why AWS would refuse or undo the replacement of an instance, so that they are reported before any node is drained. */
+/**
+ * Looks for known reasons why AWS would refuse or undo the replacement of an instance, so that they are reported before
+ * any node is drained.
+ */
 import { plural } from '../../base/plural.ts'
 import { isProviderError, type ProviderObstacle, type WantedGroup } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
@@ -21,7 +24,7 @@ const LAUNCHING = { when: 'Launching' } as const
 
 export async function listObstacles(session: AwsSession, wanted: readonly WantedGroup[]): Promise<ProviderObstacle[]> {
   const obstacles: (ProviderObstacle | undefined)[] = []
-  // Check one group at a time. A cluster may have up to 50 groups, and AWS would throttle that many concurrent requests.
+  // Check one group at a time, because AWS may throttle concurrent requests for many groups.
   for (const group of await resolveVersions(session, await describeGroups(session))) {
     const { image = group.templateVersion } = wanted.find(({ name }) => name === group.nodeGroup)?.settings ?? {}
     obstacles.push(rebalancing(group), suspendedLaunch(group), ...inactiveInstances(group))
@@ -73,8 +76,8 @@ export function versionObstacle(group: Group, version: string): ProviderObstacle
 
 /**
  * Checks that the launch template version exists. If it takes its AMI from a Systems Manager parameter, also checks
- * that Kobe may read the parameter, and whether the parameter has changed since the instances were launched, which does
- * not change the version.
+ * that Kobe may read the parameter, and that the instances run the AMI which it names now. The parameter can change
+ * while the version stays the same.
  */
 async function imageObstacle(
   session: AwsSession,

@@ -145,9 +145,9 @@ async function resize(session: Session, group: Group, replicas: number): Promise
 }
 
 /**
- * Terminates a Machine: annotates it for deletion, lowers the replica counts, deletes it and finally removes its
- * pre-drain hook. The counts are computed from the Machines that stay, so a repeated call lowers nothing twice and
- * never makes Cluster API pick another Machine.
+ * Terminates a Machine: annotates it for deletion, lowers the replica counts, deletes it unless its MachineSet will,
+ * and finally removes its pre-drain hook. The counts are computed from the Machines that stay, so a repeated call does
+ * not lower them twice.
  */
 export async function terminateMachine(
   session: Session,

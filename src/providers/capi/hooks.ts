@@ -1,8 +1,8 @@
 /**
  * The annotation of Kobe's pre-drain hook. Cluster API starts a rollout as soon as a template changes, and this hook on
- * every Machine of the node groups stops it before the first cordon. The deleted Machine is then "held": it keeps
- * running until a rotation has drained and terminated it. Kobe removes the hook from a Machine that is deleted for any
- * other reason, such as by a person, an autoscaler or a MachineHealthCheck.
+ * the Machines of the node groups stops it before the first cordon. An outdated Machine that is deleted is then "held":
+ * it keeps running until a rotation has drained and terminated it. Kobe removes the hook from a deleted Machine that
+ * `isHeld` rejects, such as one that is up to date or has failed its MachineHealthCheck.
  */
 
 import { type CapiMachine, capiCondition } from '../../api/cluster-api.ts'

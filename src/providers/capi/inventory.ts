@@ -40,7 +40,7 @@ export interface Group {
   readonly name: string
   readonly cluster: CapiCluster
   readonly deployment: MachineDeployment
-  /** The MachineDeployment's index in the Cluster's topology, or undefined if the Cluster has no ClusterClass. */
+  /** The MachineDeployment's index in the Cluster's topology, or undefined if it is not part of one. */
   readonly topologyIndex: number | undefined
   /** The desired number of Machines: the replicas in the Cluster's topology if it sets them, otherwise the MachineDeployment's. */
   readonly size: number

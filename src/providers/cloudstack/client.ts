@@ -19,7 +19,10 @@ export type Params = Readonly<Record<string, string | number | boolean | undefin
 const EXPIRES_IN_MS = 600_000
 const MAX_RESPONSE_BYTES = 64 * 2 ** 20
 
-/** A CloudStack client. Each provider call creates a new one, so that rotated keys apply at once. All methods throw ProviderError. */
+/**
+ * A CloudStack client. It reads its keys once, and is used for at most one reconcile, so that rotated keys apply soon.
+ * A failed request throws ProviderError.
+ */
 export class CloudStackClient {
   readonly deps: ProviderDeps
   readonly target: ClusterTarget

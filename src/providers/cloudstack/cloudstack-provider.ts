@@ -28,7 +28,8 @@ export function createCloudStackProvider(deps: ProviderDeps): Provider {
     const { vm, machine } = await readInstance(cloud, jobs, id)
     return { machine, done: await runUpgradeStep(cloud, vm, step, version) }
   }
-  // Caches the VM list for each ClusterTarget. A target exists for one reconcile, so its calls share one list. Probes are not cached.
+  // Caches the VM list for each ClusterTarget. A target exists for one reconcile, so its calls share one list. The
+  // results of probes are not cached.
   const snapshots = new WeakMap<ClusterTarget, ReturnType<typeof readSnapshot>>()
   const refresh = (target: ClusterTarget) => {
     const snapshot = readSnapshot(deps, jobs, target)

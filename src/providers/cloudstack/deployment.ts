@@ -32,7 +32,7 @@ interface Zone {
   readonly networktype?: string
 }
 
-/** Computes the parameters for deploying VMs during one provider call. Lookups are cached, so checking all VMs costs as much as one. */
+/** Computes the parameters for deploying VMs during one provider call. Lookups are cached, so similar VMs cause no further requests. */
 export class Deployments {
   readonly #cloud: CloudStackClient
   readonly #inventory: Inventory
@@ -46,7 +46,7 @@ export class Deployments {
   /**
    * Returns the parameters of deployVirtualMachine. `wantedDiskGB` is the disk size that the node group asks for, not
    * an inherited one.
-   * @throws Impossible if CloudStack would refuse the request
+   * @throws Impossible if the zone, offering, template, disk size, network or user data is missing or unusable
    */
   async params(request: MachineRequest, wantedDiskGB?: number): Promise<Params> {
     const { cluster, instances } = this.#inventory
@@ -165,8 +165,8 @@ function customSize(offering: Offering, inherited: Readonly<Record<string, strin
 }
 
 /**
- * Throws if the offering fixes a root disk size that is too small for the template or for `wantedGB`. It would override
- * the requested size.
+ * Throws if the offering fixes a root disk size that is too small for the template or for `wantedGB`. CloudStack uses
+ * such a fixed size in place of the requested one.
  */
 function requireRoom({ name, rootdisksize }: Offering, template: { name: string; size?: number }, wantedGB = 0): void {
   if (!rootdisksize) return

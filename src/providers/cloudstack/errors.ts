@@ -36,7 +36,7 @@ const BY_EXCEPTION: Readonly<Record<number, ProviderErrorCode>> = {
   4370: 'InsufficientCapacity',
 }
 
-/** An error that CloudStack itself reported, as opposed to a proxy or the network. */
+/** An error response from CloudStack or a failed job, as opposed to a network failure or an unreadable response. */
 export class CloudStackError extends ProviderError {
   readonly errorCode: number
 

@@ -39,7 +39,10 @@ export const pendingJobId = (object?: { readonly jobid?: string; readonly jobsta
   object?.jobstatus === PENDING ? object.jobid : undefined
 
 export class Jobs {
-  /** The IDs of the VMs that this process is destroying. An ID stays here until the VM is removed from its cluster. */
+  /**
+   * The IDs of the VMs that this process is destroying. An ID is dropped if the destruction fails, or when the VM's
+   * removal from its cluster begins.
+   */
   readonly terminating = new Set<string>()
   /**
    * Runs one removal of VMs at a time for each cluster ID. CloudStack fails to unlink or expunge a VM that a concurrent
@@ -89,9 +92,9 @@ export class Jobs {
     // If a destroy job failed, the VM stays in service. Kobe must not expunge it later, as whoever destroys it then may
     // want to recover it.
     this.terminating.delete(vmId)
-    // Most failed jobs report the generic code 530, even for lack of capacity. A failed change or start counts as
-    // Refused, which restores the VM's settings, whereas retries would keep the VM down until the deadline. A stop may
-    // be half done, so it is retried.
+    // Most failed jobs report the generic code 530, even for lack of capacity. Such a failure counts as Refused, so
+    // that the rollout restores the VM's settings. Retries would keep the VM down until the deadline. A failed stop is
+    // the exception: it may be half done, so it is retried.
     const fallback = stateDuring(job) === 'Stopping' ? 'Transient' : 'Refused'
     const failure = new CloudStackError(job.command, result.jobresultcode ?? INTERNAL_ERROR, result.body, fallback)
     return this.track(vmId, { ...job, failure })

@@ -36,8 +36,8 @@ interface Change {
 }
 
 /**
- * The settings that can be changed on a stopped VM, in order. The offering is first, because in some zones it resizes
- * the disk or allows that.
+ * The settings that can be changed on a stopped VM, in order. The offering is first, because in some zones a new
+ * offering resizes the disk or lifts a limit on its size.
  */
 const CHANGES: readonly Change[] = [
   {

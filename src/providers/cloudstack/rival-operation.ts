@@ -1,6 +1,6 @@
 /**
- * Detects CloudStack's own operations on a cluster, such as scaling or upgrading. Kobe cannot lock them out, so it does
- * not act during one.
+ * Detects CloudStack's own operations on a cluster, such as scaling or upgrading. Kobe cannot lock them out, so it
+ * checks for them before it stops a VM.
  */
 import { ProviderError } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'

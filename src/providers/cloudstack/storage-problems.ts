@@ -1,4 +1,4 @@
-/** Finds the reasons why CloudStack would refuse to give an existing VM another offering or a larger root disk. */
+/** Looks for known reasons why CloudStack would refuse to give an existing VM another offering or a larger root disk. */
 import type { MachineSettings } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'
 import { absentOn, NOT_ALLOWED, PARAM_ERROR } from './errors.ts'

@@ -1,4 +1,4 @@
-/** Checks machine settings for anything that CloudStack would refuse, so that it is reported before any node is drained. */
+/** Checks machine settings for known reasons why CloudStack would refuse them, so that those are reported before any node is drained. */
 import type { MachineSettings, MachineType, SettingsProblem } from '../provider.ts'
 import type { CloudStackClient } from './client.ts'
 import { absentOn, INTERNAL_ERROR, PARAM_ERROR } from './errors.ts'

@@ -1,7 +1,7 @@
 /**
  * The provider of `kobe node maintain` and `kobe node retire`. It "restarts" a node by running the user's command once.
  * IMPORTANT: this provider is not in the operator's catalog, and receives the command as a function, so that no
- * Kubernetes object can make Kobe run a program.
+ * Kubernetes object can choose the command.
  */
 
 import { type CoordinationLease, LEASES, NODE_LEASE_NAMESPACE } from '../../api/builtin/coordination.ts'
@@ -73,8 +73,8 @@ export function createCommandProvider(options: CommandProviderOptions): CommandP
   const { store, leftOut, until, retried = [], run, clock } = options
   const running = new Map<string, Promise<void>>()
   /**
-   * Each Node as it was when its command started. A command may delete its Node and register it again, and it must not
-   * count as gone meanwhile.
+   * Each Node as it was when its command started. A command may delete its Node and register it again, and the node
+   * must not count as gone meanwhile.
    */
   const started = new Map<string, Node>()
   /**

@@ -2,8 +2,8 @@
  * Renders the Job that restarts a node once, and derives the machine's state from that Job.
  *
  * A restart kills the pod that requested it, so a failed Job does not mean a failed restart. A restart counts as failed
- * only if the script reports that, or if the node is still Ready well after the last moment at which the script would
- * have acted.
+ * only if the container cannot start, if the script reports a failure, or if the node is still Ready well after the
+ * last moment at which the script would have acted.
  */
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'

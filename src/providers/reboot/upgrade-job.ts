@@ -73,8 +73,9 @@ function readVersions(api: ClusterApi): (node: Node) => NodeVersion {
 const LOG_KEPT_MS = 900_000
 
 /**
- * Reports whether the Job failed by itself, and not because the upgrade killed it or restarted its node. A Job whose
- * node stays down for long is timed out by the Job controller and has no exit code, which does not count.
+ * Reports whether the Job failed by itself, and not because the upgrade killed it or restarted its node. If a
+ * restarting node stays down for long, the Job controller times the Job out and there is no exit code. That does not
+ * count as a failure.
  */
 function failedByItself({ node }: NodeVersion, job: Job, { state, wasKilled, exitCode }: JobProgress): boolean {
   const { bootID } = node.status?.nodeInfo ?? {}
@@ -132,8 +133,8 @@ type UpgradeState = Pick<Machine, 'kubernetesVersion' | 'activity' | 'failure'>
 
 /**
  * Returns the upgrade state of each node, keyed by node name. A node is reported with its old version while a Job is
- * running, so that it is not uncordoned too early, and after a Job has failed, so that a resumed upgrade does not skip
- * it.
+ * running, so that it is not uncordoned too early. It also keeps its old version after a Job has failed, so that a
+ * resumed upgrade does not skip it.
  */
 export async function observeUpgrades(context: UpgradeContext): Promise<ReadonlyMap<string, UpgradeState>> {
   const states = new Map<string, UpgradeState>()

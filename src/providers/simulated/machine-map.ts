@@ -8,7 +8,7 @@ import { isKubeError } from '../../kube/errors.ts'
 import type { CloudChange, CloudState, ClusterRecord, Records } from './cloud-state.ts'
 import type { MachineRecord } from './machine-life.ts'
 
-/** The annotation of the ConfigMap that holds the ClusterRecord as JSON. */
+/** The annotation that holds the ClusterRecord as JSON. It is set on the machines' ConfigMap. */
 export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'
 
 /** How often a write is tried after conflicts. There are rarely more than two writers: the cloud and one operator's provider. */

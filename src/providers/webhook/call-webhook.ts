@@ -108,8 +108,8 @@ function responseError(title: string, { status, text, retryAfterSeconds }: HttpA
 
 /**
  * Returns the error code for an HTTP status, for responses whose body has no code.
- * IMPORTANT: a bare 404 is Transient, not NotFound. It comes from a wrong URL or a proxy whose backend is down, and
- * never means that a machine is gone.
+ * IMPORTANT: a bare 404 is Transient, not NotFound. It may come from a wrong URL or a proxy whose backend is down, so
+ * it does not show that a machine is gone.
  */
 function codeOfStatus(status: number): ProviderErrorCode {
   if (status === 429) return 'Throttled'
