@@ -1,11 +1,11 @@
 /**
- * Reads and validates Kobe's environment variables. Other files reach `process.env` through `processEnv`.
+ * Reads and validates Kobe's environment variables. Other files should reach `process.env` through `processEnv`.
  * A flag overrides a variable, and a variable overrides a configuration file.
  */
 import { isIP } from 'node:net'
 import { homedir } from 'node:os'
 
-/** Settings from the environment. Unset variables are absent. */
+/** Settings from the environment. An optional field is absent if its variable is unset or empty and has no default. */
 export interface Environment {
   /** `KOBE_ENDPOINT`: base URL of the HTTP API. */
   readonly endpoint?: string
@@ -54,7 +54,7 @@ export interface Environment {
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
-/** The error for an invalid variable or flag. Its message gives the name, the value and what is allowed. */
+/** The error for an invalid variable or flag. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError'
 }
