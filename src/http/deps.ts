@@ -51,7 +51,7 @@ export interface StoredDiagnostics {
   /** The latest time at which the bundle is deleted, in epoch milliseconds. */
   readonly keptUntil: number
   readonly bytes: number
-  /** False if a size or time limit truncated the bundle. */
+  /** False if something is missing from the bundle, for example because a size or time limit was reached. */
   readonly complete: boolean
   /** Opens the bundle's JSON. */
   open(): Promise<Readable>
@@ -87,8 +87,8 @@ export interface HttpLimits {
   /** The maximum number of open requests to leased clusters, including watches. Further ones get a 429. Default 10,000. */
   readonly proxiedRequests: number
   /**
-   * The sustained request rate for each caller, above which requests get 429 `rate_limited`. Heartbeats and requests
-   * that get, wait for, extend or release a lease are exempt. Default 100.
+   * The sustained rate of expensive requests for each caller, above which they get 429 `rate_limited`. Cheap requests,
+   * such as heartbeats and those that get, extend or release a lease, are not counted. Default 100.
    */
   readonly requestsPerSecond: number
   /** The number of requests that one caller may send in a burst before `requestsPerSecond` applies. Default 1000. */

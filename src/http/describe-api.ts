@@ -1,4 +1,4 @@
-/** Builds the OpenAPI document without a running server. It is used for the generated file, that file's test, and generated clients. */
+/** Builds the OpenAPI document without a running server. */
 
 import { Registry } from 'prom-client'
 import { SECRETS } from '../api/builtin/core.ts'

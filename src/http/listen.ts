@@ -62,8 +62,8 @@ const PROBED = { keepAlive: true, keepAliveInitialDelay: PROBE_SILENT_MS }
  */
 const MAX_CONNECT_HEAD_BYTES = 2 << 20
 /**
- * The maximum URL length for all routes except `/connect`. It equals the body limit of `/client/api`, whose parameters
- * may be sent in either place.
+ * The maximum URL length for Kobe's own routes on the HTTPS listener. It equals the body limit of `/client/api`, whose
+ * parameters may be sent in the URL or in the body.
  */
 const MAX_URL_LENGTH = 64 * 1024
 /**

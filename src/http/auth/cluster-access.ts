@@ -54,8 +54,8 @@ const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {
 }
 
 /**
- * Returns the verbs that a caller needs to start or cancel an operation. An operation that changes the settings, number
- * or version of the nodes also needs `set`.
+ * Returns the verbs that a caller needs to start or cancel an operation. They include `set` for a Scale or an Upgrade,
+ * and if `withSettings` is true.
  */
 export const verbsFor = (type: OperationType, withSettings = false): ClusterVerb[] =>
   withSettings || type === 'Scale' || type === 'Upgrade' ? [VERBS[type], 'set'] : [VERBS[type]]

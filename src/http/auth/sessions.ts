@@ -30,9 +30,9 @@ export interface Sessions {
   requireSigned(request: FastifyRequest, params: URLSearchParams): Promise<Principal>
   /** Returns the session of a request, or undefined if it has no valid credential. Routes that allow anonymous callers use this. */
   find(request: FastifyRequest): Promise<Session | undefined>
-  /** Returns the caller of a request that has passed `require`, and throws for any other request. */
+  /** Returns the caller of a request that has passed one of the `require` methods, and throws for any other request. */
   principalOf(request: FastifyRequest): Principal
-  /** Returns the caller of a request, or undefined if the request has not been authenticated. */
+  /** Returns the caller of a request that has passed one of the `require` methods, and otherwise undefined. */
   knownPrincipal(request: FastifyRequest): Principal | undefined
 }
 

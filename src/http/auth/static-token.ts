@@ -23,7 +23,7 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
       const presented = bearerOf(authorization)
       if (presented === undefined) return undefined
       const digest = digestOf(presented)
-      // The token is compared with that of every policy, even after a match, so that the response time reveals nothing.
+      // The token is compared with that of every policy, even after a match, so that the time taken does not show which policy matched.
       const [policy] = policies.filter(({ spec }) => {
         const secret = spec.auth.token && readSecret(spec.auth.token.secretRef)
         return timingSafeEqual(digest, secret === undefined ? NO_TOKEN : tokenDigest(secret))

@@ -41,7 +41,7 @@ export interface Registration {
   readonly warning: string | undefined
 }
 
-/** Validates a registration and creates its ManagedCluster. @throws ApiError if it is refused, in which case no object remains. */
+/** Validates a registration and creates its ManagedCluster. @throws ApiError if it is refused. */
 export async function createCluster(
   services: Stores,
   principal: Principal,
@@ -138,8 +138,8 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
 }
 
 /**
- * Refuses unknown fields in `spec.provider`. The API server would silently drop a misspelt `command`, and the default
- * command would then run on the nodes.
+ * Refuses unknown fields in `spec.provider`, except for the simulated provider. The API server would silently drop a
+ * misspelt `command`, and the default command would then run on the nodes.
  */
 function refuseUnknownProviderFields(cluster: ManagedCluster): void {
   if (cluster.spec.provider.type === 'simulated') return

@@ -1,7 +1,7 @@
 /**
  * Proxies `/connect/<lease>/...` to the API server of a leased cluster, for the callers that `authorize.ts` accepts.
- * Open requests and tunnels are closed as soon as the lease ends. Each request is written to the audit log, without
- * secrets and without its query, which may contain a command.
+ * Open requests and tunnels are closed as soon as the lease ends. Each forwarded request is written to the audit log,
+ * without secrets and without its query, which may contain a command.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -223,7 +223,8 @@ function explainedRefusal({ ended, passage }: ProxiedRequest, error: unknown): R
 
 /**
  * Audits a failed request, and returns whether a line was written. A request that may have reached the cluster is
- * always logged. One that was refused earlier may only be counted, so that a flood of them cannot fill the log.
+ * always logged. A request that was refused before that may only be counted, so that a flood of them cannot fill the
+ * log.
  */
 function auditFailure(deps: ConnectProxyDeps, visit: ProxiedRequest, result: object): boolean {
   const fields = auditFields(deps, visit, result)

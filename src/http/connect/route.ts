@@ -13,7 +13,10 @@ export interface ConnectRoute {
    * still identify the lease.
    */
   readonly leaseName: string | undefined
-  /** The path and query to send to the cluster, exactly as the client sent them. Decoding them would change their meaning. */
+  /**
+   * The path and query to send to the cluster, without the `/connect/<lease>` prefix. They are not decoded, because
+   * that would change their meaning.
+   */
   readonly target: string
   readonly token: string | undefined
 }

@@ -17,8 +17,8 @@ const KEEP_ALIVE = Buffer.from(' ')
 export function endableWatch(answer: IncomingMessage, stop: AbortSignal, clock: Clock): Answer {
   const { rawHeaders, headers, statusCode } = answer
   if (statusCode !== 200 || headers['content-length'] !== undefined) return { rawHeaders, body: answer }
-  // Event boundaries are tracked only in uncompressed JSON. Only client-go asks for other encodings, and it resumes a
-  // watch that ends in the middle of an event.
+  // Event boundaries are tracked only in uncompressed JSON. Other encodings are mainly requested by client-go, which
+  // resumes a watch that ends in the middle of an event.
   const hasLines = headers['content-type']?.includes('json') === true && headers['content-encoding'] === undefined
   const events = eventsUntil(answer, stop, hasLines)
   return { rawHeaders, body: hasLines ? keptAlive(events, clock) : events }

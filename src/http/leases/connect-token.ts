@@ -1,7 +1,7 @@
 /**
  * Manages the token with which a bound lease reaches its cluster. It is stored in the Secret `<lease>-connect-token`,
- * which the lease owns and which is created on first use. If two replicas race to create the Secret, the loser reads
- * the winner's.
+ * which the lease owns. The Secret is created here if the lease controller has not created it yet. If two writers race
+ * to create it, the loser reads the winner's.
  */
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'

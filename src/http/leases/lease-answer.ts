@@ -39,7 +39,8 @@ function templateView(
   member: ClusterInstance,
 ): Pick<LeaseDetail, 'spec_hash' | 'pool_spec_hash' | 'outdated' | 'warning'> {
   const pool = caches.pools.get(namespace, lease.spec.poolRef)
-  // A forked lease reports the template of its source's cluster, because it has that cluster's content, whichever member it runs in.
+  // A forked lease has the content of its source's cluster, whichever member it runs in. So it reports the template of
+  // that cluster, as long as the source is still known.
   const source = lease.spec.from && store.peek(lease.spec.from.name)?.status?.clusterName
   const origin = (source ? caches.instances.get(namespace, source) : undefined) ?? member
   const { status } = origin

@@ -1,4 +1,4 @@
-/** Defines the request and response schemas of the lease routes. Field names are in snake_case, except `idempotencyKey`. */
+/** Defines the request and response schemas of the lease routes. Their own fields are named in snake_case, except `idempotencyKey`. */
 
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { choice, flag, object, optional, text } from '../../api/field.ts'

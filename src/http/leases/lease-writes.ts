@@ -1,6 +1,6 @@
 /**
- * Writes the status of a lease, for example to release or extend it or to record a heartbeat. Each write reads the
- * lease again and retries after a conflict.
+ * Writes the status of a lease, for example to release or extend it or to record a heartbeat. After a conflict, a write
+ * reads the lease again and retries.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'

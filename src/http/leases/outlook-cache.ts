@@ -9,7 +9,7 @@ export interface Outlooks {
 }
 
 const OUTLOOK_MS = 250
-/** The maximum number of cached pools. Pool names come from requests, so the cache would otherwise grow without limit. */
+/** The maximum number of cached pools. A lease can name any pool, so the cache could otherwise grow without limit. */
 const MANY_POOLS = 1_000
 
 export function createOutlooks(

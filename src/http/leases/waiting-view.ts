@@ -20,8 +20,8 @@ export function waitingView(
   const pool = deps.caches.pools.get(deps.namespace, poolRef)
   const now = deps.clock.now()
   // A lease that is about to be bound gets no estimate, because the outlook forecasts only members that are not free
-  // yet. That applies to a new lease whose pool has a Ready member, and to a fork, which already has its member while
-  // the cluster is copied.
+  // yet. That applies to a new lease whose pool has a Ready member. It also applies once a member is chosen, as for a
+  // fork whose cluster is being copied.
   const isAboutToBind = isUnobserved(lease) ? (pool?.status?.ready ?? 0) > 0 : lease.status?.binding !== undefined
   const estimate = isAboutToBind ? undefined : estimateFor(outlooks.of(poolRef), lease, now)
   const timeoutAt = queueTimeoutAt({ lease, pool })

@@ -11,7 +11,7 @@ import { cancelOperation, confirmSettings, endedAlready } from './operation-writ
 
 /**
  * Returns the operation once it has started. An operation without settings is also returned if it is still pending
- * after the wait.
+ * after `operationStartMs`.
  * @throws ApiError if the operation was refused, or was cancelled because its settings could not be stored.
  */
 export async function beginOperation(

@@ -120,7 +120,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       selector,
     }),
   }
-  // The cast is safe because every field that has a default is set here, and the API server returns a complete NodeOperation.
+  // The cast is safe because the API server applies the defaults and returns a complete NodeOperation.
   return operation as NodeOperation
 }
 
@@ -134,7 +134,7 @@ function sameRequest({ idempotency }: OperationRequest, operation: NodeOperation
 
 async function overtaken(services: Stores, request: OperationRequest, name: string): Promise<NodeOperation> {
   const operation = await services.operations.read(name)
-  // The operation was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client's retry will succeed.
+  // The operation was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client is asked to retry.
   if (operation === undefined || request.idempotency === undefined)
     throw new ApiError('operation_not_started', { retryAfterSeconds: 1 })
   return sameRequest(request, operation)

@@ -102,7 +102,7 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
 const AMOUNT = /^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$/
 
 /**
- * Parses `maxUnavailable`, which is a whole number of at least 1 (possibly as text) or a percentage from 1% to 100%.
+ * Parses `maxUnavailable`, which is a whole number from 1 to 99999 (possibly as text) or a percentage from 1% to 100%.
  * @throws ApiError `invalid_request` for any other value.
  */
 export function amountOf(value: number | string | undefined): number | string | undefined {

@@ -32,8 +32,8 @@ const WATCH_SCHEMA = overviewRoute('watchOverview', {
 })
 
 /**
- * How long `GET /v1/overview` waits for its collections. It is longer than a read of nodes can wait for the cluster and
- * its provider together.
+ * How long `GET /v1/overview` waits for its collections. It is generous, because a read of nodes waits for both the
+ * cluster and its provider.
  */
 const FIRST_READ_MS = 20_000
 

@@ -159,8 +159,8 @@ function memberEntry(deps: HttpDeps, instance: ClusterInstance): Entry | Entry[]
   const member = toMember(instance, currentHash(pool))
   const { name, bucket, drifted, since, notice, message } = member
   const trouble = notice?.message ?? (bucket === 'unhealthy' ? message : undefined)
-  // Every user of the pool sees this item, so it omits a message that names a lease or lists what remains of a
-  // quarantined member. Seeing those requires further permissions.
+  // Every user of the pool sees this item. So its message is left out if it names a lease, or if the member is
+  // quarantined and the message may list what remains of it. Seeing those requires further permissions.
   const isShared = bucket !== 'quarantined' && namedLease(deps, trouble) === undefined
   const item: Item<'members'> = omitUndefined({
     name,

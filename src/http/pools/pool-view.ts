@@ -1,4 +1,4 @@
-/** Converts a ClusterPool to its API response. A counter that was never observed is 0, never null or absent. */
+/** Converts a ClusterPool to its API response. The counts of members by state and `queueDepth` are 0 until the pool has been observed. */
 
 import { isDeleting } from '../../api/resource.ts'
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'

@@ -47,10 +47,7 @@ export function reportError(error: unknown, request: FastifyRequest, reply: Fast
   return apiError
 }
 
-/**
- * Tells the caller if the host cluster is out of storage, because that is the one infrastructure failure that the
- * caller may be able to fix.
- */
+/** Tells the caller if the host cluster is out of storage, because the caller may be able to fix that. */
 function withStorageHint(error: ApiError): ApiError {
   if (!isKubeError(error.cause) || error.cause.details.status !== INSUFFICIENT_STORAGE) return error
   const detail =

@@ -10,7 +10,7 @@ import { ApiError } from '../errors.ts'
 import { errorResponses } from './openapi.ts'
 import type { RouteDeps } from './route-deps.ts'
 
-/** How long `/readyz` waits for the Kubernetes API. Waiting longer is pointless, because the probe itself would have timed out. */
+/** How long `/readyz` waits for the Kubernetes API. It is short, so that the answer comes before the probe itself times out. */
 const READY_TIMEOUT_MS = 3_000
 
 const health = (operationId: string, summary: string, response: object) => ({

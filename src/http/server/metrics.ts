@@ -1,4 +1,7 @@
-/** Defines the Prometheus metrics of the HTTP server. No label contains an identity, a lease ID or a path as the client sent it. */
+/**
+ * Defines the Prometheus metrics of the HTTP server. Callers appear in labels only by the name of their AccessPolicy.
+ * No label contains a lease ID or a path as the client sent it.
+ */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
 import { initSeries } from '../../base/init-series.ts'
 import { REFUSAL_NAMES } from '../auth/refusal.ts'

@@ -9,7 +9,7 @@ import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { HttpDeps } from '../deps.ts'
 
-/** Matches a valid Kubernetes object name. A name from a caller that does not match is never sent to the API server. */
+/** Matches a valid Kubernetes object name. `readObject` does not send other names to the API server. */
 export const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
 
 /** Reads an object from the API server. Returns undefined if it does not exist or its name is invalid. */

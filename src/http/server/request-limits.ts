@@ -18,7 +18,7 @@ const SMALL_BODY = 16 * 1024
 
 export function installRequestLimits(app: FastifyInstance, route: RouteDeps): void {
   const takeShare = createGate(route)
-  // This hook runs after the route has authenticated the caller, and before the body is read.
+  // This hook runs after the route's `onRequest` hook, which usually authenticates the caller, and before Fastify parses the body.
   app.addHook('preParsing', async (request, reply, payload) => {
     if (request.is404) throw routeNotFound(request)
     takeShare(request, reply)
@@ -76,8 +76,8 @@ function kindOfWait(url: string | undefined, query: object) {
 }
 
 /**
- * Makes JSON the only accepted type of body. An empty body counts as none, because some clients send `Content-Type:
- * application/json` with every request.
+ * Makes JSON the only type of body that routes accept by default. An empty body counts as none, because some clients
+ * send `Content-Type: application/json` with every request.
  */
 function acceptJson(app: FastifyInstance): void {
   // Large bodies that arrive together are parsed one per turn of the event loop, so that other requests run in between.

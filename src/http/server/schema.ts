@@ -1,4 +1,7 @@
-/** Defines the schemas that several routes share, and the schema builders of which `api/field.ts` has only variants for CRDs. */
+/**
+ * Defines the schemas that several routes share. It also has the builders `count` and `array`, because the variants in
+ * `api/field.ts` are meant for CRDs.
+ */
 
 import { type ArrayOptions, type TArray, type TInteger, type TSchema, Type } from '@sinclair/typebox'
 import { object, optional, text } from '../../api/field.ts'

@@ -33,8 +33,8 @@ export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenti
 
 function statusOf(services: RouteDeps, authenticator: Authenticator, session: Session | undefined): StatusView {
   const { deps } = services
-  // Only administrators see the names of AccessPolicies, because a policy's name is also the identity of the caller who
-  // has its static token.
+  // This response names the AccessPolicies only to administrators, because a policy's name is usually also the identity
+  // of the caller who has its static token.
   const seesPolicies = session !== undefined && isAdministrator(session.principal.rule)
   const notes = seesPolicies ? authenticator.notes() : []
   const methods = authenticator.methods()

@@ -1,7 +1,10 @@
-/** Parses a JSON body, rejecting what `JSON.parse` would silently alter: duplicate keys and numbers that lose precision. */
+/**
+ * Parses a JSON body. It rejects two things that `JSON.parse` would silently alter: duplicate keys, and numbers that
+ * are too large to be kept exactly.
+ */
 import { ApiError, invalidRequest } from '../errors.ts'
 
-/** The maximum nesting of a body. No valid body is deeper, and later recursive processing could overflow the stack. */
+/** The maximum nesting of a body. A much deeper one could overflow the stack in later recursive processing. */
 const DEEPEST = 64
 /**
  * The maximum number of fields in a body, because objects with very many fields are slow to build and to copy. A
@@ -34,8 +37,8 @@ interface Level {
 }
 
 /**
- * Scans a body for duplicate keys, inexact numbers, and too many levels or fields. It runs before parsing, so the text
- * may be invalid JSON.
+ * Scans a body for duplicate keys, numbers that are too large, and too many levels or fields. It runs before parsing,
+ * so the text may be invalid JSON.
  */
 function checkText(text: string): void {
   const levels: Level[] = []

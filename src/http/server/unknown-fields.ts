@@ -1,6 +1,7 @@
 /**
- * Handles unknown fields in request bodies. They are ignored, because other client versions may send some. To expose
- * typos, they are listed in a `Warning` header, or rejected with `?fieldValidation=Strict`.
+ * Handles the unknown fields in a request body that its schema does not forbid. They are ignored, because other client
+ * versions may send some. To expose typos, they are listed in a `Warning` header, or rejected with
+ * `?fieldValidation=Strict`.
  */
 
 import { Type } from '@sinclair/typebox'
@@ -9,7 +10,7 @@ import { choice, optional } from '../../api/field.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { type ApiError, invalidRequest } from '../errors.ts'
 
-/** The `fieldValidation` query parameter of the routes that take a body. */
+/** The `fieldValidation` query parameter, which says how to handle unknown fields in the body. */
 export const FieldValidation = Type.Object({
   fieldValidation: optional(
     choice(

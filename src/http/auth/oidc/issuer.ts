@@ -15,9 +15,12 @@ import { environmentProxy, RequestError, request, shownUrl } from '../../../net/
 import type { HttpDeps } from '../../deps.ts'
 import { issuerUnavailable } from '../refusal.ts'
 
-/** How long a fetched document is used before it is fetched again. A key that the issuer withdraws is accepted for this long. */
+/**
+ * How long a fetched document is used before it is fetched again. While the issuer is reachable, a key that it
+ * withdraws is accepted for up to this long.
+ */
 const FRESH_MS = 300_000
-/** How long the last fetched document remains in use while the issuer does not answer. */
+/** The maximum age of a cached document that is still used while the issuer does not answer. */
 const STALE_MS = 12 * 3_600_000
 const FETCHES = { perSecond: 0.1, burst: 3, maxKeys: 1 }
 const TIMEOUT_MS = 5_000

@@ -39,7 +39,8 @@ interface Batch {
 
 /**
  * Returns a function that records a nonce and resolves to false if the nonce was used before. That function throws
- * `ApiError` `server_busy` if the key signs too many requests, or a `KubeError` if the API server fails.
+ * `ApiError` `server_busy` if the nonce cannot be recorded, as when the key signs too many requests. It throws a
+ * `KubeError` if the API server fails.
  */
 export function createNonces(deps: Deps): (use: NonceUse) => Promise<boolean> {
   const waiting = new Map<string, Batch>()

@@ -41,8 +41,8 @@ export function unregisterRoute(app: FastifyInstance, services: ClusterServices)
 }
 
 /**
- * Deletes a ManagedCluster unless an operation has locked it. The deletion has a UID and resourceVersion precondition,
- * because an operation that started after the check could never uncordon its nodes.
+ * Deletes a ManagedCluster unless an operation has locked it. The deletion has a UID and resourceVersion precondition.
+ * Without it, an operation could start between the check and the deletion, and would never uncordon its nodes.
  */
 async function unregister({ deps, clusters }: ClusterServices, name: string): Promise<ManagedCluster> {
   const cluster = await clusters.read(name)

@@ -1,6 +1,6 @@
 /**
- * Creates the ClusterLease of an admitted request. A repeated request has the same lease name, so the API server's
- * AlreadyExists error prevents a duplicate.
+ * Creates the ClusterLease of an admitted request. Requests with the same idempotency key get the same lease name, so
+ * the API server's AlreadyExists error prevents a duplicate.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
@@ -63,7 +63,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
 async function existing(store: LeaseStore, { name, request }: NewLease): Promise<CreateOutcome> {
   const lease = await store.read(name)
   if (lease === undefined || request.idempotency === undefined) {
-    // The lease was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client's retry will succeed.
+    // The lease was deleted just after the AlreadyExists error, or a random name collided (1 in 2^48). The client is asked to retry.
     return { kind: 'failed', certain: true, error: new ApiError('admission_busy', { retryAfterSeconds: 1 }) }
   }
   const decision = compareReplay(request, lease)

@@ -100,9 +100,9 @@ async function diff(deps: HttpDeps, rule: AppliedRule, objects: readonly Manifes
 }
 
 /**
- * Returns the addons whose syntax must be checked, which excludes those that members of the pool have already installed
- * unchanged. Helm accepts some YAML that Kobe's parser refuses, such as a bracketed list whose items are not indented,
- * and values that work must not fail every later diff.
+ * Returns the addons whose syntax must be checked. An addon that members of the pool have already installed unchanged
+ * is skipped. Helm accepts some YAML that Kobe's parser refuses, such as a bracketed list whose items are not indented,
+ * and such working values must not fail every later diff.
  */
 function unprovenAddons(live: ClusterPool | undefined, { spec }: ClusterPool): PoolSpec['addons'] {
   if (live === undefined || !hasWorked(live)) return spec.addons
