@@ -38,7 +38,7 @@ const DEFAULT_VERSION = 'v1.36.3'
 
 /**
  * Opens the storage and builds the server's parts on it. If `content` is given, it replaces whatever was stored.
- * Nothing runs in the background until the result's `start` is called.
+ * Garbage collection and the controllers do not run until the result's `start` is called.
  */
 export async function assemble(
   options: ControlPlaneOptions,

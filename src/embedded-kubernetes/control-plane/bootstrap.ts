@@ -127,7 +127,7 @@ function isFurniture(resource: string, key: string): boolean {
 
 /**
  * Returns a minimal core/v1 object for writing directly to the store. Such objects skip decoding and validation,
- * because loading the schemas would take a fifth of the startup time.
+ * because loading the schemas would slow the start.
  */
 export function newObject(core: Core, kind: string, names: { name: string; namespace?: string }): StoredObject {
   return {

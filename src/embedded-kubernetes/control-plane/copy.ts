@@ -1,7 +1,7 @@
 /**
- * Makes and loads copies of a control plane's objects. A copy contains none of the cluster's credentials: the key that
- * signs tokens, the tokens in Secrets, the root CA and issued certificates are left out, and the server that loads the
- * copy makes its own.
+ * Makes and loads copies of a control plane's objects. A copy leaves out the key that signs tokens, the tokens in
+ * ServiceAccount token Secrets, the root CA, and the certificates in CertificateSigningRequests. The server that loads
+ * the copy has its own signing key and CA.
  */
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'

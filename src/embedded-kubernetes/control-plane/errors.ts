@@ -88,7 +88,7 @@ export function notFound(resource: Qualified, name: string): ApiError {
   })
 }
 
-/** A plain-text 404, for a path that is not under any served group version. */
+/** A 404 that is sent as plain text, for example for a path that is not under any served group version. */
 export class NoSuchPage extends ApiError {
   readonly text: string
 
@@ -98,7 +98,7 @@ export class NoSuchPage extends ApiError {
   }
 }
 
-/** Returns the 404 Status for a path at which no group, version or resource is served. */
+/** Returns the generic 404 Status for a path at which nothing is served, such as that of an unknown resource or subresource. */
 export function noSuchPath(): ApiError {
   return new ApiError(404, 'NotFound', 'the server could not find the requested resource', { details: {} })
 }
@@ -150,7 +150,7 @@ interface QualifiedKind {
 export const MAX_CAUSES = 1000
 const MAX_CAUSES_LENGTH = 256 * 1024
 
-/** Returns the 422 error for an invalid object, with one cause for each field error. */
+/** Returns the 422 error for an invalid object, with one cause for each field error that fits in the response. */
 export function invalid(kind: QualifiedKind, name: string, found: readonly FieldError[]): ApiError {
   const findings = firstOf(found)
   const subject = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`

@@ -29,7 +29,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
 
 /**
  * Converts one YAML document to JSON, as the server does with the body of a request.
- * @throws Error if the YAML is invalid. The message says what is wrong, and in which line.
+ * @throws Error if the YAML is invalid. For a syntax error, the message includes the line.
  */
 export async function yamlToJson(text: string): Promise<string> {
   return await (await import('./yaml/yaml-json.ts')).convert('toJson', text)

@@ -18,8 +18,8 @@ export const MARKER: InitialObject = {
 const markerOf = (store: Store): Entry | undefined => store.get(MARKER.resource, MARKER.object.metadata.name)
 
 /**
- * Stores the initial objects if the store is new. This must run before the system namespaces are created: they cannot
- * be deleted, so a store without them is new, or its first start was interrupted.
+ * Stores the initial objects if the store has no namespaces. This must run before the system namespaces are created.
+ * The namespace `default` cannot be deleted, so a store without namespaces is new, or its first start was interrupted.
  */
 export function storeInitialObjects({ store, now }: Core, { initialObjects }: ControlPlaneOptions): void {
   if (initialObjects === undefined || store.collection('namespaces').size > 0) return

@@ -20,7 +20,10 @@ export interface ControlPlaneOptions {
    * killed. With `{ type: 'memory' }`, nothing outlives the server.
    */
   readonly storage: { readonly type: 'memory' } | SqliteStorage
-  /** The total size of all stored objects, as JSON, beyond which clients cannot add more data. By default there is no limit. */
+  /**
+   * The limit on the total size of all stored objects, as JSON. Creates and large updates that would exceed it are
+   * refused, and small updates may exceed it a little. By default there is no limit.
+   */
   readonly storageLimitBytes?: number
   /**
    * The server's certificate and private key, in PEM format. `createPki` makes them, and a parent process can do that
@@ -87,8 +90,8 @@ export interface ControlPlaneOptions {
   /** The addresses at which admission and conversion webhooks may be called. By default, none may be called. */
   readonly webhooks?: WebhookOptions
   /**
-   * The number of past events that are kept for each resource. A watch that resumes from an older revision gets a 410.
-   * The default is 1024.
+   * The maximum number of past events that are kept for each resource. A watch that needs an event that was dropped
+   * gets a 410. The default is 1024.
    */
   readonly watchHistory?: number
   /** Called with errors that no response can report, such as a failure of the garbage collector. By default they are ignored. */

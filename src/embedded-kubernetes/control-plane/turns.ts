@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { advance, type Steps } from '../../base/steps.ts'
 
-/** The length of a time slice. Other clients wait up to this long for each large request in progress. */
+/** The length of a time slice. Other clients wait about this long for each large request in progress, or longer if one step is slow. */
 const TURN_MS = 10
 
 /** Starts a time slice. The returned function says whether it is used up. */

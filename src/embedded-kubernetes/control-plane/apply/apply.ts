@@ -50,7 +50,7 @@ export type ApplyOutcome =
   | { readonly kind: 'applied'; readonly object: JsonObject; readonly managedFields: unknown[] | undefined }
   | { readonly kind: 'conflict'; readonly conflicts: readonly Conflict[] }
 
-/** The manager that receives the existing fields when an object without `managedFields` is applied to. */
+/** When an apply targets an object without `managedFields`, this manager becomes the owner of the existing fields. */
 const BEFORE_FIRST_APPLY = 'before-first-apply'
 
 /**
@@ -113,8 +113,8 @@ function checkFit(type: KindVersion['type'], applied: JsonObject): void {
 }
 
 /**
- * Returns the field managers of the live object. If it has no `managedFields`, all of its fields are assigned to the
- * manager `before-first-apply`.
+ * Returns the field managers of the live object. If it has no `managedFields`, the manager `before-first-apply` becomes
+ * the owner of its existing fields.
  */
 function* managersOf({ registry, definition, live, subresource, now }: ApplyRequest): Steps<Managers> {
   const managers = readManagedFields(live?.metadata.managedFields, 'stored') ?? new Map()

@@ -20,7 +20,10 @@ interface Effects {
   readonly comparison: Comparison
   /** For each manager's key, the fields that the manager owns and the write changes. */
   readonly conflicts: ReadonlyMap<string, FieldSet>
-  /** All managers without the fields that the write changes or removes. The writer's own entry is unchanged. */
+  /**
+   * The managers after they have lost the fields that the write changes or removes. A manager is dropped if it has no
+   * fields left, or if its API version no longer exists. The writer's own entry is unchanged.
+   */
   readonly remaining: Managers
 }
 

@@ -6,7 +6,7 @@ import { branchOf } from './object-fields.ts'
 import { fieldElement, type PathElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, type Shape, shapeOf, type ValueType } from './value-type.ts'
 
-/** The fields in which two objects differ. No field is in more than one of the three sets. */
+/** The fields in which two objects differ. */
 export interface Comparison {
   readonly added: FieldSet
   /** The fields that both objects have, with different values. */

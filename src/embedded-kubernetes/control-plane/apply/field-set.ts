@@ -20,7 +20,7 @@ export function isEmptySet(set: FieldSet): boolean {
   return !set.member && (set.children === undefined || set.children.size === 0)
 }
 
-/** Returns the union, which is `left` itself if `right` adds nothing. */
+/** Returns the union. A non-empty `left` is returned as it is if `right` adds nothing. */
 export function unionOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isEmptySet(left)) return right
   const children = uniteChildren(left.children ?? NONE, right.children ?? NONE)

@@ -1,6 +1,6 @@
 /**
- * Lists the fields that a write to a resource or subresource cannot change, and that the writer therefore does not own,
- * such as `status` in a write to the object itself `[k8s GetResetFields]`.
+ * Lists the fields that a writer does not come to own, for each resource and subresource `[k8s GetResetFields]`. An
+ * example is `status` in a write to the object itself, which cannot change the status.
  */
 import { statusWriteKeepsMetadata, storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'

@@ -1,7 +1,7 @@
 /**
  * Supports the migration from client-side to server-side apply. Client-side `kubectl apply` stores what it applied in
- * an annotation. When the manager `kubectl` later applies server-side, the fields in that annotation cause no
- * conflicts.
+ * an annotation. When the manager `kubectl` later applies server-side, a field causes no conflict if it still has the
+ * value in that annotation.
  */
 
 import type { Steps } from '../../../base/steps.ts'

@@ -25,7 +25,7 @@ export class Manager implements ManagerId {
   readonly operation: Operation
   readonly apiVersion: string
   readonly subresource: string
-  /** The time of the last change, in RFC 3339. Unset for an apply that never changed the object. */
+  /** The time of the last change, in RFC 3339. It can be unset, for example for an apply that never changed the object. */
   readonly time: string | undefined
   readonly #set: FieldSet | undefined
   readonly #json: JsonObject | undefined

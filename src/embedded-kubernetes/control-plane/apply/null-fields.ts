@@ -11,8 +11,8 @@ import type { FieldError, Schema } from '../schema/schema.ts'
 import { checkType } from '../schema/validate-type.ts'
 
 /**
- * Returns an error for each null in `value` that the schema neither allows nor replaces with a default. `parent` is the
- * field path of `value`.
+ * Returns an error for each null field in `value` that the schema neither allows nor replaces with a default. `parent`
+ * is the field path of `value`.
  */
 export function nullErrors(schema: Schema, value: unknown, parent = ''): FieldError[] {
   const errors: FieldError[] = []

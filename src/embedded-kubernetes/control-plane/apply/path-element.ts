@@ -61,7 +61,7 @@ export function escapeUnit(unit: string): string {
 /**
  * Returns the canonical form of a path element. Returns undefined if its type prefix is unknown, as one from a newer
  * Kubernetes could be, and the caller then drops the element.
- * @throws SyntaxError if the element is malformed.
+ * @throws SyntaxError if the element has no type prefix, or if a `k:` or `v:` element is malformed.
  */
 export function canonicalElement(text: string): PathElement | undefined {
   switch (text.slice(0, 2)) {

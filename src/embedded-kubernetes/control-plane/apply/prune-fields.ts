@@ -1,6 +1,7 @@
 /**
- * Prunes the fields and items that a manager no longer applies and no other manager owns. Three steps: remove
- * everything it owned, restore what any manager owns now, then restore descendants that it never owned.
+ * Prunes the fields and items that the applier no longer applies and no other manager owns. It first removes everything
+ * that the applier owned, then restores what any manager owns now, and finally restores nested fields that the applier
+ * did not own.
  */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { differenceOf, type FieldSet, intersectionOf, isEmptySet, NO_FIELDS, unionOf } from './field-set.ts'

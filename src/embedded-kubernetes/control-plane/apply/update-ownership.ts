@@ -1,6 +1,6 @@
 /**
  * Updates field ownership after a create, PUT or patch. The writer becomes the sole owner of the fields that it
- * changed, and removed fields lose their owners. A write that changes nothing leaves ownership unchanged.
+ * changed, and removed fields lose their owners.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -50,7 +50,7 @@ interface UpdatedObject {
 
 /**
  * Returns the `managedFields` to store with `next`, or undefined if there are none. An existing object without
- * `managedFields` gets none until its first server-side apply.
+ * `managedFields` gets none here, unless the client sends some.
  */
 export function* updateOwnership(updater: Updater, object: UpdatedObject): Steps<unknown[] | undefined> {
   try {

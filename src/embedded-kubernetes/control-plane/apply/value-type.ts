@@ -186,7 +186,7 @@ class SchemaMap implements MapType {
     const field = own(this.#schema.properties, name)
     if (field === undefined || field.default !== undefined) return field?.default
     if (isEmptyTextByDefault(field)) return ''
-    // A required string field of a built-in kind is always present, so it counts as an empty string if it is omitted.
+    // kube-apiserver decodes a built-in kind into a Go struct, in which an omitted required string becomes an empty string.
     const isText = this.#context.resolve === resolveBuiltin && field.type === 'string'
     return isText && this.#schema.required?.includes(name) === true ? '' : undefined
   }

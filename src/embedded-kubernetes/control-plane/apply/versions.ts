@@ -18,7 +18,7 @@ export interface KindVersion {
   readonly ignored: FieldSet | undefined
   /**
    * Converts an object to this version.
-   * @throws VersionError if the object does not fit this version's schema.
+   * @throws VersionError if a custom resource is converted without a webhook and does not fit this version's schema.
    */
   convert(object: JsonObject): JsonObject
 }

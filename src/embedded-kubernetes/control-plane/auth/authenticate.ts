@@ -12,7 +12,7 @@ import { ANONYMOUS, AUTHENTICATED_GROUP, type UserInfo } from './user.ts'
 export interface Authenticator {
   /**
    * Returns the user of a request: `ANONYMOUS` if there are no credentials, and undefined if they are invalid. Returns
-   * a promise only for a ServiceAccount token that is not cached yet.
+   * a promise only for a JWT that is not in the cache of verified ServiceAccount tokens.
    */
   ofRequest(request: IncomingMessage): UserInfo | undefined | Promise<UserInfo | undefined>
   /** Returns the user of a bearer token that is valid for at least one of the audiences. */
@@ -64,7 +64,7 @@ interface KnownToken {
 
 /**
  * Returns the user of a static token. It compares the digests of all known tokens in constant time, so that the
- * response time reveals nothing about them.
+ * response time does not help to guess a token.
  */
 function findToken(known: readonly KnownToken[], token: string): UserInfo | undefined {
   const digest = digestOf(token)

@@ -25,7 +25,7 @@ export interface Attributes {
 
 export interface Decision {
   readonly allowed: boolean
-  /** The reason for the decision. Empty if no rule matched, and for members of `system:masters`. */
+  /** The reason for the decision. It can be empty, as it is for members of `system:masters` and for most denials. */
   readonly reason: string
 }
 

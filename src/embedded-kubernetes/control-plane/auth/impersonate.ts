@@ -157,8 +157,8 @@ function constrainedMode(name: string, applies: Mode['applies']): Mode {
 const ASSOCIATED_NODE = 'associated-node'
 
 /**
- * Returns the sender as the authorizer is to see it. In associated-node mode the sender's `extra` values, which name
- * its pod and node, are dropped, because the permission applies to the node of any pod.
+ * Returns the sender as the authorizer is to see it. In associated-node mode, the sender's `extra` values are dropped.
+ * They name its pod and node, and the permission must not depend on which ones those are.
  */
 function withoutValues(mode: string, user: UserInfo): UserInfo {
   return mode === ASSOCIATED_NODE ? { name: user.name, groups: user.groups } : user
@@ -246,10 +246,7 @@ function* extraChecks({ constrained }: IdentityCheck, extra: Wanted['extra'], as
   }
 }
 
-/**
- * Returns the reason why an `extra` entry may not be impersonated, or undefined if it is valid. The case of the key is
- * not checked, because it comes from a header name that was already lowercased.
- */
+/** Returns the reason why an `extra` entry may not be impersonated, or undefined if it is valid. */
 function refusedExtra(key: string, values: readonly string[]): string | undefined {
   if (key === '') return 'impersonating the empty string key in extra is not allowed'
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9/\-._~%!$&'()*+,;=:]+$/.test(key)) {

@@ -2,7 +2,7 @@
 export interface UserInfo {
   readonly name: string
   readonly groups: readonly string[]
-  /** The UID of a ServiceAccount. */
+  /** The user's UID, such as that of a ServiceAccount. */
   readonly uid?: string
   /** Further facts that the authenticator knows about the user, such as the pod that a token is bound to. */
   readonly extra?: Readonly<Record<string, readonly string[]>>

@@ -19,7 +19,7 @@ interface Named {
 
 /**
  * The address ranges that the server refuses to connect to. A pod's status or an EndpointSlice can name any address,
- * and these would lead to the server's own machine or to its cloud's metadata service.
+ * including one that leads to the server's own machine or to its cloud's metadata service.
  */
 const NOT_A_POD = new BlockList()
 NOT_A_POD.addSubnet('0.0.0.0', 8)

@@ -20,8 +20,8 @@ const LOG_PARAMETERS = /^(follow|previous|timestamps|sinceSeconds|sinceTime|tail
 const STREAMS = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 const REASONS: Readonly<Record<number, string>> = { 400: 'BadRequest', 403: 'Forbidden', 404: 'NotFound' }
 /**
- * The request headers that are not passed on to the kubelet. `Accept` is among them because a kubelet refuses the media
- * types that clients ask an API server for.
+ * Request headers that are withheld from the kubelet. `Accept` is among them because a kubelet refuses the media types
+ * that clients ask an API server for.
  */
 const WITHHELD = /^(impersonate-|proxy-|accept$)/
 const MAX_REFUSAL_LENGTH = 50_000

@@ -14,10 +14,7 @@ export interface Proxied {
   readonly authority: string
 }
 
-/**
- * The size of the largest page whose links are rewritten. Rewriting needs the whole page in memory, so a larger one is
- * passed on unchanged.
- */
+/** The size of the largest page whose links are rewritten. Rewriting needs the whole page in memory, so a larger page keeps its links. */
 const MAX_PAGE_BYTES = 4 << 20
 
 /** The HTML attributes that contain a URL, each with the elements on which it does. */

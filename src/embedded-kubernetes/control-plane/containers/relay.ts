@@ -9,7 +9,7 @@ export interface Exchange {
   readonly response: ServerResponse
 }
 
-/** The request headers that are not passed on. This server has already applied the `Impersonate-*` headers. */
+/** Request headers that are withheld from the destination by default. This server has already applied the `Impersonate-*` headers. */
 const WITHHELD = /^(impersonate|proxy)-/
 
 export const unavailable = (message: string): ApiError => new ApiError(503, 'ServiceUnavailable', message)

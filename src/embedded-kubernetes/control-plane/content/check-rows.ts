@@ -1,6 +1,7 @@
 /**
- * Checks objects that come from a user's file. They are decoded, defaulted and validated like a write, so that the server never holds
- * what its code does not expect. Admission is left out, because the administrator who sends them can switch it off.
+ * Checks objects that come from a user's file. They are decoded, defaulted and validated much like a write, because the
+ * server's code relies on the shape of stored objects. Admission is left out, because the administrator who sends them
+ * can switch it off.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -136,7 +137,7 @@ function errorsOf(
  */
 function definitionOf({ resource, key }: PersistedRow, body: unknown): ResourceDefinition {
   const known = builtin.findStored(resource)
-  // Events are not validated, because the core API and `events.k8s.io` both write them, with different rules.
+  // Events skip the validation rules of their kind, because the core API and `events.k8s.io` both write them, with different rules.
   if (known?.kind === 'Event') return { ...known, strategy: { ...known.strategy, validate: () => undefined } }
   if (known?.verbs.includes('create'))
     return resource === CRD_RESOURCE ? withCrdStrategy(known, () => ({ validateCrd, definitionsOfCrd })) : known

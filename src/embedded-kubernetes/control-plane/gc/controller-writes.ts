@@ -1,6 +1,6 @@
 /**
- * Performs the writes of the server's own controllers, such as the garbage collector. They pass admission under the
- * ServiceAccount names that kube-controller-manager uses.
+ * Deletes and updates objects for the garbage collector and the namespace cleaner. These writes pass admission under
+ * the ServiceAccount names that kube-controller-manager uses.
  */
 
 import type { Steps } from '../../../base/steps.ts'

@@ -35,7 +35,7 @@ export class OwnerGraph {
     return [...(this.#dependents.get(uid) ?? [])]
   }
 
-  /** Reports whether the deletion of the object with this UID was observed. */
+  /** Reports whether the object with this UID was seen to be deleted. The deletion is remembered only while the object has dependents. */
   isGone(uid: string): boolean {
     return this.#gone.has(uid)
   }

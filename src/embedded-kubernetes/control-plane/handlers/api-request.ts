@@ -80,7 +80,7 @@ export function findingsOf(query: URLSearchParams, options: OptionsKind, isOnePa
   return new FieldFindings(mode satisfies FieldValidation, isOnePass)
 }
 
-/** @throws ApiError 422 if the query parameter `dryRun` has a value other than `All`. */
+/** @throws ApiError 422 if the query parameter `dryRun` has a non-empty value other than `All`. */
 export function isDryRun(query: URLSearchParams, options: OptionsKind): boolean {
   return isDryRunList(
     query.getAll('dryRun').filter((value) => value !== ''),

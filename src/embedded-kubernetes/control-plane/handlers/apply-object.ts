@@ -101,8 +101,8 @@ function* writeApplied(request: ApiRequest, apply: Apply): Steps<Written> {
 }
 
 /**
- * Keeps an apply that changes nothing from adding the defaults of the request's API version `[k8s]`. In that case the
- * result reuses the parts of the live object, because defaulting skips parts that are shared with it.
+ * Keeps an apply that changes nothing from adding the defaults of the request's API version `[k8s]`. For such an apply,
+ * the result reuses the parts of the live object. Defaulting later skips the parts that the two objects share.
  */
 function withoutNewDefaults(definition: ResourceDefinition, current: Entry, applied: JsonObject): JsonObject {
   if (definition.storageSchema === undefined) return applied

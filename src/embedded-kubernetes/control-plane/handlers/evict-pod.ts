@@ -1,7 +1,7 @@
 /**
  * Handles `POST pods/NAME/eviction`, a deletion that a PodDisruptionBudget may refuse. The decision is based on the
- * budget's status. A granted eviction decrements `disruptionsAllowed` at once, so that two callers cannot use the same
- * allowed disruption.
+ * budget's status. An eviction that counts against the budget decrements `disruptionsAllowed` at once, so that two
+ * callers cannot use the same allowed disruption.
  */
 
 import { type LabelSelector, selectorMatches } from '../../../base/label-selector.ts'
@@ -54,8 +54,8 @@ function markEvicted({ core, definition }: ApiRequest, current: Entry): Entry {
 }
 
 /**
- * Returns true if evicting the pod counts against a PodDisruptionBudget. Evicting a pod that is not running, or is
- * already terminating, is not a disruption `[k8s eviction]`.
+ * Returns true if a PodDisruptionBudget must be checked before the pod is evicted. Evicting a pod that is pending,
+ * finished or already terminating is not a disruption `[k8s eviction]`.
  */
 function needsBudget(pod: StoredObject): boolean {
   const phase = isObject(pod['status']) ? pod['status']['phase'] : undefined
@@ -64,8 +64,10 @@ function needsBudget(pod: StoredObject): boolean {
 }
 
 /**
- * Uses up one allowed disruption of the PodDisruptionBudget that covers the pod, if there is one.
- * @throws ApiError 429 if the budget allows no disruption now, and 500 if more than one budget covers the pod.
+ * Uses up one allowed disruption of the PodDisruptionBudget that covers the pod, if there is one. A dry run uses none,
+ * and an unready pod may need none.
+ * @throws ApiError 429 if a disruption is needed and the budget allows none now, and 500 if more than one budget covers
+ * the pod.
  */
 function spendBudget({ core, namespace = '', name = '' }: ApiRequest, pod: Entry, dryRun: boolean): void {
   const budgets = [...core.store.collection(BUDGETS).entries(`${namespace}/`)].filter((budget) =>

@@ -60,7 +60,10 @@ export function contentTypeOf(http: IncomingMessage): string {
 
 const replaced = new WeakMap<IncomingMessage, unknown>()
 
-/** Makes later calls of `readObject` for this request return `object`, the body as admission mutated it. */
+/**
+ * Replaces the request's body with `object`, the body as admission mutated it. `readObject` returns it from then on,
+ * unless it is called with a `kind`.
+ */
 export function replaceObject(http: IncomingMessage, object: unknown): void {
   replaced.set(http, object)
 }

@@ -1,4 +1,4 @@
-/** A minimal resource definition of `Scale`, for applying patches. */
+/** A minimal resource definition of `Scale`, for applying patches and printing tables. */
 import type { PrinterColumn, ResourceDefinition } from '../registry/resource-definition.ts'
 import { isObject } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'

@@ -1,6 +1,7 @@
 /**
- * Handles the creation and approval of CertificateSigningRequests. The server records the requester, and approvers
- * write conditions through the `approval` subresource, which changes nothing else `[k8s certificates strategy]`.
+ * Handles the creation and approval of CertificateSigningRequests. The server records the requester. Approvers write
+ * conditions through the `approval` subresource, which keeps the spec and the rest of the status `[k8s certificates
+ * strategy]`.
  */
 
 import { describeUser, type UserInfo } from '../auth/user.ts'
@@ -81,7 +82,10 @@ function onlyConditions(body: unknown, old: StoredObject, now: string): unknown 
   return { ...body, status: { ...kept, conditions: dated } }
 }
 
-/** Fills in the timestamps that a condition lacks. If its status is unchanged, it keeps its previous `lastTransitionTime`. */
+/**
+ * Fills in the timestamps that a condition lacks. A missing `lastTransitionTime` gets its previous value if the
+ * condition's status is unchanged.
+ */
 function withTimes(condition: JsonObject, known: readonly JsonObject[], now: string): JsonObject {
   const same = known.find(({ type, status }) => type === condition['type'] && status === condition['status'])
   return {

@@ -17,7 +17,7 @@ import { type Line, type Lines, openWatchOutput, WatchStream } from './watch-str
 
 /** By default, a watch ends after a random 30 to 60 minutes, so that clients do not all reconnect at once. */
 const MIN_TIMEOUT_SECONDS = 1800
-/** The longest timeout that a client may request. A cap is needed because a Node.js timer cannot exceed 24 days. */
+/** A longer timeout is shortened to this one. A cap is needed because a Node.js timer overflows at about 25 days. */
 const MAX_TIMEOUT_SECONDS = 86_400
 const ONE_NAME = /^metadata\.name==?([^,]+)$/
 

@@ -1,10 +1,9 @@
 /**
- * The error for a patch that cannot be applied. Its message is the one that kube-apiserver gives, and its code is one
- * of:
+ * The error for a patch that cannot be applied. Its code is one of:
  * - `BadRequest`: the patch itself is malformed (400, or 413 if it has too many operations).
  * - `TestFailed`: a `test` operation of a JSON patch failed (422).
- * - `Invalid`: the patch is well-formed but does not fit the document (422, or 500 where kube-apiserver answers with
- *   that).
+ * - `Invalid`: the patch has an invalid operation or does not fit the document (422, or 500 where kube-apiserver
+ *   answers with that).
  */
 export class PatchError extends Error {
   readonly code: 'Invalid' | 'BadRequest' | 'TestFailed'

@@ -1,6 +1,6 @@
 /**
  * Indexes role bindings by namespace and subject. A namespace is indexed on first use, and its index is dropped when
- * one of its bindings changes. Roles are not indexed, because the store parses each object at most once.
+ * one of its bindings changes. Roles need no index, because they are looked up by name in the store.
  */
 import { memoize } from '../../../base/memoize.ts'
 import { serviceAccountUser, type UserInfo } from '../auth/user.ts'

@@ -22,7 +22,11 @@ interface RoleWriter {
   readonly attributes: Attributes
 }
 
-/** @throws ApiError 403 if the write grants permissions that the user lacks, and 404 if a binding refers to a role that does not exist. */
+/**
+ * Checks the write of a role or binding. A user with the verb `escalate` (for a role) or `bind` (for a binding) passes.
+ * @throws ApiError 403 if the write grants permissions that the user lacks, and 404 if a binding refers to a role that
+ * does not exist.
+ */
 export function checkEscalation(
   writer: RoleWriter,
   definition: ResourceDefinition,
@@ -66,7 +70,10 @@ function checkRole(
   }
 }
 
-/** The rules that allow everything. A user needs them to write an aggregated role, because such a role may gain any permission. */
+/**
+ * The rules that allow everything. A user without `escalate` needs them to write an aggregated role, because such a
+ * role may gain any permission.
+ */
 const EVERYTHING: readonly PolicyRule[] = [
   { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
   { verbs: ['*'], nonResourceURLs: ['*'] },

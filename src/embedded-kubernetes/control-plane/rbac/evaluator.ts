@@ -15,7 +15,10 @@ export class Evaluator {
   readonly #store: Store
   readonly #index: BindingIndex
 
-  /** Creates the default roles and bindings that are missing, and keeps aggregated roles up to date from then on. */
+  /**
+   * Creates the default roles and bindings that are missing. Unless `core.controllers` is false, it also keeps
+   * aggregated roles up to date from then on.
+   */
   constructor(core: WriteCore) {
     this.#store = core.store
     createDefaults(core)

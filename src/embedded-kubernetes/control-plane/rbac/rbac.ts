@@ -1,7 +1,7 @@
 /**
  * Authorizes requests with RBAC. Members of `system:masters` may do everything, and other users are checked against
- * roles and bindings. The evaluator is loaded and the default roles are created on first use, so a server that has only
- * `system:masters` clients spends no time on either.
+ * roles and bindings. The evaluator is loaded and the default roles are created on first use, so that neither slows the
+ * start.
  */
 import type { Authorizer, Decision } from '../auth/authorize.ts'
 import type { Impersonation } from '../auth/impersonate.ts'

@@ -1,6 +1,6 @@
 /**
  * Maintains an APIService for each served group version, and the condition `Available` of every APIService. The work
- * begins with the first request for APIServices, so a cluster that never gets such a request stores none.
+ * begins with the first request for APIServices, and only in a store that was created with `initialObjects`.
  */
 import { randomUUID } from 'node:crypto'
 import { at } from '../builtin/fields.ts'

@@ -1,4 +1,4 @@
-/** Checks that the body of an update has the name, UID and resourceVersion of the object that it replaces. */
+/** Checks the name, UID and resourceVersion in the body of an update against the object that it replaces. */
 import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { keyOf } from '../store/entry.ts'

@@ -15,7 +15,10 @@ export interface WriteCore {
   readonly registry: Registry
   /** Returns the current time in epoch milliseconds. */
   readonly now: () => number
-  /** False if the server does none of a controller manager's work, such as filling in aggregated ClusterRoles. */
+  /**
+   * The server's `controllers` option. If it is false, the server leaves work such as filling in aggregated
+   * ClusterRoles to a controller manager.
+   */
   readonly controllers?: boolean | undefined
   /** The issuer of ServiceAccount tokens, if it is not the default one. */
   readonly issuer?: string | undefined

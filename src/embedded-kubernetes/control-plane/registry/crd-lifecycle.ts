@@ -1,9 +1,9 @@
 /**
  * Manages the lifecycle of CRDs: accepts or rejects their names, serves their resources immediately, and stops serving
- * them once the CRD is deleted.
+ * them once the CRD is removed.
  * When a CRD is deleted, `delete-object.ts` sets its `deletionTimestamp` and adds the cleanup finalizer. This class
- * then deletes its custom resources, and removes the finalizer and the CRD when the last one is gone. Every step is
- * triggered by an event of the store.
+ * then deletes its custom resources. When the last one is gone, it removes the finalizer, and also the CRD unless
+ * another finalizer remains.
  */
 
 import { type Steps, step } from '../../../base/steps.ts'
@@ -131,7 +131,7 @@ function acceptNames(core: Core, crd: StoredObject): boolean {
   const [accepted, established] = conditionsFor(clash)
   setCrdCondition(crd, accepted, time)
   const before = isEstablished(crd)
-  // An established CRD stays established: instances may exist, and a later name conflict is attributed to the other CRD.
+  // An established CRD stays established despite a name conflict, because instances of it may exist.
   if (clash === undefined || !before) setCrdCondition(crd, established, time)
   if (clash === undefined) crd['status'] = { ...(crd['status'] as JsonObject), acceptedNames: names }
   return clash === undefined || before

@@ -1,4 +1,4 @@
-/** Turns a decoded request body into an object of the served kind, or refuses it with 400. */
+/** Turns a parsed request body into an object of the served kind, or refuses it. */
 
 import { type Steps, step } from '../../../base/steps.ts'
 import { isBuiltinKind } from '../builtin/tables.ts'
@@ -24,8 +24,9 @@ export interface DecodedObject {
 }
 
 /**
- * @throws ApiError 400 if the body is not an object, is of another kind, or has a field of the wrong type. Unknown
- * fields are recorded in `findings`.
+ * Decodes a body, and records its unknown fields in `findings`.
+ * @throws ApiError 400 if the body is not an object, has another `apiVersion` or `kind`, or cannot be decoded into the
+ * kind's types. For a custom resource, another `kind` is a 422.
  */
 export function* decodeObject(
   definition: ResourceDefinition,

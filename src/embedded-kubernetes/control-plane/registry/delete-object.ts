@@ -77,7 +77,8 @@ function checkDeletable(definition: ResourceDefinition, current: Entry, options:
 /**
  * Removes an object, or marks it for deletion if something blocks that. It does not run admission, so a caller that
  * needs it must run `admitDeletion` first.
- * @throws ApiError 409 if a precondition fails, 403 for a system namespace, and StoreError if the write fails.
+ * @throws ApiError 409 if a precondition fails, 403 for the namespaces `default`, `kube-system` and `kube-public`, and
+ * StoreError if the write fails.
  */
 export function deleteObject(
   core: WriteCore,

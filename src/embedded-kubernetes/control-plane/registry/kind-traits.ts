@@ -4,9 +4,9 @@ import { isNewEvent } from './event-versions.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
 /**
- * Returns the name under which all versions of a resource are stored: `plural.group`, or just `plural` in the core
- * group. It is cached, because a write uses it as a key about twenty times, and each newly concatenated string must be
- * hashed.
+ * Returns the name under which all versions of a resource are stored: `plural.group`, or just `plural` for the core
+ * group and for Events. It is cached, because a write uses it as a key many times, and each newly concatenated string
+ * must be hashed.
  */
 export const storageName = memoize((definition: Pick<ResourceDefinition, 'group' | 'plural' | 'origin'>): string =>
   definition.group === '' || isNewEvent(definition) ? definition.plural : `${definition.plural}.${definition.group}`,
@@ -115,14 +115,14 @@ export function isAnsweredWhenDeleted(definition: ResourceDefinition): boolean {
 }
 
 /**
- * Returns true if a create keeps the status that the client sent. That is so only for Nodes, because a kubelet
- * registers its Node with a status.
+ * Returns true if a create keeps the status that the client sent, although the kind has a status subresource. That is
+ * so only for Nodes, because a kubelet registers its Node with a status.
  */
 export function keepsStatusOnCreate(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'nodes'
 }
 
-/** The status subresource of these kinds ignores metadata. Other built-in kinds accept labels and annotations there. */
+/** The status subresource of these kinds ignores metadata. That of other built-in kinds accepts most changes to it. */
 const STATUS_ALONE: ReadonlySet<string> = new Set([
   'apiservices.apiregistration.k8s.io',
   'servicecidrs.networking.k8s.io',
@@ -138,7 +138,7 @@ export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolea
 }
 
 /**
- * Returns true if a write is checked against the other objects of its kind. That is so only for Services, which must
+ * Returns true if a write must start again when another object of its kind changes. That is so for Services, which must
  * not share a cluster IP or a node port.
  */
 export function dependsOnSiblings(definition: ResourceDefinition): boolean {

@@ -1,4 +1,4 @@
-/** Reads the `metadata` of a request body. Known fields of the right type are kept, and everything else is reported. */
+/** Reads the `metadata` of a request body. Unknown fields are reported, and a value of the wrong type is refused. */
 
 import { badRequest } from '../errors.ts'
 import { rounded } from '../schema/exact-integer.ts'

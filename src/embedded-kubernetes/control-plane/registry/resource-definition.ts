@@ -42,7 +42,7 @@ export interface ResourceDefinition {
   readonly conversionWebhook?: ConversionWebhook
   /** Other versions of a custom kind that only its webhook can convert from and to this one. */
   readonly webhookVersions?: ReadonlySet<string>
-  /** The behaviour of a built-in kind beyond its schema. Unset for custom kinds. */
+  /** The behaviour of a kind beyond its schema. A CRD does not define any. */
   readonly strategy?: Strategy
 }
 

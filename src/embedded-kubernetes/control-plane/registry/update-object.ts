@@ -27,8 +27,8 @@ export interface UpdateRequest extends WriteRequest {
   readonly current: Entry
   readonly target: UpdateTarget
   /**
-   * Whether the body is the result of a patch. A patch may omit fields that a PUT requires, and fails with 422 where a
-   * PUT fails with 400 or 409.
+   * Whether the body is the result of a patch. A patch may omit fields that a PUT requires. It also fails with 422 in
+   * some cases where a PUT fails with 400 or 409.
    */
   readonly isPatch: boolean
   /** Formats the patch for validation errors. By default, they show the patched object. */
@@ -141,7 +141,8 @@ function withoutSubject(definition: ResourceDefinition, message: string): string
 
 /**
  * Builds the updated object from the parts of the body that this endpoint may write, and fills in its defaults.
- * @throws ApiError if the body's name, namespace, UID or resourceVersion does not match `old`.
+ * @throws ApiError if the body's name, namespace or resourceVersion does not match `old`, or if the UID in a PUT does
+ * not.
  */
 function defaulted(request: UpdateRequest, incoming: DecodedObject, old: StoredObject): StoredObject {
   const { definition } = request

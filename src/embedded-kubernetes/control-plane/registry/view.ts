@@ -1,7 +1,6 @@
 /**
  * Converts a stored entry to a served API version, which is called a view of the entry. Custom resources may have been
- * written under an earlier schema, so they are pruned and defaulted on read. The result is cached per definition, not
- * computed per request.
+ * written under an earlier schema, so they are pruned and defaulted on read. The latest view of each entry is cached.
  */
 import { ApiError } from '../errors.ts'
 import { pruneUnknown } from '../schema/prune.ts'
@@ -20,7 +19,7 @@ const views = new WeakMap<Entry, View>()
 
 /**
  * Returns the entry in the API version of `definition`.
- * @throws ApiError 500 if that needs a conversion webhook and `prepareViews` has not called it.
+ * @throws ApiError 500 if only the conversion webhook can convert the entry, and `prepareViews` has not called it.
  */
 export function viewOf(definition: ResourceDefinition, entry: Entry): Entry {
   if (isStoredForm(definition)) return entry

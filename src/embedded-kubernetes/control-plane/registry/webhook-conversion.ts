@@ -93,8 +93,8 @@ class ConversionWanted extends Error {
 }
 
 /**
- * The maximum number of webhook conversions for one write. An apply needs about five for each API version that a field
- * manager has used.
+ * The maximum number of webhook conversions for computing the field ownership of one write. An apply needs several for
+ * each API version that a field manager has used.
  */
 const MAX_CONVERSIONS = 100
 

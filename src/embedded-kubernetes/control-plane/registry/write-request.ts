@@ -19,7 +19,7 @@ export interface WriteRequest {
   /** The namespace in the URL. It is absent for cluster-scoped kinds. */
   readonly namespace?: string | undefined
   readonly findings: FieldFindings
-  /** If true, every step runs except storing the result. */
+  /** If true, the write is validated and admitted, but its result is not stored. */
   readonly dryRun: boolean
   /** Computes the new `managedFields` for a client's write. If it is unset, they are left unchanged. */
   readonly owners?: FieldOwners

@@ -53,9 +53,9 @@ export function createDispatch(deps: DispatchDeps): Dispatch {
   return async (http, response) => {
     try {
       const answer = await answerTo(deps, http, response)
-      // Wait one tick, in which watches flush, so that a write's watch event is sent before its response. Otherwise
-      // that event could be sent just before the event of the client's next write, and two informers could see the two
-      // in either order.
+      // Wait one tick, in which watches flush, so that a write's watch event is sent before its response. Otherwise the
+      // client could start its next write first. The events of both writes would then be sent almost together, and
+      // informers on separate connections could receive them in either order.
       await new Promise((resolve) => process.nextTick(resolve))
       if (answer !== undefined) await sendAnswer(http, response, answer)
     } catch (failure) {
@@ -136,7 +136,7 @@ async function admit(
   return attributes
 }
 
-/** The health and version endpoints are public, so that probes do not wait for RBAC to load. */
+/** These health and version paths are public, so that probes do not wait for RBAC to load. */
 const PUBLIC_PATHS: ReadonlySet<string> = new Set(['/healthz', '/livez', '/readyz', '/version', '/version/'])
 
 function isPublic({ verb, path }: Attributes): boolean {

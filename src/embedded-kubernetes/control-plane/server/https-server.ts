@@ -1,7 +1,4 @@
-/**
- * Serves HTTPS with optional client certificates. It speaks only HTTP/1.1 with keep-alive, which is enough for every
- * client and costs the least.
- */
+/** Serves HTTPS with optional client certificates. It speaks HTTP/1.1 with keep-alive, and not HTTP/2. */
 
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -48,7 +45,8 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
       key: options.key,
       ca: options.clientCa,
       requestCert: true,
-      // A client without a certificate may use a token. An invalid certificate is rejected during authentication.
+      // A client without a valid certificate may still use a token, so certificates are judged during authentication
+      // and not in the handshake.
       rejectUnauthorized: false,
       minVersion: 'TLSv1.2',
       ...serverCurves(options.host),
@@ -97,9 +95,8 @@ function oneAtATime(serve: Serve): Serve {
 }
 
 /**
- * Creates a response for a request with an `Upgrade` header, for which Node.js provides none. Only a watch or a stream
- * to a container accepts the upgrade. Any other request, or an error, gets this ordinary response, which closes the
- * connection.
+ * Creates a response for an upgrade request, for which Node.js provides none. Some handlers accept the upgrade, such as
+ * that of a watch. Any other request, or an error, gets this ordinary response, which closes the connection.
  */
 function responseToUpgrade(request: IncomingMessage): ServerResponse {
   const { socket } = request

@@ -58,7 +58,7 @@ const ROOTS: ReadonlySet<string> = new Set([
   'openid',
 ])
 
-/** Reports whether anything is served under the first path segment. */
+/** Reports whether `answerPath` serves anything under the first path segment. */
 export function isServedRoot(path: string): boolean {
   return ROOTS.has(path.split('/')[1] ?? '')
 }

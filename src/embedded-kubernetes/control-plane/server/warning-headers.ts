@@ -1,8 +1,8 @@
-/** Builds `Warning` header values. Their total size stays small enough for any proxy in front of the client. */
+/** Builds `Warning` header values. Their total size is limited, because a proxy in front of the client may refuse large headers. */
 
 /**
- * If the warnings together are longer than `MAX_TOTAL`, each is cut to `MAX_SHORTENED` characters, and those that still
- * do not fit are dropped `[k8s warning recorder]`.
+ * If the warnings together are longer than `MAX_TOTAL`, each is cut to `MAX_SHORTENED` characters. Once the cut ones
+ * reach `MAX_TOTAL`, the rest are dropped `[k8s warning recorder]`.
  */
 const MAX_TOTAL = 4096
 const MAX_SHORTENED = 256

@@ -3,7 +3,10 @@ import type { Steps } from '../../../base/steps.ts'
 import type { Entry, StoreEvent } from './entry.ts'
 import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 
-/** The maximum size of one resource's event history, so that a thousand large objects cannot fill the memory. */
+/**
+ * The size beyond which one resource's event history is shortened, down to `HISTORY_FLOOR` events, so that a thousand
+ * large objects cannot fill the memory.
+ */
 const HISTORY_BYTES = 8 * 1024 * 1024
 const HISTORY_FLOOR = 16
 /**
@@ -54,7 +57,7 @@ export class Collection {
     return this.#entries.size
   }
 
-  /** The revision of the last write to this collection. */
+  /** The revision of the last write to this collection, or `compacted` if the history is empty. */
   get revision(): number {
     return this.#history.at(-1)?.entry.revision ?? this.#compacted
   }

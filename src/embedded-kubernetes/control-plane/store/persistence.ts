@@ -32,7 +32,7 @@ export interface DamagedObject extends ObjectName {
  * `WriteFailed` and nothing has changed.
  */
 export interface Persistence {
-  /** The highest revision that had been acknowledged to a client when the storage was opened. */
+  /** The revision at which the store starts. The next write gets a higher one. */
   readonly revision: number
   /** The damaged objects found at this or an earlier start that have not been recreated or deleted since. */
   readonly damaged: readonly DamagedObject[]

@@ -37,7 +37,7 @@ export interface OpenFile {
 
 /**
  * Opens or creates a storage file and locks it.
- * @throws StoreError if the file cannot be used. It is then left as it was.
+ * @throws StoreError if the file cannot be used.
  */
 export function openFile(path: string): OpenFile {
   checkHeader(path)

@@ -28,10 +28,7 @@ interface SqliteOptions {
   readonly content?: StoreContent | undefined
 }
 
-/**
- * @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used. Unless
- * `content` is given, the file is then left as it was.
- */
+/** @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used. */
 export function openSqlitePersistence(options: SqliteOptions): Persistence {
   const { path, maxBytes, mustExist = false } = options
   if (options.content !== undefined) {

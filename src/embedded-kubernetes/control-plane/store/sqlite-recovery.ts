@@ -35,8 +35,7 @@ interface WholeFile {
 
 /**
  * Opens a storage file and returns its checked contents, after repairing it if necessary.
- * @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used. It is
- * then left as it was.
+ * @throws StoreError `Corrupt`, `Unreadable`, `Locked`, `TooNew` or `WriteFailed` if the file cannot be used.
  */
 export function openWhole(path: string, mustExist: boolean): WholeFile {
   if (mustExist && sizeOf(path) === 0) throw missing(path)

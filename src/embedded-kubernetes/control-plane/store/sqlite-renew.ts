@@ -26,8 +26,8 @@ const PASSING: ReadonlySet<string> = new Set(['events', 'leases.coordination.k8s
 
 /**
  * Replaces the storage file, which must be closed, with one that has the scan's intact rows. Returns the damaged
- * objects, found now or earlier.
- * @throws StoreError `WriteFailed` if that fails. The old file is then unchanged.
+ * objects, found now or earlier, except those of the `PASSING` resources.
+ * @throws StoreError `WriteFailed` if the file cannot be replaced.
  */
 export function renewFile(path: string, scan: Scan): readonly DamagedObject[] {
   const next = `${path}.new`

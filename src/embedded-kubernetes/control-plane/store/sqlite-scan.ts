@@ -22,7 +22,7 @@ export interface Scan {
   readonly lost: readonly LostObject[]
   /** The objects that were found damaged at an earlier start. */
   readonly setAside: readonly DamagedObject[]
-  /** The highest revision ever acknowledged. */
+  /** The highest revision in the file, plus `REVISIONS_SKIPPED` if the scan found damage. */
   readonly revision: number
   /** True if the file is undamaged. */
   readonly whole: boolean

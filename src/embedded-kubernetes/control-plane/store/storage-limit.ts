@@ -30,7 +30,10 @@ export class StorageLimit {
     this.#used += (type === 'DELETED' ? 0 : entry.text.length) - (previous?.text.length ?? 0)
   }
 
-  /** @throws StoreError `Full` if the write would take the stored objects past the limit. */
+  /**
+   * @throws StoreError `Full` if the write adds data and the stored objects would then exceed the limit. Small updates
+   * may use the reserve.
+   */
   requireRoom(entry: Entry, previous: Entry | undefined): void {
     const growth = entry.text.length - (previous?.text.length ?? 0)
     const isSmallUpdate = previous !== undefined && growth <= SMALL_GROWTH

@@ -23,7 +23,7 @@ export type StoreListener = (event: StoreEvent) => void
 
 interface StoreOptions {
   readonly persistence: Persistence
-  /** The number of past events that are kept for each resource. */
+  /** The maximum number of past events that are kept for each resource. */
   readonly watchHistory: number
   /** The limit on the total size of the stored objects, which `putWithinLimit` enforces. By default there is none. */
   readonly limitBytes?: number | undefined
@@ -51,7 +51,6 @@ export class Store {
   #delivering = false
   #revision: number
 
-  /** @throws StoreError when the persisted rows cannot be read. */
   constructor(options: StoreOptions) {
     this.#persistence = options.persistence
     this.#watchHistory = options.watchHistory
@@ -71,7 +70,7 @@ export class Store {
     return this.#persistence.lostWrites
   }
 
-  /** The revision of the last write. */
+  /** The current revision. Each write increments it. */
   get revision(): number {
     return this.#revision
   }
@@ -106,8 +105,8 @@ export class Store {
   }
 
   /**
-   * Works like `put`, but enforces the storage limit. It is for the creates and updates of clients. The server's own
-   * writes have no limit, because deletions depend on them.
+   * Works like `put`, but enforces the storage limit. It is for the creates and updates of clients. Controllers such as
+   * the garbage collector use `put`, because deletions must be able to finish in a full store.
    * @throws StoreError `Full` if there is no room, and whatever `put` throws.
    */
   putWithinLimit(resource: string, key: string, object: StoredObject, expected: Entry | undefined): Entry {

@@ -25,7 +25,7 @@ export interface BoundClaims {
   readonly node: ObjectRef | undefined
 }
 
-/** The claims of a token that is stored in a Secret. It is valid as long as the Secret contains it. */
+/** The claims of a token that is stored in a Secret. The token has no expiry time, and is valid only while the Secret contains it. */
 export interface SecretClaims {
   readonly kind: 'secret'
   readonly namespace: string
@@ -35,7 +35,10 @@ export interface SecretClaims {
 
 export type Claims = BoundClaims | SecretClaims
 
-/** The extended token lifetime. A request for a pod's token of exactly 3607 seconds gets it, for clients that never reload their token. */
+/**
+ * The extended token lifetime, for clients that never reload their token. A token gets it if it is bound to a pod, has
+ * only this server as its audience, and was requested for exactly 3607 seconds.
+ */
 export const EXTENDED_SECONDS = 365 * 86_400
 export const EXTENDED_IF_SECONDS = 3607
 

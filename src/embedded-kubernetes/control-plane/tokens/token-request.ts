@@ -82,7 +82,8 @@ function readRequest(body: unknown): { metadata: JsonObject; spec: JsonObject } 
 
 /**
  * Returns the ServiceAccount in the URL, after checking the TokenRequest's metadata against it.
- * @throws ApiError 404 if it does not exist, and 400, 422 or 409 if the metadata has another namespace, name or UID.
+ * @throws ApiError 404 if the ServiceAccount does not exist, 400 if the metadata has another namespace, 422 if it has
+ * another name, and 409 if it has another UID.
  */
 function checkAccount(request: ApiRequest, { name, namespace, uid }: JsonObject): StoredObject {
   if (isStated(namespace) && namespace !== request.namespace) {

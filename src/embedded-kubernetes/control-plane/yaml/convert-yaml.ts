@@ -15,7 +15,7 @@ const workers = createKeyedQueue()
 
 /**
  * Converts YAML to JSON or JSON to YAML, in a worker thread if the text is large.
- * @throws Error if the text is invalid. The message says what is wrong, and where.
+ * @throws Error if the text is invalid. For a YAML syntax error, the message includes the line.
  */
 export function convertYaml(direction: Direction, text: string): Promise<string> {
   if (text.length < WORKER_FROM_LENGTH) return convert(direction, text)

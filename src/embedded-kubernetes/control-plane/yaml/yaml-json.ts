@@ -37,7 +37,7 @@ const GO_SCALARS = [
 
 export type Direction = 'toJson' | 'fromJson'
 
-/** @throws Error if the text is invalid. The message says what is wrong, and where. */
+/** @throws Error if the text is invalid. For a YAML syntax error, the message includes the line. */
 export async function convert(direction: Direction, text: string): Promise<string> {
   // The library is imported on demand, because pool members run from one bundled file, where a static import would load
   // it at every start. The default export is used because the library's file in Kobe's package has no named exports.
