@@ -49,8 +49,8 @@ function readyNode(spec: NodeSpec, now: number) {
 }
 
 /**
- * Returns the Endpoints and EndpointSlice of the `kubernetes` Service. Charts read them to write NetworkPolicies that
- * allow traffic with the API server.
+ * Returns the Endpoints and EndpointSlice of the `kubernetes` Service. Some charts read them to write NetworkPolicies
+ * that allow traffic with the API server.
  */
 function apiServerEndpoints(ip: string) {
   const names = { namespace: 'default', name: 'kubernetes' }

@@ -7,7 +7,7 @@ import { NODE_ANNOTATIONS } from './annotations.ts'
 
 export interface NodeSpec {
   readonly name: string
-  /** Labels to add to the standard ones, such as `kubernetes.io/hostname`. */
+  /** Further labels for the Node. It gets standard ones such as `kubernetes.io/hostname` anyway. */
   readonly labels?: Readonly<Record<string, string>>
   /** Annotations for the Node, such as those that control its simulated behaviour. */
   readonly annotations?: Readonly<Record<string, string>>

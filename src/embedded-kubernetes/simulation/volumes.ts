@@ -1,6 +1,7 @@
 /**
  * Binds claims to simulated volumes, which store no data. Unless the cluster is strict, a claim that would stay Pending
- * on a real cluster gets a volume and a warning.
+ * on a real cluster gets a volume and a warning. It still stays Pending if it asks for an existing volume and none that
+ * matches is free.
  */
 
 import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'

@@ -59,8 +59,8 @@ export type WorldControllerName = keyof typeof CONTROLLERS
 export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer', 'autoscaler']
 
 /**
- * The controllers that only new clusters run. They are off by default, because in a cluster that an earlier release
- * created they would add objects, such as Endpoints, for what already exists.
+ * The controllers that are meant for new simulated clusters. They are off by default, because in a cluster that an
+ * earlier release created they would add objects, such as Endpoints, for what already exists.
  */
 export const NEW_CLUSTER_CONTROLLERS: readonly WorldControllerName[] = [
   'endpoints',
@@ -85,8 +85,9 @@ export interface SimulatedWorldOptions extends ManagerOptions, Checked {
   readonly controllers?: readonly WorldControllerName[]
   readonly timings?: Partial<Timings>
   /**
-   * If true, the other controllers start only once the nodes are Ready. Otherwise the pods of existing workloads all
-   * land on the first node, and a DaemonSet reports a finished rollout with no pods. The default is false.
+   * If true, the controllers that do not manage nodes first wait a few seconds at most for the nodes to be Ready.
+   * Otherwise the pods of existing workloads may all land on the first node, and a DaemonSet may report a finished
+   * rollout with no pods. The default is false.
    */
   readonly nodesFirst?: boolean
 }

@@ -1,6 +1,6 @@
 /**
- * Runs the admission plugins on a write. A write is prepared, admitted and then committed, and admission is the only
- * step in which it may wait. If no plugin applies to the write, no plugin is loaded and the write does not wait.
+ * Runs the admission plugins on a write. A write is prepared, admitted and then committed. If no plugin applies to it,
+ * no plugin is loaded and admission does not wait.
  */
 
 import { awaited, type Steps } from '../../../base/steps.ts'

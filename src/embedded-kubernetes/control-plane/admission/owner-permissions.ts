@@ -1,7 +1,7 @@
 /**
  * The admission plugin OwnerReferencesPermissionEnforcement. An owner reference can get an object deleted, so changing
- * one requires permission to delete the object. `blockOwnerDeletion` can delay the owner's deletion, so setting it
- * requires permission to update the owner's finalizers.
+ * the owners of an existing object requires permission to delete it. `blockOwnerDeletion` can delay the owner's
+ * deletion, so setting it requires permission to update the owner's finalizers.
  */
 import { MASTERS_GROUP } from '../auth/user.ts'
 import { forbidden } from '../errors.ts'

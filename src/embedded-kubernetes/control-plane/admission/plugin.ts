@@ -51,15 +51,15 @@ export interface AdmissionRequest extends Change {
   readonly options: JsonObject | undefined
   /** Sends a `Warning` header, even if the request fails. The same text is sent only once. */
   warn(text: string): void
-  /** Adds an annotation to the request's audit event. The first value of a key is kept. */
+  /** Adds an annotation to the request's audit event, unless the event already has the key or would become too long. */
   annotate(key: string, value: string): void
 }
 
 export interface Mutation extends AdmissionRequest {
   /**
-   * Decodes and defaults `object`, and makes it the request's `object`.
+   * Makes `object` the request's `object`. An object of the resource's own kind is decoded and defaulted first.
    * @returns whether that changed anything
-   * @throws ApiError 400 if it is not an object of the request's kind
+   * @throws ApiError 400 if it is not an object or cannot be decoded
    */
   replace(object: unknown): boolean
   /**

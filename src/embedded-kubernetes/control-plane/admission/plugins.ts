@@ -2,8 +2,8 @@
  * Lists the admission plugins in kube-apiserver's order. First the mutating plugins run in this order, and then the
  * validating ones.
  *
- * IMPORTANT: every embedded API server loads this file, and every write calls `concerns`. Import only types and small
- * checks here.
+ * IMPORTANT: every embedded API server loads this file, and `concerns` is called on each write that goes through
+ * admission. Import only types and small checks here.
  */
 import { at } from '../builtin/fields.ts'
 import type { AdmissionSwitches } from '../options.ts'
@@ -23,7 +23,7 @@ export interface PluginEntry {
    * `change.object` and `change.oldObject` may both be undefined here.
    */
   concerns(store: Store, change: Change): boolean
-  /** Imports and creates the plugin. It is called once for each API server. */
+  /** Imports and creates the plugin. An API server keeps the plugin once it has loaded. */
   load(host: AdmissionHost): Promise<Plugin>
 }
 

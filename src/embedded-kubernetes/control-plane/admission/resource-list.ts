@@ -1,4 +1,4 @@
-/** Adds up resource quantities and computes the totals of a pod, for ResourceQuotas and LimitRanges. */
+/** Adds up resource quantities and computes the totals of a pod. */
 import { parseQuantity, type Quantity, UNIT } from '../../../base/quantity.ts'
 import { at, fieldsAt, listAt, textAt } from '../builtin/fields.ts'
 

@@ -21,8 +21,8 @@ export class Runner {
     let changes = 0
     let isRepeat = false
     /**
-     * The value of `changes` after each call whose `reinvocationPolicy` is IfNeeded. The call is repeated only if
-     * `changes` has grown since.
+     * For each call whose `reinvocationPolicy` is IfNeeded, the value that `changes` had after it, by the call's ID.
+     * The call is repeated only if `changes` has grown since.
      */
     const seen = new Map<string, number>()
     const request: Mutation & { object: StoredObject | undefined } = {

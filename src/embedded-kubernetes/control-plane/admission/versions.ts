@@ -27,7 +27,7 @@ export async function inVersion(
 
 /**
  * Converts `object` from the matched API version back to the requested one, and passes it to `request.replace`.
- * @throws ApiError 400 if it is not an object of the request's kind, or 500 if the conversion fails
+ * @throws ApiError 400 if it cannot be decoded, or 500 if the conversion fails
  */
 export async function replaceFrom(
   host: AdmissionHost,

@@ -1,4 +1,7 @@
-/** Compiles function calls. Overloads are resolved at compile time if the types are known, and otherwise at run time. */
+/**
+ * Compiles function calls. The types of the arguments narrow the overloads at compile time, and their values pick one
+ * at run time unless the types have settled it.
+ */
 import { noSuchOverload } from './cel-error.ts'
 import {
   type Bindings,
@@ -130,7 +133,7 @@ function isUncertain(type: CelType): boolean {
   return isDynamic(type) || type.kind === 'null' || (type.item !== undefined && isUncertain(type.item))
 }
 
-/** Reports whether a value has the type. */
+/** Reports whether a value has the type. The contents of maps, objects and optionals are not checked. */
 function fits(value: CelValue | undefined, type: CelType): boolean {
   if (value === undefined) return false
   return FITS[type.kind]?.(value, type) ?? true

@@ -113,7 +113,7 @@ function checkMessage(rule: ValidationRule, { schema, type, at }: Subject, path:
   const problem = problemOf(text, result, STRING, 'must evaluate to a string')
   const field = childPath(path, 'messageExpression')
   if (problem !== undefined) return [ruleError(field, rule, `messageExpression ${problem}`)]
-  // A rule evaluates its message at most once, so the cost is not multiplied by the number of values.
+  // Unlike the cost of a rule, the cost of its message is not multiplied by the number of values.
   return at.budget.add(field, 'messageExpression', costOf(parts, schema))
 }
 

@@ -1,5 +1,6 @@
 /**
- * Type-checks an expression and compiles it to a tree of closures. All errors are reported together, with the wording of kube-apiserver.
+ * Type-checks an expression and compiles it to a tree of closures. Up to `MAX_ISSUES` type errors are reported
+ * together, with the wording of kube-apiserver.
  */
 
 import { CelError } from './cel-error.ts'
@@ -29,7 +30,10 @@ export interface Expression {
 
 export type Compilation =
   | { readonly ok: true; readonly expression: Expression }
-  /** A failed compilation. If `issues` is empty, the expression is well typed, and `always` says why every evaluation of it would fail. */
+  /**
+   * A failed compilation. If `issues` is empty, the expression is well typed but contains a call that cannot succeed,
+   * and `always` says why.
+   */
   | { readonly ok: false; readonly issues: readonly Issue[]; readonly always?: string }
 
 /** The syntax tree of an expression and the type of each node, for further analysis. */
@@ -55,7 +59,7 @@ export function compileExpression(
     return compileParsed(root, variables, new ExpressionCompiler(dialect, forms, parts?.types))
   } catch (error) {
     if (error instanceof SyntaxFault) return { ok: false, issues: [error] }
-    // A RangeError is a stack overflow, which means that the expression nests deeper than any legitimate rule.
+    // A RangeError is taken for a stack overflow, caused by an expression that nests too deeply.
     if (error instanceof RangeError) return { ok: false, issues: [TOO_DEEP] }
     throw error
   }

@@ -1,6 +1,6 @@
 /**
  * Compiles constants, list literals and map literals. The items of a list must have one type, and so must the keys and
- * the values of a map.
+ * the values of a map. The arguments of `format` are exempt.
  */
 import { noSuchOverload } from './cel-error.ts'
 import {

@@ -31,8 +31,8 @@ export type Scope = ReadonlyMap<string, Variable>
 
 /**
  * Where an expression is used: in a CRD validation rule, in an admission policy or match condition, or in a policy's
- * mutation. Only mutations have object literals. Only CRD rules may mix dynamic and typed items in a literal, because
- * stored CRDs rely on that.
+ * mutation. Only mutations have object literals. Outside the arguments of `format`, only CRD rules may mix dynamic and
+ * typed items in a literal. Stored CRDs rely on that.
  */
 export type Dialect = 'rule' | 'admission' | 'mutation'
 
@@ -49,6 +49,6 @@ export interface Compiler {
   /** Runs `compile` with mixed types allowed in lists and maps. */
   mixed<T>(compile: () => T): T
   readonly allowsMixed: boolean
-  /** Records a problem that would make every evaluation fail, such as `int('x')`. */
+  /** Records a call that fails whenever it is evaluated, such as `int('x')`. The compilation then fails. */
   failAlways(problem: string): void
 }

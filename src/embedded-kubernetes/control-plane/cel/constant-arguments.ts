@@ -1,4 +1,4 @@
-/** Validates the literal arguments of calls at compile time, so that a mistake does not first show when the expression is evaluated. */
+/** Validates the literal arguments of some calls at compile time, so that an invalid one is reported before the expression is evaluated. */
 import { CelError } from './cel-error.ts'
 import type { CelValue } from './cel-value.ts'
 import type { Compiler } from './compiled.ts'

@@ -1,17 +1,20 @@
 /**
- * Counts the cost of a CEL evaluation as kube-apiserver does: one unit for each name or field that is read, and for a
- * call an amount that depends on the size of its input. The limits keep a hostile rule from blocking the server. [k8s:
- * CEL cost limits]
+ * Counts the cost of a CEL evaluation, modelled on kube-apiserver: one unit for each name or field that is read, and
+ * for a call an amount that may depend on the size of its input. The limits keep a hostile rule from blocking the
+ * server. [k8s: CEL cost limits]
  */
 import { CelCostError } from './cel-error.ts'
 import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'
 
 /** The cost limit for one evaluation of one expression. */
 export const CALL_COST_LIMIT = 1_000_000
-/** The cost limit for all rules of one request together. */
+/** The cost limit that all CRD rules of one request share. An admission policy has a separate budget of this size. */
 export const REQUEST_COST_LIMIT = 10_000_000
 
-/** The time limit for all rules of a request, whatever their cost, because this process also serves other requests. */
+/**
+ * The time limit for the expressions that share a cost budget, whatever their cost. It exists because this process also
+ * serves other requests.
+ */
 export const REQUEST_TIME_LIMIT_MS = 2000
 
 /**
@@ -33,8 +36,8 @@ export class CostMeter {
   }
 
   /**
-   * Adds `units` to the cost spent.
-   * @throws CelCostError if the cost limit is exceeded or the deadline has passed
+   * Adds `units` to the cost spent. The deadline is checked only once every `UNITS_PER_LOOK` units.
+   * @throws CelCostError if the cost limit is exceeded, or if that check finds that the deadline has passed
    */
   spend(units: number): void {
     this.spent += units
@@ -157,7 +160,7 @@ const TEXT_CALLS = [
 
 const TEXT_COSTS: ReadonlySet<string> = new Set(TEXT_CALLS)
 
-/** Returns the cost function of a call. A call can grow a string only in proportion to its cost, so the cost limit also bounds memory. */
+/** Returns the function that computes the cost of a call from its arguments. */
 export function costOfCall(name: string): CostOf {
   return COSTS[name] ?? (TEXT_COSTS.has(name) ? receiver : one)
 }

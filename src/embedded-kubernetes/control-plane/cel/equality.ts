@@ -55,7 +55,7 @@ function numberOf(value: CelValue): bigint | number | undefined {
   return value instanceof Uint ? value.value : undefined
 }
 
-/** Compares two lists according to the `x-kubernetes-list-type` of `left`. A list that an expression has computed is compared in order. */
+/** Compares two lists according to the `x-kubernetes-list-type` of `left`. An atomic list, such as a list literal, is compared in order. */
 function equalLists(left: ListValue, right: ListValue): boolean {
   if (left.items.length !== right.items.length) return false
   if (left.kind === 'atomic') return left.items.every((item, index) => equalAt(item, right.items[index]))
@@ -91,8 +91,8 @@ function equalMaps(left: MapValue, right: MapValue): boolean {
 
 /**
  * Returns a negative number if `left` sorts before `right`, zero if they are the same, and a positive number if it
- * sorts after.
- * @throws CelError if the two values cannot be ordered
+ * sorts after. Returns NaN if either is NaN.
+ * @throws CelError if the types of the two values cannot be ordered against each other
  */
 export function compareValues(left: CelValue, right: CelValue): number {
   const a = ordered(left)
@@ -100,7 +100,7 @@ export function compareValues(left: CelValue, right: CelValue): number {
   if (a === undefined || b === undefined || a.family !== b.family) throw noSuchOverload()
   if (typeof a.value === 'string' && typeof b.value === 'string') return compareText(a.value, b.value)
   if (a.value instanceof Uint8Array && b.value instanceof Uint8Array) return Buffer.compare(a.value, b.value)
-  // An int is a bigint and a double is a number, which `===` never finds equal.
+  // Equality is tested with `<=`, because `===` never finds a bigint (an int) equal to a number (a double).
   return a.value < b.value ? -1 : a.value > b.value ? 1 : a.value <= b.value ? 0 : Number.NaN
 }
 

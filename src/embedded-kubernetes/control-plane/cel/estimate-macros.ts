@@ -12,7 +12,7 @@ import type { Node } from './syntax.ts'
 type MethodCall = Node & { op: 'rcall' }
 type MacroEstimate = CallEstimate & { readonly path: readonly string[] }
 
-/** Estimates the cost of a macro call. Returns undefined if the call is not a macro. */
+/** Estimates the cost of a comprehension, `optMap` or `optFlatMap`. Returns undefined for any other call. */
 export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate | undefined {
   const [name, , args] = node.args
   const key = `${name}/${args.length}`

@@ -72,7 +72,10 @@ function oldSelfOf({ isOldSelfOptional }: CompiledRule, { oldSelf }: Subject): C
   return oldSelf === undefined ? NONE : new OptionalValue(oldSelf)
 }
 
-/** Returns the schema type, such as `object`. Errors show it in place of the invalid value, which may be large. */
+/**
+ * Returns the schema type, such as `object`. The error of a rule that cannot be evaluated shows it in place of the
+ * value, which may be large.
+ */
 function typeOf({ schema }: Subject): string {
   return schema.type ?? ''
 }

@@ -1,7 +1,7 @@
 /**
  * Rewrites the CEL literals that the parser does not support: objects such as `Object{a: 1}`, and optional items such
- * as `[?a]` and `{?'k': v}`. They are masked as plain maps and lists of the same length, so that the positions in error
- * messages stay right. A LiteralForm records what was masked.
+ * as `[?a]` and `{?'k': v}`. They are masked as plain maps and lists. The text keeps its length, so that the positions
+ * in error messages stay right. A LiteralForm records what was masked.
  */
 
 export interface LiteralForm {

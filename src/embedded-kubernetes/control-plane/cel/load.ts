@@ -1,4 +1,4 @@
-/** The entry point to CEL validation. The evaluator is loaded on first use, so a server without rules never loads it. */
+/** The entry point to the CEL validation rules of schemas. Their evaluator is loaded on first use. */
 
 import { createRequire } from 'node:module'
 import { extname } from 'node:path'

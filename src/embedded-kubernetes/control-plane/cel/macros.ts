@@ -1,6 +1,6 @@
 /**
- * CEL macros, which look like calls but bind variables or evaluate lazily: `all`, `exists`, `exists_one`, `map`, `filter`, their
- * two-variable forms, and the lazy operations on optional values.
+ * CEL macros, which look like calls but bind variables or evaluate lazily: comprehensions such as `all`, `map` and
+ * `filter`, and the lazy operations on optional values.
  */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import {
@@ -24,7 +24,7 @@ import type { Node } from './syntax.ts'
 
 type MethodCall = Node & { op: 'rcall' }
 
-/** Compiles a macro call. Returns undefined if the call is not a macro. */
+/** Compiles a macro call. Returns undefined if the call is none of the macros in this file. */
 export function compileMacro(
   compiler: Compiler,
   node: Node & { op: 'call' | 'rcall' },

@@ -1,7 +1,8 @@
 /**
  * Evaluates the CRD validation rules (`x-kubernetes-validations`) of a schema from the top down, with fields in schema
- * order. A transition rule, which uses `oldSelf`, runs where the new value can be matched with an old one. Other rules
- * may fail on a value that an update leaves unchanged, which Kubernetes calls validation ratcheting.
+ * order. A transition rule, which uses `oldSelf`, is skipped where there is no old value, unless it sets
+ * `optionalOldSelf`. If any other rule is false for a value that an update leaves unchanged, that is not an error.
+ * Kubernetes calls this validation ratcheting.
  */
 
 import type { Steps } from '../../../base/steps.ts'
@@ -57,8 +58,8 @@ interface Place {
   readonly isRoot: boolean
   readonly depth: number
   /**
-   * Reports whether the update leaves unchanged the nearest enclosing value that can be matched with an old one. If so,
-   * a failed rule is ignored. It is called only when a rule fails.
+   * Reports whether the update leaves a value unchanged, namely the nearest enclosing one that can be matched with an
+   * old value. If so, a rule that is false is ignored, unless it uses `oldSelf`. It is called only when a rule fails.
    */
   readonly isKept: () => boolean
 }

@@ -69,7 +69,7 @@ function maxElements(schema: Schema): number {
   }
 }
 
-/** The minimum bytes that a JSON map entry needs besides its value: two quotes, a colon, a comma and a key of two bytes. */
+/** The bytes that a JSON map entry is assumed to need besides its value: two quotes, a colon, a comma and a key of two bytes. */
 const ENTRY_BYTES = 6
 
 function maxEntries({ maxProperties }: Schema, values: Schema): number {
@@ -122,7 +122,10 @@ export function maxOccurrences(schema: Schema): number {
   return Math.floor(MAX_REQUEST_BYTES / (minBytes(schema) + 1))
 }
 
-/** Returns the maximum number of values for each child schema, or undefined if only the request size limits it. */
+/**
+ * Returns how many children of the same schema one value can have, such as a list's `maxItems`. Returns undefined if
+ * only the request size limits the number.
+ */
 export function maxParts({ type, additionalProperties, maxProperties, maxItems }: Schema): number | undefined {
   if (type === 'array') return atLeastZero(maxItems)
   if (type !== 'object' || additionalProperties === undefined) return 1

@@ -40,10 +40,7 @@ export function parseExpression(text: string): Node {
 const OPERANDS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
 
-/**
- * Converts a parser error into a SyntaxFault. The most common errors get kube-apiserver's wording. For the others, only
- * the position is the same as in kube-apiserver.
- */
+/** Converts a parser error into a SyntaxFault. The most common errors get kube-apiserver's wording, and the others keep the parser's. */
 function faultOf(text: string, error: ParseError): SyntaxFault {
   const position = error.range?.start ?? 0
   const isEnd = position >= text.length

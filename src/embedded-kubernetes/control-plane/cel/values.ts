@@ -1,4 +1,4 @@
-/** Converts JSON to CEL values according to its schema. Containers are converted lazily. */
+/** Converts JSON to CEL values according to its schema. The fields of an object are converted when they are first read. */
 
 import { memoize } from '../../../base/memoize.ts'
 import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'

@@ -90,8 +90,8 @@ function badSubPaths(pod: Pod, container: Container, sourceOf: SourceOf): Proble
 }
 
 /**
- * Returns the container's environment variables. If only the node knows a value, such as the pod's IP address, the
- * variable's name is used as its value.
+ * Returns the container's environment variables. Of the downward API, only labels and annotations are resolved. For
+ * anything else, such as the pod's IP address, the variable's name is used as its value.
  */
 function variablesOf(pod: Pod, { envFrom = [], env = [] }: Container, sourceOf: SourceOf): Map<string, string> {
   const entriesOf = (reference: Reference): [string, string][] =>

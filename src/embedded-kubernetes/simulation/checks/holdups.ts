@@ -24,7 +24,7 @@ import { lineageOf } from './lineage.ts'
 const PATIENCE_MS = 3_000
 /**
  * How long a pod must have been blocked before its workload was deleted to count as unable to start. A pod that was
- * deleted sooner may have been about to start. The kubelet rechecks a blocked pod twice in this time.
+ * deleted sooner may have been about to start.
  */
 const MIN_PROOF_MS = 1_000
 
@@ -144,8 +144,8 @@ export class Holdups {
 }
 
 /**
- * Reports whether the finding keeps a pod from starting. A Pending claim does not count, because no pod may need it.
- * Neither does a pod that crashes or is never Ready, because its annotations ask for that.
+ * Reports whether the finding keeps a pod from starting. A Pending claim does not count, because it may be that no pod
+ * needs it. Neither does a pod that is already Running, or one that has the annotation `never-ready`.
  */
 function stopsPod(about: KubeObject & { spec?: { template?: KubeObject } }, { reason }: Finding): boolean {
   const isStopped = about.kind === 'Pod' ? (about as Pod).status?.phase !== 'Running' : reason === 'FailedCreate'

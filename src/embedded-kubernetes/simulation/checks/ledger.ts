@@ -29,7 +29,7 @@ export interface Ledger {
   findings(isFinal?: boolean): Findings
   held(): KubeObject[]
   /**
-   * Stores everything that currently keeps a pod from starting. Events are not enough, because an Event names only the
+   * Stores all obstacles that the latest check of a pod found. Events are not enough, because an Event names only the
    * first obstacle and is not repeated when the others change.
    */
   inspected(pod: KubeObject, obstacles: readonly Obstacle[]): void

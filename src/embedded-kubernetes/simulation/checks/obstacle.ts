@@ -10,7 +10,7 @@ import type { Note } from '../../workload-controllers/engine/plan.ts'
 import { annotationOf, POD_ANNOTATIONS } from '../annotations.ts'
 
 export interface CheckOptions {
-  /** If true, a pod or claim that would be blocked on a real cluster is blocked here too. Otherwise it proceeds with a warning. */
+  /** If true, a pod or claim that fails a check is blocked, as on a real cluster. Otherwise it proceeds with a warning. */
   readonly strict: boolean
   /**
    * Glob patterns, such as `secret/*-tls`, for objects that a program would create on a real cluster. Pods start even
@@ -18,8 +18,8 @@ export interface CheckOptions {
    */
   readonly assumePresent: readonly string[]
   /**
-   * If true, a missing object is tolerated only if it is declared in `assumePresent`, and not because some workload has
-   * permission to create it.
+   * If true, a missing object is tolerated only if it is declared in `assumePresent` or in the annotation
+   * `assume-present`. That some workload has permission to create it is then not enough.
    */
   readonly declaredOnly?: boolean | undefined
 }

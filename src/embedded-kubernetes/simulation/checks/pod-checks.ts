@@ -1,4 +1,7 @@
-/** Finds everything that would stop a scheduled pod, in the kubelet's order: node admission, volumes, the sandbox, and each container. */
+/**
+ * Finds the obstacles that would stop a scheduled pod, in the kubelet's order: node admission, volumes, the sandbox,
+ * and each container.
+ */
 import type { Node } from '../../../api/builtin/node.ts'
 import type { Pod, Volume } from '../../../api/builtin/pod.ts'
 import type { PersistentVolumeClaim } from '../../../api/builtin/storage.ts'
@@ -140,8 +143,8 @@ function claimProblem(volume: Volume, { pod, claimNamed }: PodFacts): string | u
 
 const MAX_HOSTNAME_LENGTH = 64
 /**
- * The memory limit below which no process can start, whatever its image. Such a limit comes from a wrong unit, such as
- * `128m` or `128` for `128Mi`.
+ * The memory limit below which no container is assumed to start, whatever its image. Such a limit usually comes from a
+ * wrong unit, such as `128m` or `128` for `128Mi`.
  */
 const MIN_MEMORY_BYTES = 64 * 1024
 

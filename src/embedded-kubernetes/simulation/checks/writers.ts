@@ -23,7 +23,10 @@ interface Writer {
 
 const KINDS: readonly SourceKind[] = ['Secret', 'ConfigMap']
 const MAX_REMEMBERED = 1000
-/** How long API responses are cached. Blocked pods are rechecked often, and each check would repeat the same requests. */
+/**
+ * How long the responses about API discovery and custom objects are cached. Blocked pods are rechecked often, and each
+ * check would repeat the same requests.
+ */
 export const ANSWER_TTL_MS = 1_000
 
 export class Writers {
@@ -173,8 +176,8 @@ function sharesRelease(writer: Writer, reader: Writer): boolean {
 }
 
 /**
- * Reports whether a custom object refers to the missing object, either by having the same name or by containing that
- * name anywhere in its spec. An object with `spec.secretName` refers to no other Secret.
+ * Reports whether a custom object refers to the missing object. It does if it has the same name, or if that name is a
+ * whole string in its spec. An object with `spec.secretName` refers to no other Secret.
  */
 function names({ metadata, spec }: KubeObject & { spec?: unknown }, { kind, name }: Missing): boolean {
   if (kind === 'Secret' && isRecord(spec) && typeof spec['secretName'] === 'string') return spec['secretName'] === name

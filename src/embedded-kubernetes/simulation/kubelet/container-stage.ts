@@ -32,7 +32,10 @@ function isInitDone(statuses: readonly ContainerStatus[] = [], name: string): bo
   return state?.terminated !== undefined || state?.running !== undefined
 }
 
-/** Returns a string that changes whenever the pod enters a stage, even if it re-enters the same stage after a restart. */
+/**
+ * Returns a string that changes when the pod enters a stage, even if it re-enters the same stage after a restart. For a
+ * pod that is being deleted, it stays `terminating`.
+ */
 export function stageKey(pod: Pod): string {
   if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const stage = stageOf(pod)

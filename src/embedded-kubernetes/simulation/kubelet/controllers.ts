@@ -55,7 +55,10 @@ export function createMachineController(deps: KubeletDeps): ManagedController {
 }
 
 const RECHECK_MS = 500
-/** How much each blocked pod adds to the interval between rechecks, so that many blocked pods are each checked less often. */
+/**
+ * The interval between rechecks is this long for each blocked pod, and at least `RECHECK_MS`. Many blocked pods are
+ * therefore each checked less often.
+ */
 const RECHECK_MS_PER_POD = 20
 
 export function createKubelet(deps: KubeletDeps): ManagedController {

@@ -37,7 +37,7 @@ export function renderMirrorPod(node: Node, name: string): Draft<Pod> {
         'kubernetes.io/config.hash': hash,
         'kubernetes.io/config.source': 'file',
       },
-      // A mirror pod is controlled by its Node, and does not block its deletion.
+      // A mirror pod is controlled by its Node, and does not block the Node's deletion.
       ownerReferences: [{ ...ownerReferenceTo(NODES, node), blockOwnerDeletion: false }],
     },
     spec,

@@ -15,7 +15,10 @@ export interface Boot {
 
 const CAPACITY = { cpu: '4', memory: '16Gi', pods: '110', 'ephemeral-storage': '100Gi' }
 
-/** Returns the Node's new status. Fields that are already set, such as the capacity or the kubelet version, are kept. */
+/**
+ * Returns the Node's new status. It sets the boot ID and the kubelet's conditions. Other fields that are already set,
+ * such as the capacity or the kubelet version, are kept.
+ */
 export function renderNodeStatus(node: Node, boot: Boot, now: number): NodeStatus {
   const status = node.status ?? {}
   const capacity = { ...CAPACITY, ...status.capacity }

@@ -172,7 +172,7 @@ function renewLease(
   const renewedAt = Date.parse(lease.spec?.renewTime ?? '') || 0
   const left = renewedAt + timings.leaseRenewMs - now
   // A `renewTime` in the future means that the clock went back or that someone else wrote it. The Lease is then renewed
-  // at once, because the wait could be very long.
+  // at once, because that time could be very far off.
   if (left > 0 && renewedAt <= now) return { actions: [], nextInMs: left }
   const action: Action<'Lease'> = { kind: 'Patch', type: LEASES, object: lease, spec: renewedSpec(lease, node, now) }
   return { actions: [action], nextInMs: timings.leaseRenewMs }

@@ -6,8 +6,9 @@
  * - `new`: the pod becomes Pending. In a strict cluster, it fails if the node cannot take it.
  * - `init`: the init containers run in order, and each takes one start delay. In a strict cluster, an obstacle such as
  *   a missing Secret blocks them.
- * - `creating`: the pod becomes Running after the start delay, with a warning for each obstacle that did not block it.
- * - Started before the node's last boot: the containers are restarted.
+ * - `creating`: the pod becomes Running after the start delay, unless an obstacle or a failed image pull blocks it. It
+ *   gets a warning for each obstacle that did not block it.
+ * - `running` since before the node's last boot: the containers are restarted.
  * - `running`: the pod becomes Ready after the ready delay. If its containers exit, they restart or the pod becomes
  *   Succeeded or Failed.
  * - `backoff`: the containers restart, at once the first time and then after doubling delays.

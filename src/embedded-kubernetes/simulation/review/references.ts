@@ -1,6 +1,6 @@
 /**
  * Finds broken references, such as an Ingress that names a missing Service. Kubernetes accepts them and they block no
- * pod, so an installation succeeds in spite of them.
+ * existing pod, so an installation succeeds in spite of them.
  */
 import { posix } from 'node:path'
 import {
@@ -177,8 +177,8 @@ function inService(service: Service, objects: Reader, { declaredOnly }: CheckOpt
 }
 
 /**
- * The namespace whose pods and ServiceAccounts are not reported as missing, because a real cluster has some there that
- * an embedded one lacks.
+ * The namespace in which a real cluster has pods and ServiceAccounts that an embedded one lacks. Services in it, and
+ * bindings to its ServiceAccounts, are therefore checked more leniently.
  */
 const SYSTEM_NAMESPACE = 'kube-system'
 
@@ -238,8 +238,8 @@ function inServicePort(
 }
 
 /**
- * Returns the Ingress backends whose Service or port is missing. A backend is skipped if an annotation's key ends in
- * its name, because some ingress controllers define backends that way.
+ * Returns the Ingress backends whose Service or port is missing. A backend is skipped if an annotation's key ends in a
+ * dot and the name of the backend's Service, because some ingress controllers define backends that way.
  */
 function inIngress({ metadata: { namespace, annotations = {} }, spec }: Ingress, objects: Reader): Broken[] {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
@@ -277,8 +277,8 @@ function inBinding({ metadata, roleRef, subjects = [] }: k8s.RoleBinding, object
 
 /**
  * Reports a binding's ServiceAccount if it is missing. An account in kube-system or in a namespace that does not exist
- * may be present on a real cluster. It is reported only if an account of that name, other than `default`, exists
- * elsewhere, which suggests a wrong namespace.
+ * may be present on a real cluster. Such an account is reported only if its name is not `default` and another namespace
+ * has an account of that name, which suggests a wrong namespace.
  */
 function inAccount(objects: Reader, namespace: string, name: string): Broken[] {
   const missing = ifMissing(objects, SERVICE_ACCOUNTS, namespace, name)

@@ -13,8 +13,8 @@ const ADDED_LABEL =
   /^(statefulset\.kubernetes\.io\/pod-name|apps\.kubernetes\.io\/pod-index|(batch\.kubernetes\.io\/)?job-name)$/
 
 /**
- * Returns the pods and workloads in a namespace. ReplicaSets that have a controller are left out, because a Deployment
- * keeps those of earlier revisions, which create no pods.
+ * Returns the pods and workloads in a namespace that are not being deleted. ReplicaSets that have a controller are left
+ * out, because a Deployment keeps those of earlier revisions, which create no pods.
  */
 export const podOwnersIn = (objects: Reader, namespace: string | undefined): PodOwner[] =>
   POD_OWNERS.flatMap((type) => listStored(objects, type, namespace)).filter(
@@ -45,7 +45,10 @@ export interface ServiceAddress {
   readonly port: number
 }
 
-/** Whether a call would reach a pod that is Ready or starting. A program may listen on a port number that it does not declare. */
+/**
+ * Reports whether a call to the Service's port would reach a pod that is Ready or starting. The pod has to declare the
+ * `targetPort` only if that is a name, because a program may listen on a port number that it does not declare.
+ */
 export function leadsToPod(objects: Reader, { namespace, name, port }: ServiceAddress): boolean {
   const service = getStored(objects, SERVICES, namespace, name)
   const target = service?.spec?.ports?.find((one) => one.port === port && one.protocol === 'TCP')

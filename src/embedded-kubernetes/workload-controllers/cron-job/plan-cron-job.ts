@@ -1,6 +1,6 @@
 /**
- * Plans a CronJob: deletes finished Jobs beyond the history limits and creates a Job for the latest due run, unless the
- * CronJob is suspended, the starting deadline has passed, or the concurrency policy forbids it.
+ * Plans a CronJob. Finished Jobs beyond the history limits are deleted. A Job is created for the latest due run, unless
+ * the CronJob is suspended or being deleted, the starting deadline has passed, or the concurrency policy forbids it.
  */
 
 import { CRON_JOBS, type CronJob, JOBS, type Job } from '../../../api/builtin/batch.ts'

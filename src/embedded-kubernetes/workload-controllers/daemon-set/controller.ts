@@ -14,7 +14,10 @@ const BACKOFF = { baseMs: 1000, maxMs: 900_000 }
 
 export function createDaemonSetController(deps: ManagerDeps): ManagedController {
   const { daemonSets, nodes, pods, revisions } = deps.caches
-  /** The backoff state of each DaemonSet on each node: how many failed pods were deleted, and the time until which the next one is kept. */
+  /**
+   * The backoff state of each DaemonSet on each node. `count` is the number of failed pods that were deleted, and a
+   * further failed pod is kept until the time `until`.
+   */
   const failures = new Map<string, Map<string, { count: number; until: number }>>()
 
   function noteFailure(daemonSet: DaemonSet, node: string): void {

@@ -41,7 +41,8 @@ interface RolloutLimits {
 
 /**
  * Returns `maxSurge` and `maxUnavailable` as numbers of pods. A percentage rounds up for `maxSurge` and down for
- * `maxUnavailable`. If both are 0, one pod may be unavailable, because the rollout could otherwise never progress.
+ * `maxUnavailable`. If both are 0 in a rolling update, one pod may be unavailable, because the rollout could otherwise
+ * never progress.
  */
 export function limitsOf(deployment: Deployment): RolloutLimits {
   const desired = desiredOf(deployment)

@@ -41,7 +41,8 @@ export function planDeployment(observed: ObservedDeployment, now: number): Plan<
   const floors = replicaSets.map((one) => revisionOf(one) + (one === current ? 0n : 1n))
   const wanted = String([1n, ...floors].sort((a, b) => Number(a - b)).at(-1))
   const status = planDeploymentStatus({ deployment, current, replicaSets }, now)
-  // If `replicas` has changed, the old ReplicaSets are rescaled before a new one is created, because its initial size depends on theirs.
+  // If `replicas` has changed, the old ReplicaSets are rescaled before a new one is created, because the new one's
+  // initial size depends on their sizes.
   const made =
     current === undefined && !old.some((one) => isResized(deployment, one))
       ? createCurrent(observed, old, wanted)
@@ -106,7 +107,7 @@ function createCurrent(
   return { actions: [{ kind: 'Create', type: REPLICA_SETS, object }], notes }
 }
 
-/** Returns the initial size of a new ReplicaSet: as many replicas as `maxSurge` allows beside the old ones. */
+/** Returns the initial size of a new ReplicaSet: as many of the desired replicas as `maxSurge` allows beside the old ones. */
 function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[]): number {
   const desired = desiredOf(deployment)
   const { maxSurge } = limitsOf(deployment)

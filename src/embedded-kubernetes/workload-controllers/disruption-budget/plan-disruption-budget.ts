@@ -2,8 +2,8 @@
  * Computes the status of a PodDisruptionBudget, which says how many of its pods may be evicted now [k8s disruption
  * controller].
  *
- * - `expectedPods` is the number of matching pods if `minAvailable` is an integer. Otherwise it is the total of the
- *   desired replicas of their controllers.
+ * - `expectedPods` is the number of matching pods if `minAvailable` is an integer. With a percentage or with
+ *   `maxUnavailable`, it is the total of the desired replicas of their controllers.
  * - `desiredHealthy` comes from `minAvailable` or `maxUnavailable`. A percentage in either is rounded up.
  * - `currentHealthy` counts the pods that are Ready, are not terminating, and have no granted eviction pending.
  * - `disruptionsAllowed` is `currentHealthy - desiredHealthy`, but not below 0. It is 0 if no pods are expected.
@@ -112,15 +112,16 @@ function isHealthy(pod: Pod): boolean {
 }
 
 /**
- * How long an eviction counts against a pod that was created in the same second. Both timestamps are whole seconds, so
- * it is unknown whether this pod was evicted or is the replacement.
+ * How long an eviction counts against a pod that was created in the same second as the eviction. Both timestamps are
+ * whole seconds, so it is unknown whether this pod was evicted or is the replacement.
  */
 const SAME_SECOND_MS = 2_000
 
 /**
  * Returns how long a granted eviction counts against the budget while the pod is not seen to be deleted, in
- * milliseconds. It does not count against a pod that was created later. A StatefulSet recreates a pod under the same
- * name, and if no reconcile saw the old pod terminate, the new one would block other evictions for two minutes.
+ * milliseconds. It is 0 for a pod that was created after the eviction, as when a StatefulSet recreates a pod under the
+ * same name. Otherwise, if no reconcile saw the old pod terminate, the new one would block other evictions for two
+ * minutes.
  */
 function countsForMs({ metadata }: Pod, disruptedAt: number): number {
   const createdAt = parseTimestamp(metadata.creationTimestamp) ?? 0

@@ -1,4 +1,4 @@
-/** Plans the Endpoints object of a Service with a selector. It has the same content as the Service's EndpointSlices, in the older API. */
+/** Plans the Endpoints object of a Service with a selector. It is the counterpart of the Service's EndpointSlices in the older API. */
 
 import { isDeepStrictEqual } from 'node:util'
 import { ENDPOINTS, type Endpoints, SERVICES, type Service } from '../../../api/builtin/core.ts'

@@ -35,8 +35,8 @@ interface PlannedControllerOptions<T extends KubeObject, Observed, K extends str
   readonly observe: (subject: T) => Observed | undefined | Promise<Observed | undefined>
   readonly plan: (observed: Observed, now: number) => Plan<NoInfer<K>>
   /**
-   * The caches of the kinds that the plan may create or delete. A change to one of their objects requeues its owner,
-   * which is looked up by name in the same namespace.
+   * The caches of the kinds that the plan may create or delete. If `subjects` are namespaced, a change to an object in
+   * these caches requeues its owner, which is looked up by name in the same namespace.
    */
   readonly createsOrDeletes?: Readonly<Record<K, Informer<KubeObject>>>
   /** Other caches that must have synced before the first reconcile. */

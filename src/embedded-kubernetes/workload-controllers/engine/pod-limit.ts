@@ -2,15 +2,15 @@ import { PODS } from '../../../api/builtin/pod.ts'
 import type { ManagerDeps } from './deps.ts'
 import type { Action, Plan } from './plan.ts'
 
-/** The maximum number of pods that one reconcile creates. Later reconciles create the rest. */
+/** The maximum number of pods that one reconcile of a ReplicaSet, StatefulSet or Job creates. Later reconciles create the rest. */
 export const CREATE_BURST = 100
 const RETRY_MS = 10_000
 
 const createsPod = (action: Action<string>): boolean => action.kind === 'Create' && action.type === PODS
 
 /**
- * Removes the creations from a plan that would add pods once the cluster has `maxPods`, so that `replicas: 1000000`
- * cannot exhaust the process's memory. Reconciles that are already running may exceed the limit.
+ * Once the cluster has `maxPods` pods, removes all creations from a plan that would add a pod. `replicas: 1000000`
+ * therefore cannot exhaust the process's memory. Reconciles that are already running may exceed the limit.
  */
 export function withinPodLimit(plan: Plan<string>, { maxPods, caches }: ManagerDeps): Plan<string> {
   if (maxPods === undefined || !plan.actions.some(createsPod) || caches.pods.list().length < maxPods) return plan

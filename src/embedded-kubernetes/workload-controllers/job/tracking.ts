@@ -28,8 +28,8 @@ export function untrack(pod: Pod): Action[] {
 }
 
 /**
- * Returns how a pod counts for its Job, or undefined if it has not finished. Once the Job has the condition
- * FailureTarget, each pod that is being deleted counts as failed.
+ * Returns how a pod counts for its Job, or undefined if it does not count yet. Once the Job has the condition
+ * FailureTarget, a pod that is being deleted is treated as failed, unless it has succeeded.
  */
 function outcomeOf(job: Job, pod: Pod): Outcome | 'ignored' | undefined {
   const isStopped = isDeleting(pod) && trueCondition(job, 'FailureTarget') !== undefined
@@ -59,8 +59,8 @@ export function tally(job: Job, pods: readonly Pod[], outcome: Outcome): Tally {
 }
 
 /**
- * Removes the tracking finalizer from the pods that the stored `uncountedTerminatedPods` already lists, and from
- * ignored pods, which it never will.
+ * Removes the tracking finalizer from the pods that the stored `uncountedTerminatedPods` already lists. It is also
+ * removed from ignored pods, because they are not added to that list.
  */
 export function untrackListed(job: Job, pods: readonly Pod[]): Action[] {
   const known = listed(job)

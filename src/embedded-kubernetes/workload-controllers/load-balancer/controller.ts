@@ -1,4 +1,4 @@
-/** Gives each LoadBalancer Service an address in its status, because installers such as Helm wait for one. */
+/** Gives LoadBalancer Services an address in their status, because installers such as Helm wait for one. */
 
 import type { Service } from '../../../api/builtin/core.ts'
 import type { ManagerDeps } from '../engine/deps.ts'

@@ -3,7 +3,7 @@
 import { type CoreCondition, findCondition } from '../../../api/builtin/common.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 
-/** The type of the condition that a workload has while the API server refuses its pods. */
+/** The type of the condition that a ReplicaSet, ReplicationController or Deployment has while the API server refuses its pods. */
 export const REPLICA_FAILURE = 'ReplicaFailure'
 
 /** Returns the conditions with `next` in place of the one of the same type, or appended if there is none. */

@@ -1,4 +1,4 @@
-/** The controllers of ReplicaSets and of ReplicationControllers, which differ only in the form of their selector. */
+/** The controllers of ReplicaSets and of ReplicationControllers. The two kinds differ mainly in the form of their selector. */
 
 import type { ReplicaSet, ReplicationController } from '../../../api/builtin/apps.ts'
 import type { LabelSelector } from '../../../base/label-selector.ts'

@@ -61,7 +61,7 @@ export function planReplicaSet(
 
 /**
  * Adds the condition ReplicaFailure, unless it is already set. Its first message is kept, because each refusal names a
- * different pod, and each status update would trigger another attempt at once.
+ * different pod. A new message would change the status, which would trigger another attempt at once.
  */
 function withFailure(
   conditions: readonly CoreCondition[] | undefined,

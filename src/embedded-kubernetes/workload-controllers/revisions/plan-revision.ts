@@ -13,7 +13,10 @@ import type { Action } from '../engine/plan.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { templateHash } from '../objects/template-hash.ts'
 
-/** The label that identifies the template of a pod or revision. A StatefulSet writes the revision's name, a DaemonSet its hash. */
+/**
+ * The label that identifies the template of a pod or revision. It holds the revision's name on a StatefulSet's pods,
+ * and otherwise the template's hash.
+ */
 export const REVISION_HASH_LABEL = 'controller-revision-hash'
 
 interface RevisionPlan {

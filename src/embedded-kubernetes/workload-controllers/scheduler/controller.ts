@@ -1,6 +1,6 @@
 /**
- * The scheduler. It places one pod at a time, so that each decision takes the previous one into account. A pod that
- * fits no node is retried when a node changes in a way that affects scheduling, or when another pod finishes or is
+ * The scheduler. It places one pod at a time, so that each placement takes the previous one into account. A pod that
+ * fits no node is retried after changes that may let it fit, such as a new node or another pod that finishes or is
  * deleted.
  */
 import { isDeepStrictEqual } from 'node:util'

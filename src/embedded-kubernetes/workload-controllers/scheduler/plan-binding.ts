@@ -1,7 +1,8 @@
 /**
- * Chooses a node for a pending pod. Among the nodes that pass the filters, it prefers in this order: no
- * PreferNoSchedule taint, the fewest pods of the same controller, the most room, and the lowest name.
- * If no node fits, the pod's condition gives the reasons, counted over all nodes.
+ * Chooses a node for a pending pod. Among the nodes that pass the filters, it prefers in this order: the fewest
+ * untolerated PreferNoSchedule taints, the fewest pods of the same controller, the smallest used share of CPU and
+ * memory, the fewest pods, and the lowest name. If no node fits, the pod's condition gives the reasons, counted over
+ * all nodes.
  */
 
 import type { Node } from '../../../api/builtin/node.ts'
@@ -30,8 +31,8 @@ export interface ObservedPending extends SnapshotFacts {
 }
 
 /**
- * The interval at which a pod with a ResourceClaim problem is retried. It is polled because nothing watches
- * ResourceClaims, their templates or DeviceClasses.
+ * The interval at which a pod with a ResourceClaim problem is retried. It is polled because the scheduler does not
+ * watch ResourceClaims, their templates or DeviceClasses.
  */
 const RECHECK_DEVICES_MS = 1_000
 
@@ -117,8 +118,8 @@ function byPreference(pod: Pod): (a: Host, b: Host) => number {
 }
 
 /**
- * Returns the used share of the node's CPU or memory, whichever is larger. It is rounded to tenths, so that small
- * differences do not decide the placement.
+ * Returns the used share of the node's CPU or memory, whichever is larger, as a whole number of tenths. It is rounded
+ * so that small differences do not decide the placement.
  */
 function usedShare(host: Host): number {
   const allocatable = addQuantities(new Map(), host.node.status?.allocatable)

@@ -1,4 +1,7 @@
-/** Plans the PersistentVolumeClaims of a StatefulSet's pods: it creates missing claims, and sets the owners with which they are deleted. */
+/**
+ * Plans the PersistentVolumeClaims of a StatefulSet's pods. It creates missing claims, and sets their owner references,
+ * which decide when they are garbage-collected.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { STATEFUL_SETS, type StatefulSet } from '../../../api/builtin/apps.ts'
@@ -24,8 +27,8 @@ export function createMissingClaims(
 }
 
 /**
- * Reports whether a claim of this ordinal is still owned by an earlier pod, and so is about to be garbage-collected. A
- * new pod that used the claim would lose its data.
+ * Reports whether `whenScaled` is Delete and a claim of this ordinal is still owned by an earlier pod. Such a claim is
+ * about to be garbage-collected, so a new pod that used it would lose its data.
  */
 export function hasDoomedClaim({ statefulSet, claims }: ObservedClaims, ordinal: number): boolean {
   if (statefulSet.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false

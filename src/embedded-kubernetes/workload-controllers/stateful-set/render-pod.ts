@@ -49,7 +49,10 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
   })
 }
 
-/** Builds the claims for the pod with this ordinal, in the order of `volumeClaimTemplates`. They have no owner, so they outlive the pod. */
+/**
+ * Builds the claims for the pod with this ordinal, in the order of `volumeClaimTemplates`. They start without an owner,
+ * so by default they outlive the pod.
+ */
 export function renderClaims(statefulSet: StatefulSet, ordinal: number): Draft<PersistentVolumeClaim>[] {
   const { name, namespace } = statefulSet.metadata
   return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec = {} }) => ({

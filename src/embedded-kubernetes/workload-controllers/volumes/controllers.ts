@@ -25,8 +25,8 @@ export function createEphemeralVolumeController(deps: ManagerDeps): ManagedContr
 
 /**
  * Creates the controller that removes the protection finalizer from deleted claims, for clusters in which another
- * controller binds claims. An unscheduled pod does not keep a claim, because it cannot start with a deleted claim and
- * both would wait forever.
+ * controller binds claims. An unscheduled pod does not keep a claim. It cannot start with a deleted claim, so the pod
+ * and the claim would otherwise wait for each other forever.
  */
 export function createClaimProtection(deps: ManagerDeps): ManagedController {
   const { claims, pods } = deps.caches

@@ -45,7 +45,7 @@ export const isPromisedTo = ({ spec: { claimRef } }: PersistentVolume, { metadat
   claimRef.namespace === metadata.namespace &&
   (claimRef.uid || metadata.uid) === metadata.uid
 
-/** Returns the volume whose `claimRef` names the claim, or else the smallest unbound volume that satisfies the claim. */
+/** Returns a large enough volume whose `claimRef` names the claim, or else the smallest unbound volume that satisfies the claim. */
 export function bestVolume(
   claim: PersistentVolumeClaim,
   volumes: readonly PersistentVolume[],

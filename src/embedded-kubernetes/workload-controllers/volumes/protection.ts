@@ -26,8 +26,8 @@ export const unprotectVolume = (volume: PersistentVolume): Plan =>
   unprotect(PERSISTENT_VOLUMES, volume, 'kubernetes.io/pv-protection')
 
 /**
- * Removes a protection finalizer from the object. The embedded API server adds these finalizers only in clusters with
- * real pods, but manifests that were exported from a cluster contain them too.
+ * Removes a protection finalizer from the object. By default, the embedded API server adds these finalizers only in
+ * clusters with real pods, but manifests that were exported from a cluster contain them too.
  */
 function unprotect(type: ResourceType, object: KubeObject, finalizer: string): Plan {
   const { finalizers = [] } = object.metadata

@@ -70,7 +70,8 @@ export class Evaluation {
 
   /**
    * Evaluates one expression. Returns its value, or a PolicyFailure if it does not compile or evaluate.
-   * @throws PolicyFailure if the cost budget, which all expressions share, is used up
+   * @throws PolicyFailure if the cost budget or the time limit is used up. All expressions of this Evaluation share
+   * both.
    */
   run({ text, expression, problem }: Program): CelValue | PolicyFailure {
     if (expression === undefined) return new PolicyFailure(`compilation error: ${problem}`)

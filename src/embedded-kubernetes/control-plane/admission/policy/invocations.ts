@@ -133,8 +133,8 @@ function matchResources(
 
 /**
  * Returns the parameter objects that a binding's `paramRef` selects.
- * @throws PolicyFailure if `paramRef` does not fit the scope of the kind or request, or if it selects nothing and says
- * `Deny`
+ * @throws PolicyFailure if `paramRef` does not fit the scope of the kind or request, or if it selects nothing and its
+ * `parameterNotFoundAction` is `Deny`
  */
 function findParams(
   { store }: Core,
@@ -160,7 +160,7 @@ function findParams(
 }
 
 /**
- * Returns the value of the CEL variable `params`. A parameter object that is stored in another API version may have to
+ * Returns the value of the CEL variable `params`. If the parameter object is stored in another API version, this may
  * wait for a conversion webhook.
  */
 export async function readParams({ core }: AdmissionHost, { params }: Invocation): Promise<CelValue | PolicyFailure> {

@@ -86,8 +86,8 @@ async function mutateOne(host: AdmissionHost, request: Mutation, invocation: Inv
 
 /**
  * Reports whether the policy should run in this round of the mutating phase, given its `reinvocationPolicy`. The policy
- * itself runs after `invoke` has returned, so that its own changes also cause it to be reinvoked. A webhook's own
- * changes do not `[k8s]`.
+ * runs only after `invoke` has returned, so `invoke` counts the policy's own changes as a reason to run it again. A
+ * webhook is not run again for its own changes `[k8s]`.
  */
 async function isDue(request: Mutation, { policy, binding, params }: Invocation): Promise<boolean> {
   const id = `policy ${policy.name} ${binding.name} ${params?.entry.key}`
@@ -111,7 +111,7 @@ function typeOf(request: Mutation, { definition, kind: { group, version, kind } 
 }
 
 /**
- * Makes `patched` the request's object. If it is not a valid object of the request's kind, the request fails with an
+ * Makes `patched` the request's object. If it cannot be decoded as the request's kind, the request fails with an
  * internal error, whatever the policy's `failurePolicy` is `[k8s]`.
  */
 async function adopt(host: AdmissionHost, request: Mutation, match: Match, patched: unknown): Promise<void> {

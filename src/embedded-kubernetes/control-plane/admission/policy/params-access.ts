@@ -1,6 +1,6 @@
 /**
- * Returns a plugin that refuses an admission policy or binding whose author may not read the parameter objects that it
- * refers to. A policy could otherwise reveal those objects in its messages.
+ * Returns a plugin that refuses an admission policy or binding unless its author may read the parameter objects. A
+ * policy could otherwise reveal those objects in its messages.
  */
 import { MASTERS_GROUP, type UserInfo } from '../../auth/user.ts'
 import { invalid } from '../../errors.ts'

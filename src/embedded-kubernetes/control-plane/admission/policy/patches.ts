@@ -36,7 +36,7 @@ export function patchWithOperations(object: unknown, value: CelValue): unknown {
 
 /**
  * Merges the ApplyConfiguration in `value` into a copy of `object`. It merges as server-side apply does, but without
- * field managers, so no field is ever removed.
+ * field managers, so a field that `value` leaves out is kept.
  * @throws PolicyFailure if `value` does not fit `type`, or sets an atomic list or map
  */
 export function patchWithConfiguration(object: unknown, value: CelValue, type: ValueType): unknown {

@@ -34,7 +34,7 @@ export function sourceOf(name: string): string | undefined {
   return isPodResource(name) ? 'pods' : undefined
 }
 
-/** Reports whether quotas only count the objects of the resource, so that every object is charged the same. */
+/** Reports whether quotas limit only the number of the resource's objects, so that every object is charged the same. */
 export function isOnlyCounted(resource: string): boolean {
   return !Object.hasOwn(CHARGES, resource)
 }

@@ -44,8 +44,8 @@ function whyRefused(
   if (limiting.length === 0) return undefined
   const next = chargeOf(resource, object)
   const old = oldObject && chargeOf(resource, oldObject)
-  // An update that does not change the object's usage is always allowed, so that labels and finalizers can be changed
-  // on an object that violates a quota created after it.
+  // A quota allows an update that does not change the object's charge. Labels and finalizers can therefore be changed
+  // on an object that is older than the quota and violates it.
   if (isDeepStrictEqual(next, old)) return undefined
   const quotas = limiting.filter((quota) => covers(quota, next))
   return [

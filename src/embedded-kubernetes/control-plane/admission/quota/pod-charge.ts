@@ -43,8 +43,8 @@ export function podCharge(pod: StoredObject): Charge {
   const limits = heldBy(pod, 'limits')
   const overheadOfLimited = new Map([...overhead].filter(([name]) => limits.get(name)?.amount))
   for (const [name, quantity] of sumOf([limits, overheadOfLimited])) amounts.set(`limits.${name}`, quantity)
-  // A terminating pod stops using quota when its grace period is over. Otherwise a pod that is stuck on a lost node
-  // would keep its replacement from being created.
+  // A terminating pod stops using quota, except for `count/pods`, one grace period after its `deletionTimestamp`.
+  // Otherwise a pod that is stuck on a lost node would keep its replacement from being created.
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata
   if (deletionTimestamp === undefined) return { amounts, scopes }
   return { amounts, scopes, releasedAt: Date.parse(deletionTimestamp) + deletionGracePeriodSeconds * 1000 }

@@ -17,7 +17,7 @@ const MAX_WAIT_MS = 3_600_000
 export class QuotaStatus {
   readonly #core: Core
   readonly #queue: TaskQueue
-  /** The timers that recompute a quota's status when a terminating pod's grace period ends, by the quota's key. */
+  /** The timers that recompute a quota's status when a terminating pod stops counting against it, by the quota's key. */
   readonly #timers = new Map<string, NodeJS.Timeout>()
 
   constructor(core: Core) {

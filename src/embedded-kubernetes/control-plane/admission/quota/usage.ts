@@ -68,10 +68,7 @@ export function covers({ scopes }: Quota, charge: Charge): boolean {
 interface Usage {
   /** The amounts in use, with one entry for each of the quota's limits on the resource. */
   readonly used: ResourceList
-  /**
-   * The next time at which `used` drops because a terminating pod's grace period ends, in epoch milliseconds. It is
-   * Infinity if there is no such pod.
-   */
+  /** The next time at which a terminating pod stops counting in `used`, in epoch milliseconds. It is Infinity if there is no such pod. */
   readonly fallsAt: number
 }
 

@@ -1,4 +1,4 @@
-/** Builds the field warnings that several kinds share. A `path` parameter is the path of the field to name in the warning. */
+/** Builds the field warnings that several kinds share. */
 
 import { quantityInBillionths } from '../../../../base/quantity.ts'
 import { at, isFields, listAt, textAt } from '../../builtin/fields.ts'

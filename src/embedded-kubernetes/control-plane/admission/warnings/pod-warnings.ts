@@ -1,6 +1,6 @@
 /**
- * Builds kube-apiserver's warnings about a pod or a pod template, in the same order. A `path` parameter is empty for a
- * pod. For a template, it is the template's path followed by a dot.
+ * Builds kube-apiserver's warnings about a pod or a pod template, in the same order. The `path` of `podWarnings` is
+ * empty for a pod. For a template, it is the template's path followed by a dot.
  */
 import { at, fieldsAt, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import {
@@ -146,7 +146,7 @@ function containerWarnings({ item, where }: Located): string[] {
 }
 
 /**
- * The maximum number of ports or volume paths that are checked for clashes, because each is compared with all earlier
+ * The maximum number of ports or volume paths that are checked for overlaps, because each is compared with all earlier
  * ones. Little is lost, since the size of the `Warning` headers is limited too.
  */
 const MAX_COMPARED = 200

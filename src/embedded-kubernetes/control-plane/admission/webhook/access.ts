@@ -1,14 +1,15 @@
 /**
- * Defines the options that restrict which addresses admission and conversion webhooks may be called at. Without them,
- * any client that can write a webhook configuration could make the server connect anywhere.
+ * Defines the options that say at which addresses admission and conversion webhooks may be called. The addresses are
+ * restricted because any client that can write a webhook configuration could otherwise make the server connect
+ * anywhere.
  */
 import type * as k8s from '../../../../api/builtin/generated/types.ts'
 
 export interface WebhookOptions {
   /**
    * The IP addresses and CIDR ranges that a webhook's `url` or ExternalName Service may resolve to. The default is
-   * none. Loopback, link-local and cloud metadata addresses need an entry of their own, because a wider range does not
-   * include them. The list is read again for each call.
+   * none. Loopback, link-local and known cloud metadata addresses need an entry of their own, because a wider range
+   * does not allow them. The list is read again for each call.
    */
   readonly allow?: readonly string[]
   /** The text that tells a client how to allow its webhook's address. It is added to the error if the address is not allowed. */

@@ -1,7 +1,10 @@
 /** Decides whether a webhook call may connect to an IP address. */
 import { BlockList, isIP } from 'node:net'
 
-/** The ranges in which a machine reaches itself or its cloud's metadata service. Only an `allow` entry inside such a range allows it. */
+/**
+ * The ranges in which a machine reaches itself, its link or a known cloud metadata service. An address in such a range
+ * is allowed only by an `allow` entry that lies within that range.
+ */
 const SENSITIVE = ['127.0.0.0/8', '169.254.0.0/16', '100.100.100.200/32', '::1/128', 'fe80::/10', 'fd00:ec2::/32']
 /**
  * The ranges that are never allowed. A connection to an unspecified address reaches loopback, and the NAT64 and 6to4

@@ -14,7 +14,7 @@ const TIMEOUT_SECONDS = 30
 const GROUP = 'apiextensions.k8s.io'
 
 export interface Conversion {
-  /** The resource in the API version that the client requested. That version is either the source or the target of the conversion. */
+  /** The resource, in an API version that is either the source or the target of the conversion. */
   readonly definition: ResourceDefinition
   readonly objects: readonly StoredObject[]
   /** The version to convert the objects to. */

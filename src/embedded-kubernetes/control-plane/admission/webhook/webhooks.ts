@@ -94,7 +94,7 @@ async function select(
     if (!(await meetsConditions(host, invocation))) return undefined
     if (!isSkipped) return invocation
   } catch (error) {
-    // A skipped webhook never refuses a request, even if the object cannot be converted for it.
+    // A skipped webhook does not refuse the request, even if the conversion of the object or a match condition fails.
     if (!isSkipped || !(error instanceof ApiError)) throw error
   }
   reportSkip(request, webhook, why)
@@ -103,8 +103,8 @@ async function select(
 }
 
 /**
- * Reports a skipped webhook in a warning and in the audit log. The audit log is needed because nobody reads the
- * warnings that controllers get.
+ * Reports a skipped webhook in a warning and in the audit log. The audit log is needed because a warning that goes to a
+ * controller is easily missed.
  */
 function reportSkip(request: AdmissionRequest, webhook: Webhook, why: string | undefined): void {
   const { namespace, name } = webhook.clientConfig.service ?? {}

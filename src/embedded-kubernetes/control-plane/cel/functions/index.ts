@@ -1,4 +1,4 @@
-/** Every function that expressions may call. */
+/** The functions and operators that expressions may call. Macros, `&&`, `||`, `? :` and indexing are compiled separately. */
 import { ADDRESSES, NETWORKS } from './addresses.ts'
 import { AUTHORIZATION } from './authorizer.ts'
 import { CONVERSIONS } from './conversions.ts'
