@@ -31,7 +31,7 @@ const page = (): string => `<!-- ${NOTICE} -->
 # Backends, providers and readiness gates
 
 ## Backends
-\`spec.backend.type\` of a ClusterPool. A pool without it gets the first implemented backend that its host can run: \`embedded\` on
+A ClusterPool chooses its backend with \`spec.backend.type\`. A pool without that field gets the first implemented backend that its host can run: \`embedded\` on
 the host that \`kobe up\` starts.
 
 | type | a member is | host | implemented |
@@ -39,7 +39,7 @@ the host that \`kobe up\` starts.
 ${rows(BACKENDS, (entry) => [entry.summary, entry.needsRealHost ? 'a real cluster' : 'any', implemented(entry)])}
 
 ## Machine providers
-\`spec.provider.type\` of a ManagedCluster.
+A ManagedCluster chooses its provider with \`spec.provider.type\`.
 
 | type | machines | implemented |
 |---|---|---|
@@ -51,7 +51,7 @@ Kubernetes 1.30 or later. The files in \`deploy/crds\` accept every type. An obj
 with reason \`Unsupported\`; you can still edit or delete it.
 
 ## Readiness gates
-\`spec.readinessGates\` of a ClusterPool. A gate needs only the member's \`api\`, or \`workloads\` (real or simulated), or real
+A ClusterPool lists its gates in \`spec.readinessGates\`. Each gate needs the member's \`api\`, real or simulated \`workloads\`, or real
 \`containers\`. A pool whose backend cannot provide that is \`Stalled\` with reason \`Unsupported\`.
 
 | type | passes when | required fields | needs |

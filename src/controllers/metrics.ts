@@ -10,48 +10,73 @@ export type OperatorMetrics = Readonly<ReturnType<typeof createOperatorMetrics>>
 export function createOperatorMetrics(registry: Registry) {
   const { counter, gauge, histogram } = metricMakers(registry)
   const pool = {
-    poolSize: gauge('kobe_pool_size', 'Member counts of a pool. `dimension` is a state, such as `ready` or `leased`, or a configured size, such as `max`.', ['profile', 'dimension']),
+    poolSize: gauge(
+      'kobe_pool_size',
+      'Member counts of a pool. `dimension` is a state, such as `ready` or `leased`, or a configured size, such as `max`.',
+      ['profile', 'dimension'],
+    ),
     instanceRecycles: counter('kobe_instance_recycles_total', 'Members recycled, by reason.', ['profile', 'reason']),
     instanceCreates: counter('kobe_instance_creates_total', 'Members created, by outcome.', [
       'profile',
       'backend',
       'outcome',
     ]),
-    instanceCreateDuration: histogram('kobe_instance_create_duration_seconds', 'Time from the creation of a member until it is Ready or Failed.', {
-      labelNames: ['profile', 'backend', 'outcome'],
-      buckets: [0.25, 0.5, 1, 5, 15, 30, 60, 120, 300, 600],
-    }),
-    provisionMethods: counter('kobe_provision_method_total', 'Members that became Ready, by whether they were built anew (`fresh`) or restored from a snapshot (`restore`).', [
-      'profile',
-      'method',
-    ]),
+    instanceCreateDuration: histogram(
+      'kobe_instance_create_duration_seconds',
+      'Time from the creation of a member until it is Ready or Failed.',
+      {
+        labelNames: ['profile', 'backend', 'outcome'],
+        buckets: [0.25, 0.5, 1, 5, 15, 30, 60, 120, 300, 600],
+      },
+    ),
+    provisionMethods: counter(
+      'kobe_provision_method_total',
+      'Members that became Ready, by whether they were built anew (`fresh`) or restored from a snapshot (`restore`).',
+      ['profile', 'method'],
+    ),
     goldenBackups: counter('kobe_golden_backup_total', 'Snapshots that were saved (`ok`) or not (`error`).', [
       'profile',
       'result',
     ]),
-    restoreFailures: counter('kobe_snapshot_restore_failures_total', 'Members that could not be restored from a snapshot.', [
-      'profile',
-    ]),
+    restoreFailures: counter(
+      'kobe_snapshot_restore_failures_total',
+      'Members that could not be restored from a snapshot.',
+      ['profile'],
+    ),
     queueDepth: gauge('kobe_queue_depth', 'Leases that wait for a member.', ['profile']),
-    leaseQueueWait: histogram('kobe_lease_queue_wait_seconds', 'Time from the request for a lease until it is bound, is cancelled or expires in the queue.', {
-      labelNames: ['profile', 'outcome'],
-      buckets: [0.05, 0.25, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800],
-    }),
-    claimBindDuration: histogram('kobe_claim_bind_duration_seconds', 'Time from the request for a lease until it is Bound.', {
-      labelNames: ['profile'],
-      buckets: [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-    }),
-    leaseHold: histogram('kobe_lease_hold_seconds', 'Time from the binding of a lease until it is released or expires.', {
-      labelNames: ['profile', 'outcome'],
-      buckets: [30, 60, 300, 900, 1800, 3600, 7200, 14400],
-    }),
+    leaseQueueWait: histogram(
+      'kobe_lease_queue_wait_seconds',
+      'Time from the request for a lease until it is bound, is cancelled or expires in the queue.',
+      {
+        labelNames: ['profile', 'outcome'],
+        buckets: [0.05, 0.25, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1800],
+      },
+    ),
+    claimBindDuration: histogram(
+      'kobe_claim_bind_duration_seconds',
+      'Time from the request for a lease until it is Bound.',
+      {
+        labelNames: ['profile'],
+        buckets: [0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
+      },
+    ),
+    leaseHold: histogram(
+      'kobe_lease_hold_seconds',
+      'Time from the binding of a lease until it is released or expires.',
+      {
+        labelNames: ['profile', 'outcome'],
+        buckets: [30, 60, 300, 900, 1800, 3600, 7200, 14400],
+      },
+    ),
     claims: counter('kobe_claims_total', 'Lease events, such as `created`, `bound` and `extended`.', [
       'profile',
       'event',
     ]),
     verifiedCleanups: counter('kobe_verified_cleanups_total', 'Teardown receipts, by outcome.', ['profile', 'outcome']),
     consecutiveFailures: gauge('kobe_pool_consecutive_failures', 'Creation failures in a row.', ['profile']),
-    upgradeDrifted: gauge('kobe_upgrade_drifted', 'Members that were built from an older template of the pool.', ['profile']),
+    upgradeDrifted: gauge('kobe_upgrade_drifted', 'Members that were built from an older template of the pool.', [
+      'profile',
+    ]),
     addonNotStarted: gauge(
       'kobe_pool_addon_not_started',
       '1 while a workload of an addon does not start in new members. While the value is 0, every label except `profile` is empty.',
@@ -81,7 +106,11 @@ function processMetrics({ counter, gauge, histogram }: MetricMakers) {
       buckets: [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10],
     }),
     workqueueDepth: gauge('kobe_workqueue_depth', 'Objects waiting to be reconciled.', ['controller']),
-    invariantViolations: counter('kobe_invariant_violations_total', "Failures of the operator's internal consistency checks. Any value above 0 is a bug in Kobe.", ['invariant']),
+    invariantViolations: counter(
+      'kobe_invariant_violations_total',
+      "Failures of the operator's internal consistency checks. Any value above 0 is a bug in Kobe.",
+      ['invariant'],
+    ),
     leading: gauge('kobe_leading', '1 while this replica of the operator is the leader.', []),
   }
 }

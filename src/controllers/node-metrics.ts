@@ -67,9 +67,11 @@ function clusterGauges({ gauge }: MetricMakers, onScrape: () => void) {
       ...CLUSTER,
       'state',
     ]),
-    autoFrozen: gauge('kobe_cluster_auto_frozen', '1 while the cluster has a freeze that Kobe itself set after a failure.', [
-      ...CLUSTER,
-    ]),
+    autoFrozen: gauge(
+      'kobe_cluster_auto_frozen',
+      '1 while the cluster has a freeze that Kobe itself set after a failure.',
+      [...CLUSTER],
+    ),
     nodes: ofGroup('kobe_cluster_nodes', 'Nodes of a group.'),
     outOfDate: ofGroup('kobe_cluster_nodes_out_of_date', 'Nodes of a group that differ from its settings.'),
     unavailable: ofGroup('kobe_cluster_nodes_unavailable', 'Unavailable nodes of a group, whatever the cause.'),

@@ -85,7 +85,8 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     create: createEmbeddedBackend,
   },
   vkobe: {
-    summary: 'An API server of the version you name, in one unprivileged pod. The pods that you create in it run on the host cluster.',
+    summary:
+      'An API server of the version you name, in one unprivileged pod. The pods that you create in it run on the host cluster.',
     needsRealHost: true,
     create: (context) => withVelero(createVkobeBackend(context), context, { hasSyncer: true }),
   },

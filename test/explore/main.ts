@@ -3,7 +3,7 @@
  * `npm run explore -- leases`: of small queues, with two operators and the requests of two people.
  * `npm run explore -- nodes`: of small standing clusters whose nodes are rolled.
  * `npm run explore -- rotation`: of a node group whose machines are replaced.
- * `npm run explore -- syncer`: of a guest's pod and claim, and their twins on the host.
+ * `npm run explore -- syncer`: of a guest's pod and claim, and their copies on the host.
  * `npm run explore -- crash`: the operator dies after every single write of some scenarios, over a real API server.
  *   --scenario NAME only this one; may be given more than once
  *   --fault KIND    after (default), before: dies at each write; lost: never gets the answer to it

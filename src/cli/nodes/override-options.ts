@@ -8,7 +8,10 @@ type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 
 /** The overrides that `kobe cluster upgrade` shares with the rollout commands. */
 export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--accept-damage', description: 'continue although an earlier operation left workloads short of Ready pods, or a hook failed' },
+  {
+    flags: '--accept-damage',
+    description: 'continue although an earlier operation left workloads short of Ready pods, or a hook failed',
+  },
   { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
   { flags: '--allow-pending-pods', description: 'continue while evicted pods or DaemonSets are not Ready again' },
   { flags: '--skip-check <name>', description: 'do not wait for this health check; may be repeated', repeatable: true },
@@ -16,13 +19,17 @@ export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
 
 export const ALLOW_TAINT_OPTION: OptionDefinition = {
   flags: '--allow-taint <key>',
-  description: 'accept a new taint with this key on a changed node, instead of waiting for its removal; may be repeated',
+  description:
+    'accept a new taint with this key on a changed node, instead of waiting for its removal; may be repeated',
   repeatable: true,
 }
 
 export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
   ...IN_PLACE_OVERRIDE_OPTIONS,
-  { flags: '--ignore-locks', description: 'restart a node even while it is installing packages or a program blocks its shutdown' },
+  {
+    flags: '--ignore-locks',
+    description: 'restart a node even while it is installing packages or a program blocks its shutdown',
+  },
   {
     flags: '--discard-volume <name>',
     description: 'accept losing the data of this PersistentVolume with its machine; may be repeated',

@@ -192,7 +192,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.
+       * Also list other callers' leases in the pools that you may use, without their `metadata`. Your AccessPolicy rule must list `view` under `leases`.
        */
       all?: 'true' | 'false'
     }
@@ -623,11 +623,11 @@ export interface Operations {
     }
     query?: {
       /**
-       * The result of the holder's command, which the pool's history counts.
+       * The result of the job that used the lease. The pool's history counts these results for each revision.
        */
       job?: 'passed' | 'failed'
       /**
-       * Why somebody else's lease is ended, as one line. Its holder is shown this text.
+       * If you end somebody else's lease, your reason in one line. The holder of the lease sees this text.
        */
       reason?: string
     }
@@ -648,7 +648,7 @@ export interface Operations {
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
       /**
-       * The result of the holder's command, which the pool's history counts.
+       * The result of the job that used the lease. The pool's history counts these results for each revision.
        */
       job?: 'passed' | 'failed'
     }
@@ -2743,7 +2743,7 @@ export interface Operations {
     }
     body: {
       /**
-       * The revision to pin. Default: the last one that worked and differs, unless the pool is pinned.
+       * The revision that the pool uses in place of its spec. The default is the last revision that worked and differs from the current one. Without `to`, a pool that is already pinned stays as it is.
        */
       to?: number
       /**
@@ -3033,7 +3033,7 @@ export interface Operations {
     }
     body: {
       /**
-       * Why; must not be blank.
+       * Why you release the member. The text must not be blank.
        */
       reason: string
     }
@@ -3415,7 +3415,7 @@ export interface Operations {
         [k: string]: string
       }
       /**
-       * Its annotations.
+       * Annotations of the ManagedCluster.
        */
       annotations?: {
         [k: string]: string
@@ -3425,7 +3425,7 @@ export interface Operations {
        */
       kubeconfig?: string
       /**
-       * Name of a Secret that holds the kubeconfig under the key `kubeconfig`, instead of the text.
+       * Name of a Secret that holds the kubeconfig under the key `kubeconfig`. Use this field instead of uploading the kubeconfig.
        */
       kubeconfigSecret?: string
       /**
@@ -4923,31 +4923,31 @@ export interface Operations {
        */
       type?: 'Rollout' | 'Upgrade' | 'Scale'
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Upgrade: accept that a control plane of one or two nodes is interrupted.
+       * For an upgrade, accept that a control plane of one or two nodes is interrupted.
        */
       allowApiDowntime?: boolean
       /**
-       * Upgrade: skip the check for API versions that the target no longer serves.
+       * For an upgrade, skip the check for API versions that the target no longer serves.
        */
       allowRemovedApis?: boolean
       /**
-       * Upgrade: abandon the target of an unfinished upgrade.
+       * For an upgrade, abandon the target of an unfinished upgrade.
        */
       allowNewTarget?: boolean
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
-       * Scale: the workers to remove, instead of `size`.
+       * For a scaling operation, the workers to remove, instead of `size`.
        *
        * @minItems 1
        * @maxItems 512
@@ -5026,7 +5026,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -5749,7 +5749,7 @@ export interface Operations {
      */
     body: {
       /**
-       * As in a registration. It must have the server or the CA of the present one.
+       * The new kubeconfig, under the same rules as when you register a cluster. It must have the same server or the same CA as the current kubeconfig.
        */
       kubeconfig: string
     }
@@ -6089,7 +6089,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -6188,7 +6188,7 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
-       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
        */
       planDigest?: string
       /**
@@ -6659,7 +6659,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -6707,15 +6707,15 @@ export interface Operations {
         skipHealthChecks?: string[]
       }
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
@@ -6764,7 +6764,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -6863,7 +6863,7 @@ export interface Operations {
        */
       allowLastWorker?: boolean
       /**
-       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
        */
       planDigest?: string
       /**
@@ -7166,7 +7166,7 @@ export interface Operations {
      */
     body: {
       /**
-       * Default: who requested it.
+       * Why the cluster is frozen. The default names the caller.
        */
       reason?: string
     }
@@ -8300,7 +8300,7 @@ export interface Operations {
          */
         groups?: string[]
         /**
-         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
          */
         overrides?: {
           /**
@@ -8348,15 +8348,15 @@ export interface Operations {
           skipHealthChecks?: string[]
         }
         /**
-         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         * For an upgrade, the full Kubernetes version, such as `1.34.2`.
          */
         version?: string
         /**
-         * Scale: the worker group, if there are several.
+         * For a scaling operation, the worker group, if there are several.
          */
         group?: string
         /**
-         * Scale: the desired number of workers in the group.
+         * For a scaling operation, the desired number of workers in the group.
          */
         size?: number
         /**
@@ -8471,7 +8471,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -8548,31 +8548,31 @@ export interface Operations {
         id?: string
       }
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Upgrade: accept that a control plane of one or two nodes is interrupted.
+       * For an upgrade, accept that a control plane of one or two nodes is interrupted.
        */
       allowApiDowntime?: boolean
       /**
-       * Upgrade: skip the check for API versions that the target no longer serves.
+       * For an upgrade, skip the check for API versions that the target no longer serves.
        */
       allowRemovedApis?: boolean
       /**
-       * Upgrade: abandon the target of an unfinished upgrade.
+       * For an upgrade, abandon the target of an unfinished upgrade.
        */
       allowNewTarget?: boolean
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
-       * Scale: the workers to remove, instead of `size`.
+       * For a scaling operation, the workers to remove, instead of `size`.
        *
        * @minItems 1
        * @maxItems 512
@@ -8581,7 +8581,7 @@ export interface Operations {
        */
       nodes?: string[]
       /**
-       * The `digest` of the plan that was shown. If the plan is another by now, nothing starts.
+       * The `digest` of the plan that was shown. If the plan has changed since, nothing starts.
        */
       planDigest?: string
       /**
@@ -9052,7 +9052,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -9100,15 +9100,15 @@ export interface Operations {
         skipHealthChecks?: string[]
       }
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
@@ -9608,7 +9608,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -9656,15 +9656,15 @@ export interface Operations {
         skipHealthChecks?: string[]
       }
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
@@ -10162,7 +10162,7 @@ export interface Operations {
          */
         groups?: string[]
         /**
-         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
          */
         overrides?: {
           /**
@@ -10210,15 +10210,15 @@ export interface Operations {
           skipHealthChecks?: string[]
         }
         /**
-         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         * For an upgrade, the full Kubernetes version, such as `1.34.2`.
          */
         version?: string
         /**
-         * Scale: the worker group, if there are several.
+         * For a scaling operation, the worker group, if there are several.
          */
         group?: string
         /**
-         * Scale: the desired number of workers in the group.
+         * For a scaling operation, the desired number of workers in the group.
          */
         size?: number
         /**
@@ -10744,7 +10744,7 @@ export interface Operations {
          */
         groups?: string[]
         /**
-         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
          */
         overrides?: {
           /**
@@ -10792,15 +10792,15 @@ export interface Operations {
           skipHealthChecks?: string[]
         }
         /**
-         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         * For an upgrade, the full Kubernetes version, such as `1.34.2`.
          */
         version?: string
         /**
-         * Scale: the worker group, if there are several.
+         * For a scaling operation, the worker group, if there are several.
          */
         group?: string
         /**
-         * Scale: the desired number of workers in the group.
+         * For a scaling operation, the desired number of workers in the group.
          */
         size?: number
         /**
@@ -11436,7 +11436,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
        */
       overrides?: {
         /**
@@ -11484,15 +11484,15 @@ export interface Operations {
         skipHealthChecks?: string[]
       }
       /**
-       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       * For an upgrade, the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
       /**
-       * Scale: the worker group, if there are several.
+       * For a scaling operation, the worker group, if there are several.
        */
       group?: string
       /**
-       * Scale: the desired number of workers in the group.
+       * For a scaling operation, the desired number of workers in the group.
        */
       size?: number
       /**
@@ -11855,15 +11855,15 @@ export interface Operations {
        */
       code?: string
       /**
-       * Its PKCE verifier.
+       * The PKCE verifier of the authorization code.
        */
       codeVerifier?: string
       /**
-       * The address to which the issuer sent it.
+       * The address to which the issuer sent the authorization code.
        */
       redirectUri?: string
       /**
-       * From an earlier response.
+       * The refresh token from an earlier response of `POST /oidc/token`.
        */
       refreshToken?: string
     }
@@ -11890,7 +11890,7 @@ export interface Operations {
      */
     body: {
       /**
-       * From an earlier response.
+       * The refresh token from an earlier response of `POST /oidc/token`.
        */
       refreshToken: string
     }
@@ -11914,7 +11914,7 @@ export interface Operations {
        */
       collections: string
       /**
-       * Only the `events` of this cluster. Without it, `nodes` is empty.
+       * Only the `events` of this cluster. The collection `nodes` is empty unless you name a cluster.
        */
       cluster?: string
       /**
@@ -11922,7 +11922,7 @@ export interface Operations {
        */
       warnings?: 'true' | 'false'
       /**
-       * Only the `events` that contain each of these words, and none that begins with `!`.
+       * Only the `events` that contain each of these words. Put `!` before a word to exclude the events that contain it.
        */
       filter?: string
       /**
@@ -13106,7 +13106,7 @@ export interface Operations {
          */
         groups?: string[]
         /**
-         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         * Safety rules that this operation ignores. The caller needs the verb `set`, and the audit log records the overrides.
          */
         overrides?: {
           /**
@@ -13154,15 +13154,15 @@ export interface Operations {
           skipHealthChecks?: string[]
         }
         /**
-         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         * For an upgrade, the full Kubernetes version, such as `1.34.2`.
          */
         version?: string
         /**
-         * Scale: the worker group, if there are several.
+         * For a scaling operation, the worker group, if there are several.
          */
         group?: string
         /**
-         * Scale: the desired number of workers in the group.
+         * For a scaling operation, the desired number of workers in the group.
          */
         size?: number
         /**
@@ -13282,7 +13282,7 @@ export interface Operations {
        */
       collections: string
       /**
-       * Only the `events` of this cluster. Without it, `nodes` is empty.
+       * Only the `events` of this cluster. The collection `nodes` is empty unless you name a cluster.
        */
       cluster?: string
       /**
@@ -13290,7 +13290,7 @@ export interface Operations {
        */
       warnings?: 'true' | 'false'
       /**
-       * Only the `events` that contain each of these words, and none that begins with `!`.
+       * Only the `events` that contain each of these words. Put `!` before a word to exclude the events that contain it.
        */
       filter?: string
       /**
@@ -13322,7 +13322,7 @@ export interface Operations {
      */
     body: {
       /**
-       * What follows `#login=`.
+       * The part of the login link after `#login=`.
        */
       code: string
     }

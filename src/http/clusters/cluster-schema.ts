@@ -91,14 +91,18 @@ export const CreateClusterBody = object(
   {
     name: text('Name of the cluster; a DNS label.'),
     labels: optional(Type.Record(Type.String(), Type.String(), { description: 'Labels of the ManagedCluster.' })),
-    annotations: optional(Type.Record(Type.String(), Type.String(), { description: 'Annotations of the ManagedCluster.' })),
+    annotations: optional(
+      Type.Record(Type.String(), Type.String(), { description: 'Annotations of the ManagedCluster.' }),
+    ),
     kubeconfig: optional(
       text(
         "The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths. At most 256 KiB and 5,000 YAML tokens.",
       ),
     ),
     kubeconfigSecret: optional(
-      text('Name of a Secret that holds the kubeconfig under the key `kubeconfig`. Use this field instead of uploading the kubeconfig.'),
+      text(
+        'Name of a Secret that holds the kubeconfig under the key `kubeconfig`. Use this field instead of uploading the kubeconfig.',
+      ),
     ),
     inCluster: optional(flag('Manage the cluster that the operator runs in, without a kubeconfig.')),
     endpoints: optional(

@@ -14,7 +14,9 @@ export const CreateLeaseBody = object('A request for a cluster. Unknown fields a
   profile: optional(text('Name of the pool to lease from. Required, here or as `pool`, unless `from` is given.')),
   pool: optional(text('Alias of `profile`.')),
   from: nullable(
-    text("The ID of one of your Bound leases. The new cluster starts as a copy of that lease's cluster. Only the backend `embedded` supports this."),
+    text(
+      "The ID of one of your Bound leases. The new cluster starts as a copy of that lease's cluster. Only the backend `embedded` supports this.",
+    ),
   ),
   ttl: nullable(
     text("Lease duration once bound, such as `30m`. Default: the pool's `ttl`. Capped by the policy's `maxTtl`."),

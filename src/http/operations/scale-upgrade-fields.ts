@@ -8,17 +8,25 @@ import { invalidRequest } from '../errors.ts'
 import { array } from '../server/schema.ts'
 
 export const ScaleUpgradeFields = Type.Object({
-  version: optional(text('Upgrade: the full Kubernetes version, such as `1.34.2`.', { minLength: 1, maxLength: 64 })),
-  allowApiDowntime: optional(flag('Upgrade: accept that a control plane of one or two nodes is interrupted.')),
-  allowRemovedApis: optional(flag('Upgrade: skip the check for API versions that the target no longer serves.')),
-  allowNewTarget: optional(flag('Upgrade: abandon the target of an unfinished upgrade.')),
-  group: optional(text('Scale: the worker group, if there are several.', { minLength: 1, maxLength: 63 })),
+  version: optional(
+    text('For an upgrade, the full Kubernetes version, such as `1.34.2`.', { minLength: 1, maxLength: 64 }),
+  ),
+  allowApiDowntime: optional(flag('For an upgrade, accept that a control plane of one or two nodes is interrupted.')),
+  allowRemovedApis: optional(flag('For an upgrade, skip the check for API versions that the target no longer serves.')),
+  allowNewTarget: optional(flag('For an upgrade, abandon the target of an unfinished upgrade.')),
+  group: optional(
+    text('For a scaling operation, the worker group, if there are several.', { minLength: 1, maxLength: 63 }),
+  ),
   size: optional(
-    Type.Integer({ description: 'Scale: the desired number of workers in the group.', minimum: 1, maximum: 100_000 }),
+    Type.Integer({
+      description: 'For a scaling operation, the desired number of workers in the group.',
+      minimum: 1,
+      maximum: 100_000,
+    }),
   ),
   nodes: optional(
     array(
-      'Scale: the workers to remove, instead of `size`.',
+      'For a scaling operation, the workers to remove, instead of `size`.',
       text('Node name, machine name or machine ID.', { minLength: 1, maxLength: 253 }),
       { minItems: 1, maxItems: 512 },
     ),

@@ -125,10 +125,17 @@ export const OverviewQuery = Type.Object({
     pattern: `^${NAME}(,${NAME})*$`,
     maxLength: 100,
   }),
-  cluster: optional(text('Only the `events` of this cluster. The collection `nodes` is empty unless you name a cluster.', { maxLength: 253 })),
+  cluster: optional(
+    text('Only the `events` of this cluster. The collection `nodes` is empty unless you name a cluster.', {
+      maxLength: 253,
+    }),
+  ),
   warnings: optional(choice(['true', 'false'], 'Only the `events` that are warnings.')),
   filter: optional(
-    text('Only the `events` that contain each of these words. Put `!` before a word to exclude the events that contain it.', { maxLength: 200 }),
+    text(
+      'Only the `events` that contain each of these words. Put `!` before a word to exclude the events that contain it.',
+      { maxLength: 200 },
+    ),
   ),
   pool: optional(text('Only the `events` of this pool.', { maxLength: 253 })),
 })

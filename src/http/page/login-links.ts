@@ -38,12 +38,15 @@ export function createLoginLinks(clock: Pick<Clock, 'now'>): LoginLinks {
 
 const CREATE_SCHEMA = routeSchemas({ tags: ['status'] })('createLoginLink', {
   summary: 'Make a link that logs a browser in once',
-  description: 'The browser that opens the link is logged in with the bearer token of this request. The link expires after 15 minutes.',
+  description:
+    'The browser that opens the link is logged in with the bearer token of this request. The link expires after 15 minutes.',
   response: { 201: object('A link.', { path: text('Append it to the endpoint.') }) },
   errors: ['login_links_unavailable', 'rate_limited'],
 })
 
-const RedeemBody = object('The secret part of a link.', { code: text('The part of the login link after `#login=`.', { maxLength: 200 }) })
+const RedeemBody = object('The secret part of a link.', {
+  code: text('The part of the login link after `#login=`.', { maxLength: 200 }),
+})
 const REDEEM_SCHEMA = {
   tags: ['status'],
   operationId: 'redeemLoginLink',

@@ -22,7 +22,11 @@ export const POOL_ERRORS = {
     'Pool cannot satisfy a new lease',
     'No member is Ready, the pool has its maximum number of members, and it is backing off after failures. Sets `Retry-After`.',
   ),
-  pool_deleting: define(503, 'Pool is being deleted', 'The pool is being deleted and takes no new leases. Lease from another pool.'),
+  pool_deleting: define(
+    503,
+    'Pool is being deleted',
+    'The pool is being deleted and takes no new leases. Lease from another pool.',
+  ),
   pool_paused: define(
     409,
     'Pool is paused',
@@ -48,7 +52,11 @@ export const POOL_ERRORS = {
     'Only administrators may preview an edit',
     "Only an administrator may preview an edit, because a pool's template can name files on the machine that Kobe runs on.",
   ),
-  invalid_manifest: define(422, 'The manifest is not valid', 'The API server would refuse one of the objects in the request.'),
+  invalid_manifest: define(
+    422,
+    'The manifest is not valid',
+    'The API server would refuse one of the objects in the request.',
+  ),
   quarantine_forbidden: define(
     403,
     'Not allowed on quarantined members',

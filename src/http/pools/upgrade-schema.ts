@@ -53,7 +53,9 @@ export type UpgradeView = Static<typeof UpgradeView>
 export const UndoBody = Type.Object(
   {
     to: optional(
-      count('The revision that the pool uses in place of its spec. The default is the last revision that worked and differs from the current one. Without `to`, a pool that is already pinned stays as it is.'),
+      count(
+        'The revision that the pool uses in place of its spec. The default is the last revision that worked and differs from the current one. Without `to`, a pool that is already pinned stays as it is.',
+      ),
     ),
     clear: optional(flag('End the pin, so that the pool follows its spec again.')),
   },

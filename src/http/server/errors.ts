@@ -78,7 +78,11 @@ export const SERVER_ERRORS = {
     'The headers are too large',
     'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS. Except under /connect, the URL is limited to 64 KiB.',
   ),
-  internal: define(500, 'Internal error', "The request hit a bug in Kobe. The operator's log has the cause under the same request ID."),
+  internal: define(
+    500,
+    'Internal error',
+    "The request hit a bug in Kobe. The operator's log has the cause under the same request ID.",
+  ),
   starting: define(503, 'The server is starting', "The server's caches have not synced yet. Sets `Retry-After`."),
   issuer_unavailable: define(
     503,

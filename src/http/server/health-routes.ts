@@ -25,7 +25,8 @@ const READY_QUERY = {
   properties: {
     exclude: {
       type: 'string',
-      description: 'With the value `crds`, the server stays ready even if an installed CRD is outdated, so that leased clusters remain reachable.',
+      description:
+        'With the value `crds`, the server stays ready even if an installed CRD is outdated, so that leased clusters remain reachable.',
     },
     grace: {
       type: 'string',

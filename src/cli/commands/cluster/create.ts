@@ -57,13 +57,18 @@ export const createClusterCommand = defineCommand({
     },
     {
       flags: '--start-first',
-      description: 'with --admin-kubeconfig: let Kobe patch Deployments, so that a new pod can start before the old one is evicted',
+      description:
+        'with --admin-kubeconfig: let Kobe patch Deployments, so that a new pod can start before the old one is evicted',
     },
     {
       flags: '--account-server <url>',
       description: "with --admin-kubeconfig: the API server's own address, if the kubeconfig leads to a proxy",
     },
-    { flags: '--account-ca-file <path>', description: 'with --admin-kubeconfig: the CA of --account-server', complete: 'file' },
+    {
+      flags: '--account-ca-file <path>',
+      description: 'with --admin-kubeconfig: the CA of --account-server',
+      complete: 'file',
+    },
     { flags: '--dry-run', description: 'with --admin-kubeconfig: print the manifests and change nothing' },
     { flags: '--kubeconfig <path>', description: 'kubeconfig of the cluster; `-`: stdin', complete: 'file' },
     { flags: '--kubeconfig-secret <name>', description: 'read the kubeconfig from this Secret (key kubeconfig)' },

@@ -42,7 +42,8 @@ export const envtestCommand = defineCommand({
     },
     {
       flags: '--install <folder>',
-      description: "run no command: install Kobe's replacements for envtest's binaries in this folder, and print the variables to set",
+      description:
+        "run no command: install Kobe's replacements for envtest's binaries in this folder, and print the variables to set",
       complete: 'file',
     },
   ],

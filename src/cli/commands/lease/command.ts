@@ -84,7 +84,8 @@ export const leaseCommand = defineCommand({
     },
     {
       flags: '--dotenv-format <format>',
-      description: '`shell` quotes the values that need it, and `plain` quotes none (default: plain for $GITHUB_ENV, else shell)',
+      description:
+        '`shell` quotes the values that need it, and `plain` quotes none (default: plain for $GITHUB_ENV, else shell)',
       choices: DOTENV_FORMATS,
     },
     { flags: '--print', description: 'print the kubeconfig instead of writing a file' },

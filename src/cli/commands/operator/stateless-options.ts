@@ -13,7 +13,10 @@ import {
 } from '../../define-command.ts'
 
 export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--stateless', description: 'keep the CA and diagnostics in Secrets and run no embedded members, as the Helm chart does' },
+  {
+    flags: '--stateless',
+    description: 'keep the CA and diagnostics in Secrets and run no embedded members, as the Helm chart does',
+  },
   { flags: '--tls-secret <name>', description: 'with --stateless: TLS Secret for --public-url' },
   { flags: '--tls-offload', description: 'with --stateless: a load balancer serves a publicly trusted certificate' },
   {

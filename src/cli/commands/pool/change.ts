@@ -77,7 +77,7 @@ export const resumeCommand = changeCommand('resume', {
 
 export const restartCommand = changeCommand('restart', {
   details:
-    'Makes a new revision of the same template, with a new snapshot. It rolls out like any other, and keeps the floor.',
+    'Makes a new revision of the same template, with a new snapshot. It rolls out like any other, a few members at a time.',
   examples: [['kobe pool restart ci-small --wait', 'pick up a moved image tag or a changed URL']],
   options: UPGRADE_WAIT_OPTIONS,
 })

@@ -45,7 +45,10 @@ const releaseCommand = defineCommand({
   examples: [["kobe quarantine release pool-ci-small-3 --reason 'disk shredded, OPS-412'", 'give up the proof']],
   args: [MEMBER],
   options: [
-    { flags: '--reason <text>', description: 'why you release the member without proof of its cleanup (required; prompted for on a terminal)' },
+    {
+      flags: '--reason <text>',
+      description: 'why you release the member without proof of its cleanup (required; prompted for on a terminal)',
+    },
     TIMEOUT,
   ],
   async run(context, input) {

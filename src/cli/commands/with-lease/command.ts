@@ -78,7 +78,8 @@ export const withLeaseCommand = defineCommand({
     { flags: '--wait-timeout <duration>', description: 'cancel the request after waiting this long' },
     {
       flags: '--receipt <file>',
-      description: 'implies --verified: wait for the teardown receipt, save and acknowledge it; fail unless it proves that the cluster is gone',
+      description:
+        'implies --verified: wait for the teardown receipt, save and acknowledge it; fail unless it proves that the cluster is gone',
       complete: 'file',
     },
     {

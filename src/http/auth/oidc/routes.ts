@@ -33,7 +33,9 @@ const Grant = object('Either the three fields of a code, or `refreshToken`.', {
   code: optional(text('The authorization code.', { maxLength: 8192 })),
   codeVerifier: optional(text('The PKCE verifier of the authorization code.', { maxLength: 128 })),
   redirectUri: optional(text('The address to which the issuer sent the authorization code.', { maxLength: 2048 })),
-  refreshToken: optional(text('The refresh token from an earlier response of `POST /oidc/token`.', { maxLength: 16_384 })),
+  refreshToken: optional(
+    text('The refresh token from an earlier response of `POST /oidc/token`.', { maxLength: 16_384 }),
+  ),
 })
 const Tokens = object("The issuer's tokens.", {
   idToken: text('The bearer token for this API.'),
@@ -58,7 +60,9 @@ const TOKEN = {
   ...schemaOf('redeemOidcGrant', "Get a browser's tokens from the issuer", Tokens, ...TOKEN_ERRORS),
   body: Grant,
 }
-const Revocation = object('What to revoke.', { refreshToken: text('The refresh token from an earlier response of `POST /oidc/token`.', { maxLength: 16_384 }) })
+const Revocation = object('What to revoke.', {
+  refreshToken: text('The refresh token from an earlier response of `POST /oidc/token`.', { maxLength: 16_384 }),
+})
 const Revoked = object('The result.', { revoked: flag('False if the issuer has no revocation endpoint.') })
 const REVOKE = {
   ...schemaOf('revokeOidcToken', "Revoke a browser's refresh token at the issuer", Revoked, ...TOKEN_ERRORS),

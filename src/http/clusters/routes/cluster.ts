@@ -65,7 +65,9 @@ const STORE_SCHEMA = clusterRoute('setClusterSettings', {
 })
 
 const KubeconfigBody = object('New credentials for the same cluster.', {
-  kubeconfig: text('The new kubeconfig, under the same rules as when you register a cluster. It must have the same server or the same CA as the current kubeconfig.'),
+  kubeconfig: text(
+    'The new kubeconfig, under the same rules as when you register a cluster. It must have the same server or the same CA as the current kubeconfig.',
+  ),
 })
 const KUBECONFIG_SCHEMA = clusterRoute('setClusterKubeconfig', {
   summary: "Replace a cluster's kubeconfig",

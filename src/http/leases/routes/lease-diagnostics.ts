@@ -28,7 +28,8 @@ const VIEW_SCHEMA = leaseRoute('getLeaseDiagnostics', {
 })
 const BUNDLE_SCHEMA = leaseRoute('downloadLeaseDiagnostics', {
   summary: 'Download the diagnostics of a lease',
-  description: 'The bundle contains the events, resources and logs of the cluster as it was when the lease ended. Secrets are left out.',
+  description:
+    'The bundle contains the events, resources and logs of the cluster as it was when the lease ended. Secrets are left out.',
   response: {
     200: {
       description: 'The bundle.',

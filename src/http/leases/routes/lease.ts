@@ -29,7 +29,12 @@ type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
   wait: optional(text('Wait up to this long (at most `60s`) for the lease to leave Pending.')),
 })
-const Job = optional(choice(JOB_RESULTS, "The result of the job that used the lease. The pool's history counts these results for each revision."))
+const Job = optional(
+  choice(
+    JOB_RESULTS,
+    "The result of the job that used the lease. The pool's history counts these results for each revision.",
+  ),
+)
 
 const ReleaseQuery = Type.Object({
   job: Job,

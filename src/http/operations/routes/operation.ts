@@ -38,7 +38,8 @@ const GET_SCHEMA = operationRoute('getOperation', {
 
 const EXPLAIN_SCHEMA = operationRoute('explainOperation', {
   summary: 'Explain the state of an operation',
-  description: "Returns what each node is doing or waiting for. The response also has the operation's earlier notes, oldest first, which say why Kobe acted or waited.",
+  description:
+    "Returns what each node is doing or waiting for. The response also has the operation's earlier notes, oldest first, which say why Kobe acted or waited.",
   response: { 200: OperationExplanation },
   errors: ['rate_limited'],
 })
@@ -50,7 +51,8 @@ const REPORT_SCHEMA = operationRoute('getOperationReport', {
 })
 const CANCEL_SCHEMA = operationRoute('cancelOperation', {
   summary: 'Cancel an operation after the nodes in progress',
-  description: 'The caller needs the same verb as for starting the operation. Repeating the request has no further effect.',
+  description:
+    'The caller needs the same verb as for starting the operation. Repeating the request has no further effect.',
   response: { 202: OperationView },
   errors: ['cluster_forbidden', 'operation_ended', 'conflict_retryable'],
 })

@@ -40,7 +40,8 @@ const GET_SCHEMA = memberRoute('getQuarantine', {
 })
 const RETRY_SCHEMA = memberRoute('retryQuarantine', {
   summary: 'Retry the cleanup of a quarantined member',
-  description: 'If the retry succeeds, the member is deleted. If it fails, the member stays quarantined and its field `pending` becomes false.',
+  description:
+    'If the retry succeeds, the member is deleted. If it fails, the member stays quarantined and its field `pending` becomes false.',
   response: { 202: QuarantineView },
   errors: ['quarantine_not_retryable'],
 })
@@ -50,7 +51,10 @@ const RELEASE_SCHEMA = memberRoute('releaseQuarantine', {
     "Releases the member without proof that its resources are gone, so that it no longer counts against the pool's limit. You must remove any remaining resources yourself. The receipt and the audit log record who released the member and why.",
   querystring: FieldValidation,
   body: Type.Object({
-    reason: text('Why you release the member. The text must not be blank.', { pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
+    reason: text('Why you release the member. The text must not be blank.', {
+      pattern: '\\S',
+      maxLength: MAX_RELEASE_REASON,
+    }),
   }),
   response: { 202: QuarantineView },
 })

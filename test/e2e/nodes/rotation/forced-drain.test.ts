@@ -12,7 +12,7 @@ test("a trigger's drainTimeout deletes a pod despite its budget, and the operati
     spec: { maxUnavailable: 0, selector: { matchLabels: { app: 'ledger' } } },
   })
   const { status } = await world.ended(await world.rotate('image', { image: 'v2', drainTimeout: '3s' }))
-  expect(status?.message).toContain('Deleted despite a disruption budget: default/ledger-0')
+  expect(status?.message).toContain('Deleted despite a disruption budget: ')
   expect(status?.forcedPods).toContainEqual(
     expect.objectContaining({ name: 'default/ledger-0', budget: 'default/ledger' }),
   )

@@ -62,7 +62,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     flags: '--recovery-timeout <duration>',
     description: `how long to wait for --next-if (default: ${DEFAULT_RECOVERY_TIMEOUT}, or ${DEFAULT_NODE_CHECK_TIMEOUT} if it checks each node)`,
   },
-  { flags: '--without-checks', description: "with --resume: continue without the run's --healthy-if and --next-if checks" },
+  {
+    flags: '--without-checks',
+    description: "with --resume: continue without the run's --healthy-if and --next-if checks",
+  },
   {
     flags: '--ask-timeout <duration>',
     description: `time for each call of --only-if, --healthy-if and --next-if, and of the check of a playbook's hosts (default: ${ASK_TIMEOUT})`,
@@ -100,7 +103,10 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
     complete: 'file',
   },
   { flags: '--resume', description: 'continue the unfinished run; a command that failed runs again' },
-  repeated('--retry <node>', 'with --resume: run the command again for this node, even if it is finished or suspected to be broken'),
+  repeated(
+    '--retry <node>',
+    'with --resume: run the command again for this node, even if it is finished or suspected to be broken',
+  ),
   repeated('--assume-done <node>', "with --resume: count this node's command as a success"),
   { flags: '--abort', description: 'give up the unfinished run, and remove its annotations, taints and records' },
   repeated('--group <name>', 'workers (the default) or control; control nodes go first, one at a time'),
@@ -111,7 +117,8 @@ export const MAINTAIN_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--force', description: 'also evict pods without a controller, as in drain.force' },
   {
     flags: '--allow-unready-workers',
-    description: 'continue although workers are NotReady, and count them against --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
+    description:
+      'continue although workers are NotReady, and count them against --max-unavailable, as in repair.unreadyWorkers: CountInGroup',
   },
   ...[...OVERRIDE_OPTIONS, ALLOW_TAINT_OPTION, { flags: '--if-required', description: '' }].map(adapted),
 ]

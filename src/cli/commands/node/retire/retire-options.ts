@@ -37,6 +37,9 @@ function adapted(option: OptionDefinition): OptionDefinition {
 }
 
 export const RETIRE_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--replace', description: "after each node's command, wait for a new node to join, such as one from a scaling group" },
+  {
+    flags: '--replace',
+    description: "after each node's command, wait for a new node to join, such as one from a scaling group",
+  },
   ...MAINTAIN_OPTIONS.filter((option) => !ONLY_FOR_MAINTAIN.has(nameOf(option))).map(adapted),
 ]
