@@ -5,7 +5,7 @@ import { printable } from './printable.ts'
 
 /** The usual minimum width that text gets beside a label, or in the last column of a table. */
 export const MIN_COLUMNS = 30
-/** The last column may be this narrow if the table would otherwise become lists, which take several times as many lines. */
+/** The last column may be this narrow if the table would otherwise become lists that take at least twice as many lines. */
 const NARROW_COLUMNS = 16
 
 type Cells = readonly string[]
@@ -39,8 +39,10 @@ export function renderTable(
     if (rows.every((row) => row[column] === '0' || row[column] === '-'))
       lines = lines.map((line) => line.toSpliced(column, 1))
   const gap = fits(lines, 3, columns) ? 3 : 2
-  const isTable = fits(lines, gap, columns, NARROW_COLUMNS)
-  return `${(isTable ? aligned(lines, gap, paint, columns) : asLists(all, columns)).join('\n')}\n`
+  const table = aligned(lines, gap, paint, columns)
+  const lists = fits(lines, gap, columns) ? undefined : asLists(all, columns)
+  const isNarrowBetter = fits(lines, gap, columns, NARROW_COLUMNS) && table.length * 2 <= (lists?.length ?? 0)
+  return `${(lists === undefined || isNarrowBetter ? table : lists).join('\n')}\n`
 }
 
 function aligned(lines: readonly Cells[], gap: number, paint: Paint, columns: number): string[] {
