@@ -73,15 +73,14 @@ export async function createCluster(
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
   const secret =
     Object.keys(entries).length === 0 ? undefined : await createCredentialsSecret(services, secretName, entries)
-  try {
-    const created = await deps.client.create(MANAGED_CLUSTERS, cluster)
-    services.clusters.wrote(created)
-    if (secret !== undefined) await setSecretOwner(services, secret, created)
-    return { cluster: created, warning }
-  } catch (error) {
+  const created = await deps.client.create(MANAGED_CLUSTERS, cluster).catch(async (error: unknown) => {
     if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(services, secret)
     throw translated(error, body.name)
-  }
+  })
+  services.clusters.wrote(created)
+  // If this fails, the Secret must stay, because the cluster is registered and needs its credentials.
+  if (secret !== undefined) await setSecretOwner(services, secret, created)
+  return { cluster: created, warning }
 }
 
 /**

@@ -92,6 +92,15 @@ describe('GET /v1/clusters', () => {
 })
 
 describe('POST /v1/clusters', () => {
+  it('keeps the credentials of a registered cluster if their owner cannot be set', async () => {
+    world.kube.beforeCall = ({ verb, resource }) => {
+      if (verb === 'patch' && resource === 'secrets') throw new Error('the write has failed')
+    }
+    expect((await post(BODY)).status).toBe(500)
+    expect((await world.kube.list(MANAGED_CLUSTERS)).items).toHaveLength(1)
+    expect(await secrets()).toHaveLength(1)
+  })
+
   it('refuses a provider that the operator cannot run, and stores nothing', async () => {
     const { body } = await post({ ...BODY, provider: { type: 'cloudstack' } })
     const detail = 'the operator cannot run provider cloudstack; it can run: reboot, webhook, simulated'
