@@ -48,7 +48,10 @@ export interface RandomIds {
 export interface StoredDiagnostics {
   /** The time of the capture, in epoch milliseconds. */
   readonly capturedAt: number
-  /** The latest time at which the bundle is deleted, in epoch milliseconds. */
+  /**
+   * The time at which the bundle stops being served, in epoch milliseconds. It is deleted at the next prune after that,
+   * or sooner if the storage exceeds its size limit.
+   */
   readonly keptUntil: number
   readonly bytes: number
   /** False if something is missing from the bundle, for example because a size or time limit was reached. */

@@ -44,7 +44,8 @@ function summarizeRequested(
     return { ...summary, ready: 0, blocked: metadata.deletionTimestamp !== undefined, isOutdated: true }
   // A paused pool is judged by its plain counts, because it creates no members of the requested template.
   if (status.pause !== undefined) return summary
-  // A missing BootstrapConfig ends the wait but is not reported as a mistake, because a script may apply it after the start.
+  // A missing BootstrapConfig ends the wait, but does not count as a mistake in the pool file, because a script may
+  // create it once `kobe up` has started.
   const missing = missingBootstrap?.(pool, caches.bootstraps.list())
   if (missing !== undefined) return { ...summary, details: missing.message, blocked: true }
   const error = mistakeIn?.(pool)

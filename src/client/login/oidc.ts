@@ -41,7 +41,8 @@ export async function withIssuer<T>(
 function failureOf(issuer: string, error: unknown): KobeError {
   if (error instanceof oidc.ResponseBodyError || error instanceof oidc.AuthorizationResponseError) {
     const why = [error.error, error.error_description].filter(Boolean).join(': ')
-    // Google reports a missing secret as `invalid_request`.
+    // Both patterns suggest that the issuer wants a client secret, which Kobe does not send. Google reports that as
+    // `invalid_request`, so it is recognized by `client_secret` in the description.
     const fix = /invalid_client|client_secret/.test(why) ? PUBLIC_CLIENT : undefined
     return notLoggedIn(`${issuer} refused the login`, why, fix)
   }

@@ -101,7 +101,9 @@ const isJoiningAs = ({ name, machine }: UngroupedNode, { metadata, spec }: Node)
 
 /**
  * Assigns each node to the node group named after its scaling group, or else to the first group of its type whose
- * selector matches. A node in the current batch stays in the batch's group even if its labels change.
+ * selector matches; a replacement that has no Node yet takes its predecessor's group instead of matching a selector. A
+ * node in the current batch stays in the batch's group even if its labels change. Unmanaged machines, and nodes that
+ * fit no group, stay ungrouped.
  */
 function assignGroups(
   cluster: ManagedCluster,

@@ -103,7 +103,10 @@ export const DECISIONS: Readonly<Record<string, Decision>> = {
   },
 }
 
-/** A field of the request, such as `healthChecks[0].http.url`, that a decision applies to. */
+/**
+ * A field of a registration request, such as `healthChecks[0].http.url`, with its value and the authority that a caller
+ * needs to set it.
+ */
 export interface DecidedField extends Decision {
   readonly field: string
   readonly value: unknown

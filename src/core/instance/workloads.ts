@@ -48,9 +48,9 @@ export function watchWorkloads(observed: InstanceObserved, now: number): Step {
 }
 
 /**
- * Adds a check of a Leased member's workloads to `step`, while the pool still waits to learn whether its template
- * works. The lease holder can change the workloads, so a result is recorded only if it shows that the addons have
- * started, and the holder's own workloads are left out.
+ * Uses a Leased member to learn whether the addons of the pool's current template start, while the pool does not know
+ * that yet. It adds a check of the member's workloads to `step` or, once a check has found the addons started, records
+ * that in the status. Failures are never recorded, because the lease holder may have caused them.
  */
 export function proveInUse(observed: InstanceObserved, step: Step, now: number): Step {
   const { instance, evidence } = observed

@@ -11,7 +11,11 @@ import { boundStatus, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
 
-/** Restores or ends a Pending lease that was bound before. It returns undefined if the lease was never bound. */
+/**
+ * Handles a lease whose status says Pending although it was already given a cluster. The returned step sets the lease
+ * back to Bound if that cluster is still leased to it, and otherwise ends the lease. Returns undefined if nothing shows
+ * that the lease was ever bound.
+ */
 export function restoreBinding(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, bound, connectTokenExists } = observed
   const before = leaseStatusOf(lease)

@@ -96,8 +96,9 @@ export function remainingChanges(pinned: SpecHashInputs, undone: SpecHashInputs,
 }
 
 /**
- * Returns the changes that none of the `later` changes has touched. A later change touches a field if it is to that
- * field, to its parent or to one of its children.
+ * Returns the `changes` that no `later` change has touched, where a change touches its own field and every field above
+ * or below it. Reorderings of a list are the exception: they touch, and are touched by, only a reordering of the same
+ * list.
  */
 export function untouchedBy(changes: readonly string[], later: readonly string[]): string[] {
   const fieldOf = (change: string): string => change.replace(/ (added|removed|reordered)$/, '')

@@ -95,7 +95,10 @@ export interface SimulatedWorldOptions extends ManagerOptions, Checked {
 export interface SimulatedWorld {
   /** Creates one more node, unless a Node of that name exists. To remove a node, delete its Node object. */
   addNode(spec: NodeSpec): Promise<void>
-  /** Returns the objects that are blocked, and those that were let through with a warning. Both are empty without the option `checks`. */
+  /**
+   * Returns the problems found so far: objects that are stuck, such as a pod whose Secret is missing, and objects that
+   * the simulation let proceed with a warning. The report is empty if the simulation was started without `checks`.
+   */
   findings(): Findings
   /**
    * Returns the findings once the job that uses the cluster has ended. It first waits, up to `timeoutMs`, until the

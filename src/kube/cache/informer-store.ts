@@ -174,7 +174,8 @@ export class InformerStore<T extends KubeObject> {
 
   /**
    * Applies one event of a watch, and returns the changes. An event is ignored if the watch has already delivered a
-   * newer state of the object and that state is still cached.
+   * newer state of the object and that state is still cached. Deletions that the watch has delivered are not
+   * remembered, so a late ADDED or MODIFIED event puts a deleted object back.
    */
   apply(type: Change<T>['type'], object: T): Change<T>[] {
     const key = objectKey(object)

@@ -94,9 +94,10 @@ async function readVms(cloud: CloudStackClient, ids: readonly string[]): Promise
 }
 
 /**
- * Returns the IDs of the affinity groups that are not dedication groups. They are listed because a VM does not reliably
- * report its groups' types. A group that the account cannot list is treated as a dedication group, which Kobe never
- * removes from a VM.
+ * Returns the IDs of the account's affinity groups, except those of type ExplicitDedication, which place a VM on
+ * hardware reserved for its account or domain. The types come from the list of groups, because a VM does not report
+ * them reliably. Kobe never removes a VM from a group that is missing from the result, including one that the account
+ * cannot list.
  */
 async function ordinaryGroups(cloud: CloudStackClient, vms: readonly Vm[]): Promise<ReadonlySet<string>> {
   const needed = vms.some(({ affinitygroup }) => affinitygroup.length > 0)

@@ -40,8 +40,8 @@ export interface PodSet extends Pick<WorkloadHealth, 'ready' | 'available' | 'ex
   /** A workload of the set that has pods which are expected to become Ready. */
   readonly awaited: Workload | undefined
   /**
-   * How many pods must stay Ready while more are expected to become Ready. If none is expected, waiting would change
-   * nothing, so pods are evicted below this number, one at a time.
+   * How many pods a drain must leave Ready while it can wait for more to become Ready. If no more are expected, waiting
+   * is pointless, so the drain may go below this number, one pod at a time. `floor` can still forbid those evictions.
    */
   readonly mustStay: number
   readonly floor?: Floor | undefined

@@ -203,8 +203,9 @@ function problemsAtEnd(facts: RunFacts): Problem[] {
 }
 
 /**
- * Plans the end of a rollout that has no batch left. It succeeds once the nodes that an earlier run left behind are
- * back, and the final checks have passed.
+ * Plans the end of a rollout that has no batch left. It waits while the provider does not list a machine, a node of an
+ * earlier run is not back, or a final check does not pass. It then fails if nodes were left out because of their local
+ * data, and otherwise succeeds once any remaining soak time is over.
  */
 function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step['notes']>): Step {
   const unlisted = unlistedMachines(facts)

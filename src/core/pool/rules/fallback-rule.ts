@@ -30,9 +30,9 @@ export const fallbackRule: PoolRule = {
 }
 
 /**
- * Returns how many members of the earlier revision may be created now. The member that tries the new template counts
- * only against the pool's limit. It does not use up `maxConcurrentCreates` or block creation by being unschedulable,
- * because it may hang for minutes or request more than the host has.
+ * Returns how many members may be created now from the pool's earlier template. Every member counts against the pool's
+ * size limit, but only those of the earlier template count against `maxConcurrentCreates` or stop creation by being
+ * unschedulable. A member of the new template may hang for minutes or never fit on the host, and must not hold them up.
  */
 function roomFor(facts: PoolFacts, planned: PartialPlan): number {
   const { by, options, queueDepth } = facts

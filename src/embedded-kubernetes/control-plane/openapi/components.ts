@@ -32,7 +32,8 @@ export function componentsOf(definitions: readonly ResourceDefinition[]): Record
   for (const definition of definitions) {
     if (definition.origin === 'custom') addCustom(schemas, definition)
   }
-  // The built-in definitions that are still to be added. A custom resource contributes only those of its subresources, such as Scale.
+  // The names of the built-in schemas that are still to be added; the loop appends every schema that they refer to. A
+  // custom resource's own schemas were added above, so it needs only those of its subresources here, such as Scale.
   const pending = [...ALWAYS, ...definitions.flatMap(kindNames)]
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
     if (schemas[name] !== undefined) continue

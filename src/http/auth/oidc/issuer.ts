@@ -16,8 +16,9 @@ import type { HttpDeps } from '../../deps.ts'
 import { issuerUnavailable } from '../refusal.ts'
 
 /**
- * How long a fetched document is used before it is fetched again. While the issuer is reachable, a key that it
- * withdraws is accepted for up to this long.
+ * How long a fetched document is used before it is fetched again, and so how long a withdrawn key is normally still
+ * accepted. After a failed fetch, the old document is returned without waiting for the next attempt, until a fetch
+ * succeeds or the document is `STALE_MS` old.
  */
 const FRESH_MS = 300_000
 /** The maximum age of a cached document that is still used while the issuer does not answer. */

@@ -62,7 +62,9 @@ export class Worker {
       'resolv.conf': `nameserver ${resolver}`,
     }
     for (const [file, text] of Object.entries(files)) writeFileSync(join(root, 'etc', file), `${text}\n`)
-    // These fallback routes keep packets for a worker that is off from leaving the container.
+    // While the worker is off, its own routes are gone, and packets for it or its pods would leave the container by the
+    // default route. These routes reject such packets; their high metric lets the worker's own routes win while it
+    // runs.
     await ip([address, podRange].map((range) => `route add unreachable ${range} metric 1000`))
     await this.switch('start')
   }

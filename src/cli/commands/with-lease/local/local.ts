@@ -125,8 +125,10 @@ async function startLocalKobe(context: CommandContext, choice: LocalChoice, onSt
 }
 
 /**
- * Opens Kobe's ports without starting the operator, and returns an API client. If it can, the client creates the first
- * lease by itself, and then also answers `getLease` and `releaseLease`. Any other call starts the operator.
+ * Opens Kobe's ports and returns an API client, but delays the start of the operator until it is needed. For the
+ * default simulated pool, the client can create the first lease without the operator, and answers `getLease` and
+ * `releaseLease` itself until the operator starts. Any other call starts the operator, as does a timer that is set when
+ * that lease is created.
  */
 async function serveOnDemand(
   given: Omit<LocalParts, 'publicUrl'>,

@@ -280,8 +280,9 @@ function triedWorkloads(facts: RunFacts): WorkloadHealth[] {
 }
 
 /**
- * Returns why the batch must wait for the change to be proven, if it must. Its nodes then keep their pods or, if
- * `isDrained`, are not taken down yet.
+ * Returns why the batch must wait for evidence that pods run on the nodes changed so far, or undefined if it need not
+ * wait. The evidence is a moved pod that stays Ready on such a node for the soak time. `isDrained` is false when the
+ * caller is about to evict the batch's pods, and true when it is about to take the drained nodes down.
  */
 export function proofProblem(facts: RunFacts, isDrained = false): Problem | undefined {
   const failing = failingOnChangedNodes(facts)

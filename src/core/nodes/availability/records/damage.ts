@@ -48,8 +48,8 @@ import {
 const generationOf = ({ metadata }: DaemonSet): string => String(metadata.generation ?? 0)
 
 /**
- * Describes the pods that a workload or DaemonSet still lacks. Returns undefined if it has recovered, was deleted or
- * has a new revision.
+ * Describes what a damaged workload or DaemonSet still lacks: Ready pods, or a primary behind one of the workload's
+ * Services. Returns undefined if it has recovered, was deleted or has a new revision.
  */
 function describeDamage(
   facts: RunFacts,

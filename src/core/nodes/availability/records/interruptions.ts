@@ -51,7 +51,11 @@ export const endedJobs = (facts: RunFacts): string[] => [
   ...new Set(interruptedExcept(facts, isLive).map(({ name }) => name)),
 ]
 
-/** Describes the workloads that lack Ready pods for reasons of their own, and that the operation therefore did not wait for. */
+/**
+ * Describes the workloads that the operation did not fully wait for, each with the reason. A workload is listed if its
+ * new revision is not Ready, if its additional pods have no node, or if its pods failed repeatedly before their
+ * eviction. In the last case, it is listed even if all its pods are Ready now.
+ */
 export function notAwaited(facts: RunFacts): string[] {
   const workloads = (facts.lock.workloads ?? []).flatMap(({ uid, flapping, ready }) => {
     const workload = findWorkload(facts, uid)
