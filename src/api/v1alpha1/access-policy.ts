@@ -28,13 +28,13 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
       "URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`.",
     ),
   ),
-  certificateAuthority: optional(name("PEM of the CA behind the issuer's https URLs. Default: the system's CAs.")),
+  certificateAuthority: optional(name("CA certificate, in PEM, with which Kobe verifies the issuer's https URLs. Default: the system's CAs.")),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),
   authorizedParties: defaulted(list('Accepted values of the `azp` claim.', text('One party.')), []),
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
   clientId: optional(
     name(
-      'ID of the public client with which `kobe login` and the web page log in. If several policies set it, only the first is offered.',
+      "ID of the public client with which `kobe login` and the web page log in. If several policies set it, users are offered only the first policy's login.",
     ),
   ),
   scopes: optional(
@@ -46,7 +46,7 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
   ),
   pageClientId: optional(
     name(
-      'ID of a separate client for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`.',
+      'ID of a separate client for the web page, so that a logout there never ends `kobe login`. List this ID in `audience` too. Default: `clientId`.',
     ),
   ),
   pageScopes: optional(
@@ -70,7 +70,7 @@ const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
   ),
   requireSignedBody: optional(
     flag(
-      'If true, a request to create or extend a lease must sign its body, which the published client does not do. Other requests always need a signed body. Default: false.',
+      'If true, a request to create or extend a lease must sign its body. The client of the Rust Kobe, `kobectl`, does not, so it is then refused. Other requests always need a signed body. Default: false.',
     ),
   ),
 })
@@ -94,7 +94,7 @@ const AuthSchema = object(
     ssh: optional(SshSchema),
     serviceAccount: optional(ServiceAccountSchema),
     cloudstack: optional(
-      object('Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.', {
+      object('Signed requests to the CloudStack-compatible `/client/api`. In `identity`, `{sub}` then stands for the name of the policy.', {
         secretRef: name('Name of the Secret with `api-key` and `secret-key`.'),
       }),
     ),
@@ -121,7 +121,7 @@ export type ClusterVerb = (typeof CLUSTER_VERBS)[number]
 const ClusterGrantSchema = object('Permissions on managed clusters.', {
   names: list('ManagedCluster name patterns.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
   verbs: list(
-    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it.',
+    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: change the desired node settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it.',
     choice(CLUSTER_VERBS, 'One verb.'),
     { minItems: 1 },
   ),
@@ -174,7 +174,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),
   quarantine: optional(
     list(
-      'Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none.',
+      'Permissions on the members of `pools` that are quarantined because their cleanup could not be proven. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none.',
       choice(QUARANTINE_VERBS, 'One verb.'),
     ),
   ),
@@ -186,12 +186,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   ),
   upgrades: optional(
     list(
-      'The commands of `kobe pool` that may change the upgrades of `pools`. Default: none.',
+      'The `kobe pool` commands that the requester may run on `pools`. Default: none.',
       choice(UPGRADE_VERBS, 'One verb.'),
     ),
   ),
   sandbox: optional(notImplemented(SandboxSchema, 'there are no sandbox pools, so this grants nothing')),
-  clusters: optional(list('Permissions on managed clusters; entries add up. Default: none.', ClusterGrantSchema)),
+  clusters: optional(list('Permissions on managed clusters. If several entries match a cluster, the verbs of all of them apply. Default: none.', ClusterGrantSchema)),
 })
 
 const AccessPolicySpecSchema = object('The policy.', {

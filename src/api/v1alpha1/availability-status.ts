@@ -33,7 +33,7 @@ const IDENTITY = {
   ),
   services: optional(
     list(
-      "Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.",
+      "Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.",
       uid,
       {
         maxItems: MAX_SERVICES,
@@ -41,7 +41,7 @@ const IDENTITY = {
     ),
   ),
   primaryOf: optional(
-    list('Services whose primary pod was evicted. Each must select a Ready pod again.', uid, {
+    list('Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.', uid, {
       maxItems: MAX_SERVICES,
     }),
   ),
@@ -49,11 +49,11 @@ const IDENTITY = {
 
 const WorkloadSchema = object('One workload.', {
   uid,
-  ready: count('How many Ready pods the workload must have again.'),
-  revision: optional(revision('Its revision before the eviction, or when it recovered.')),
+  ready: count('How many Ready pods the workload must have again before the operation continues.'),
+  revision: optional(revision('The revision of the workload before the eviction, or when it recovered.')),
   recovered: optional(
     flag(
-      'Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.',
+      'Whether the workload has regained its Ready pods since its last eviction. If so, Kobe does not wait for a later rollout of that workload.',
     ),
   ),
   recoveredAt: optional(
@@ -62,15 +62,15 @@ const WorkloadSchema = object('One workload.', {
   shortSince: optional(
     timestamp('When the operation began to wait because the recovered workload lost Ready pods again.'),
   ),
-  sick: optional(flag('Whether a pod was already failing before its eviction. Its replacement need not become Ready.')),
-  flapping: optional(count('How many of its pods failed repeatedly before the first eviction.')),
+  sick: optional(flag('Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.')),
+  flapping: optional(count("How many of the workload's pods failed repeatedly before the first eviction.")),
   ...IDENTITY,
 })
 
 const DaemonNodeSchema = object('One node.', {
   name: nodeName,
   unready: optional(uids('DaemonSets that had no Ready pod on the node.')),
-  lastStart: optional(timestamp("When a DaemonSet container last started on the node, by the node's clock.")),
+  lastStart: optional(timestamp("When a DaemonSet container last started on the node, before the change, by the node's clock.")),
 })
 
 const GapSchema = object('One workload.', {
@@ -81,7 +81,7 @@ const GapSchema = object('One workload.', {
 })
 
 const OpenBudgetsSchema = list(
-  'PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.',
+  'PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.',
   name('Its namespace and name.', { maxLength: 317 }),
   LIMIT,
 )
@@ -103,12 +103,12 @@ export const ForcedPodsSchema = keyedList(
 export const AVAILABILITY_FIELDS = {
   evicted: optional(
     keyedList(
-      'Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.',
+      'Controllers of the pods that this operation evicted most recently.',
       object('One controller.', {
         uid,
-        pending: optional(count('How many of its pods had no node before the first eviction.')),
-        unready: optional(count('How many of its pods had a node but were not Ready before the first eviction.')),
-        placed: optional(count('How many of its pods had a node. Pods beyond this number count as a scale-up.')),
+        pending: optional(count("How many of the controller's pods were unscheduled before the first eviction.")),
+        unready: optional(count("How many of the controller's pods were scheduled but not Ready before the first eviction.")),
+        placed: optional(count("How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.")),
       }),
       ['uid'],
       { maxItems: MAX_EVICTED },
@@ -116,7 +116,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   workloads: optional(
     keyedList(
-      'Workloads whose pods this operation evicted most recently. Each is stored before the eviction.',
+      'Workloads whose pods this operation evicted most recently.',
       WorkloadSchema,
       ['uid'],
       { maxItems: MAX_EVICTED },
@@ -124,12 +124,12 @@ export const AVAILABILITY_FIELDS = {
   ),
   recoveriesAt: optional(timestamp('When a workload was last stored as recovered.')),
   daemons: optional(
-    object('What must be Ready again on the nodes that were restarted or upgraded most recently.', {
+    object('The DaemonSets whose pods must be Ready again on the nodes that were restarted or upgraded most recently.', {
       sets: uids('DaemonSets that had a Ready pod on one of the nodes.'),
       generations: optional(
         keyedList(
           'Generations of the DaemonSets when the last batch began.',
-          object('One DaemonSet.', { uid, generation: longCount('Its generation.') }),
+          object('One DaemonSet.', { uid, generation: longCount('The generation of the DaemonSet.') }),
           ['uid'],
           LIMIT,
         ),
@@ -155,7 +155,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   forcedPods: optional(
     keyedList(
-      'The first 500 pods that a forced drain deletes despite a disruption budget. Each is stored before its deletion.',
+      'The first 500 pods that a forced drain deletes despite a disruption budget.',
       ForcedPodSchema,
       ['uid'],
       LIMIT,
@@ -163,7 +163,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   preempted: optional(
     keyedList(
-      'The latest Ready pods that replacements of evicted pods have preempted.',
+      'The latest Ready pods that the scheduler preempted to make room for the replacements of evicted pods.',
       object('One pod, under the name of its workload.', { uid, name: title }),
       ['uid'],
       LIMIT,
@@ -180,7 +180,7 @@ export const INHERITED_FIELDS = {
 /** The fields of `status.operation.batch` in a ManagedCluster that track the moved pods of the current batch. */
 export const BATCH_FIELDS = {
   trial: optional(
-    object('The pod that moves first, to show that a changed node runs pods. It is stored before its eviction.', {
+    object('The pod that Kobe evicts first, to test that an already changed node can run pods.', {
       pod: name('UID of the pod.', { maxLength: 64 }),
       workload: name('UID of its workload.', { maxLength: 64 }),
     }),
@@ -197,13 +197,13 @@ export const BATCH_FIELDS = {
 
 const StartFirstSchema = object('One Deployment.', {
   uid,
-  generation: longCount('Its generation before the restart.'),
+  generation: longCount('The generation of the Deployment before the restart.'),
   replicaSet: name('UID of the ReplicaSet that the restart replaces.', { maxLength: 64 }),
   restartedAt: name('Value of the annotation that restarts it.', { maxLength: 64 }),
 })
 
 export const StartedFirstSchema = keyedList(
-  'Deployments that are restarted instead of evicted. Each is stored before its restart.',
+  'Deployments that are given a rolling restart instead of an eviction, so that the new pod is Ready before the old one stops.',
   StartFirstSchema,
   ['uid'],
   { maxItems: MAX_EVICTED },
@@ -213,9 +213,9 @@ const DamageSchema = object('One workload or DaemonSet.', {
   uid,
   name: title,
   revision: revision('Its revision at that time.'),
-  since: timestamp('Start of the operation that left it with too few Ready pods.'),
-  ready: optional(count('For a workload: how many Ready pods it had before.')),
-  nodes: optional(list('For a DaemonSet: the nodes on which its pod was Ready before.', nodeName, LIMIT)),
+  since: timestamp('Start of the operation that left the workload with too few Ready pods.'),
+  ready: optional(count('For a workload: how many Ready pods it had before the operation.')),
+  nodes: optional(list('For a DaemonSet: the nodes on which its pod was Ready before the operation.', nodeName, LIMIT)),
   failingOn: optional(list('For a workload: the changed nodes on which its pods were not Ready.', nodeName, LIMIT)),
   ...IDENTITY,
 })
@@ -243,7 +243,7 @@ export const JobWaitsSchema = keyedList(
   'Nodes whose long jobs an automatic operation was waiting for when it ended.',
   object('One node.', {
     name: nodeName,
-    bootId: optional(name('Its boot ID at that time.', { maxLength: 64 })),
+    bootId: optional(name('The boot ID of the node when the operation ended.', { maxLength: 64 })),
     since: timestamp('When Kobe first waited for the node. `drain.waitCompleted.timeout` counts from this time.'),
   }),
   ['name'],

@@ -32,7 +32,7 @@ export const AwsSettingsSchema = object(
     ),
     etcdSecretRef: optional(
       object(
-        'Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without it, control and etcd groups are left out.',
+        'Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without it, Kobe cannot check etcd, so it skips control and etcd groups.',
         { name: optional(text('Required. Name of the Secret.')) },
         KEEP_UNKNOWN,
       ),

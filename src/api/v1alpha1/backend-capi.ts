@@ -43,7 +43,7 @@ export const CapiSchema = withRules(
     clusterNetwork: optional(anyObject('The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.')),
     namespacePerMember: optional(
       flag(
-        "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false.",
+        "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false.",
       ),
     ),
   }),

@@ -30,7 +30,7 @@ export const EgressRuleSchema = object(
   'One destination. Without `cidr` and `namespace`, it matches every address.',
   {
     cidr: optional(name('Address range, such as `10.20.0.0/24`.')),
-    namespace: optional(name('A host namespace whose pods may be reached. Other members stay blocked.', NAMESPACE)),
+    namespace: optional(name('A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.', NAMESPACE)),
     ports: optional(
       list(
         'Allowed TCP ports. Port 53 also allows UDP. Default: all traffic.',
@@ -56,13 +56,13 @@ const RegistrySchema = object('The login or the CA for one registry or mirror.',
     maxLength: 260,
   }),
   secretRef: name(
-    'A Secret in the namespace of the pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.',
+    "A Secret in the namespace of the members' pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.",
   ),
 })
 
 const ImageArchivesSchema = withRules(
   object('A folder of image archives that every node imports when it starts, such as the air-gap archive of k3s.', {
-    claimName: optional(name('A volume claim in the namespace of the pods that many pods can mount read-only.')),
+    claimName: optional(name("A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.")),
     hostPath: optional(name('A folder on every host node that runs members.', { pattern: '^/' })),
   }),
   [{ rule: 'has(self.claimName) != has(self.hostPath)', message: 'set either claimName or hostPath' }],
@@ -95,7 +95,7 @@ export const K3sSchema = object('k3s: servers and agents in privileged pods of t
     K3S_DEFAULTS.clusterCidr,
   ),
   networkPolicy: defaulted(
-    flag('Give each member a NetworkPolicy that blocks private and link-local addresses.'),
+    flag('Give each member a NetworkPolicy that blocks its traffic to private and link-local addresses.'),
     K3S_DEFAULTS.networkPolicy,
   ),
   allowEgress: optional(list('Further destinations that the NetworkPolicy allows.', EgressRuleSchema)),

@@ -51,21 +51,21 @@ const GuestsSchema = object('How the pods of a guest, the cluster that a member 
       TolerationSchema,
     ),
   ),
-  priorityClassName: optional(name('PriorityClass of the host for every pod.')),
-  runtimeClassName: optional(name('RuntimeClass of the host for every pod.')),
+  priorityClassName: optional(name("The host's PriorityClass that every guest pod gets.")),
+  runtimeClassName: optional(name("The host's RuntimeClass that every guest pod gets.")),
   storageClasses: optional(
     list(
       "StorageClasses of the host that claims may use; the first is the default. Default: the host's default class.",
       name('Name of a StorageClass.'),
     ),
   ),
-  loadBalancerAnnotations: optional(stringMap("Annotations of the host's Service for each load balancer of a guest.")),
+  loadBalancerAnnotations: optional(stringMap('Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.')),
   alwaysPullImages: optional(
-    flag('Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it.'),
+    flag('Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it.'),
   ),
   hostsImage: optional(
     name(
-      "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture.",
+      "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture.",
     ),
   ),
 })
@@ -80,7 +80,7 @@ const ControllerSchema = object(
   'Where requests come from: the pods of a namespace, or addresses.',
   {
     namespace: optional(name('Namespace of the ingress controller.', { pattern: DNS_LABEL, maxLength: 63 })),
-    cidr: optional(name('Address range of a load balancer, or of the nodes if the controller uses their network.')),
+    cidr: optional(name('Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.')),
   },
   // An empty rule is rejected, because it would admit traffic from anywhere. The API server prunes a rule with only a
   // misspelt key to an empty one.
@@ -90,7 +90,7 @@ const ControllerSchema = object(
 const IngressSchema = object(
   "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest.",
   {
-    domain: name('Each member gets a name directly under this domain. Point `*.DOMAIN` at the controller.', {
+    domain: name("Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.", {
       pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
       maxLength: 189,
     }),
@@ -101,7 +101,7 @@ const IngressSchema = object(
         {
           name: name('Its name.', { maxLength: 253 }),
           namespace: name('Its namespace.', { pattern: DNS_LABEL, maxLength: 63 }),
-          sectionName: optional(name('Name of one of its listeners. Default: all that fit.', { maxLength: 253 })),
+          sectionName: optional(name("Name of the Gateway's listener to use. Default: every listener that accepts the route.", { maxLength: 253 })),
         },
       ),
     ),
@@ -117,7 +117,7 @@ const IngressSchema = object(
     ),
     port: optional(count('Port in the URL. Default: that of the scheme.', PORT)),
     annotations: optional(stringMap('Annotations for every Ingress or HTTPRoute on the host.')),
-    allowedAnnotations: optional(list('Annotations that a guest may set on the host.', name('A whole key.'))),
+    allowedAnnotations: optional(list("Annotations that are copied from a guest's Ingress to the host.", name('A whole key.'))),
     ignoredAnnotations: optional(
       list(
         'Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.',
@@ -152,7 +152,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     VKOBE_DEFAULTS.syncers,
   ),
   proxyPort: defaulted(count("Port of the API server in the member's pod.", PORT), VKOBE_DEFAULTS.proxyPort),
-  metricsPort: defaulted(count("Port of the syncer's metrics and health checks.", PORT), VKOBE_DEFAULTS.metricsPort),
+  metricsPort: defaulted(count("Port for the metrics and health checks of the syncer, which runs the member's pods on the host.", PORT), VKOBE_DEFAULTS.metricsPort),
   kcm: optional(
     object('The controller manager of the member.', {
       controllers: defaulted(
@@ -173,12 +173,12 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   ),
   imagePullSecrets: K3sSchema.properties.imagePullSecrets,
   storeLimit: defaulted(
-    name("Size at which the member's own store refuses writes.", { pattern: '^[1-9][0-9]{0,4}[MG]i$' }),
+    name("Size at which the member's own database refuses writes.", { pattern: '^[1-9][0-9]{0,4}[MG]i$' }),
     VKOBE_DEFAULTS.storeLimit,
   ),
   serviceCidr: optional(
     name(
-      "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
+      "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
       {
         pattern: '^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$',
       },
@@ -190,7 +190,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   quota: optional(quantityMap('The ResourceQuota of each guest on the host.')),
   limitRange: optional(LimitRangeSchema),
   networkPolicy: defaulted(
-    flag('Gives the member and its guest NetworkPolicies that block private and link-local addresses.'),
+    flag('Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.'),
     VKOBE_DEFAULTS.networkPolicy,
   ),
   allowEgress: optional(list("Further destinations that the guest's pods may reach.", EgressRuleSchema)),

@@ -58,7 +58,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   storage: defaulted(
     choice(
       EMBEDDED_STORAGES,
-      '`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process.',
+      'Where a member keeps its objects. `sqlite`: in a file that survives restarts. `memory`: in memory, so they are lost when the process ends.',
     ),
     'sqlite',
   ),
@@ -99,7 +99,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   assumePresent: optional(
     list(
-      'Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.',
+      'Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.',
       text(
         '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. Other kinds, such as `service/NAME`, only excuse a broken reference. A `*` in the name matches any text.',
         {
@@ -112,19 +112,19 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   assumeReady: optional(
     list(
-      'Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.',
+      'Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.',
       text('The name of a CustomResourceDefinition.', { pattern: DECLARATION_PATTERNS.assumeReady, maxLength: 253 }),
       { maxItems: 100 },
     ),
   ),
   declaredOnly: optional(
     flag(
-      'If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.',
+      'If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.',
     ),
   ),
   failOnReferences: optional(
     flag(
-      'If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.',
+      'If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.',
     ),
   ),
   unservedWebhooks: optional(

@@ -26,7 +26,7 @@ const BootstrapSpecSchema = object(
   {
     files: defaulted(
       stringMap(
-        'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; an Event reports any other.',
+        'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; other files are not applied, and an Event names them.',
       ),
       {},
     ),

@@ -116,7 +116,7 @@ export const MAX_MANIFEST_ENTRIES = 1000
 
 const CreationManifestSchema = withRules(
   list(
-    'The parts of the cluster, recorded before the instance is bound. A verified cleanup adds parts that appeared later.',
+    'The objects, processes and files that make up the cluster, recorded before it is leased. A verified cleanup adds those that appeared later, and checks that each is gone.',
     ManifestEntrySchema,
     { maxItems: MAX_MANIFEST_ENTRIES },
   ),
@@ -132,12 +132,12 @@ const CreationManifestSchema = withRules(
 const QuarantineSchema = object('Why the instance is quarantined.', {
   since: timestamp('When cleanup verification first failed.'),
   reason: name('Stable reason code.'),
-  subjects: defaulted(list('What could not be proven gone.', text('One subject.')), []),
+  subjects: defaulted(list('The parts of the cluster that Kobe could not prove to be deleted.', text('One subject.')), []),
   retries: optional(count('Requested retries that failed.')),
-  lastRetry: optional(text('Value of the `quarantine-retry` annotation that was last carried out.')),
+  lastRetry: optional(text('Value of the `quarantine-retry` annotation for which Kobe last retried the cleanup.')),
 })
 
-const GoldenSchema = object('Set on a golden member, which is never leased: it is set up, saved and shut down.', {
+const GoldenSchema = object("Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.", {
   settings: SnapshotSchema,
   savedAt: optional(timestamp('When its snapshot was complete.')),
 })
@@ -154,7 +154,7 @@ const ForkSchema = object('The result of copying another cluster into this membe
 })
 
 const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
-  workload: name('Its kind, namespace and name, such as `Deployment shop/web`.'),
+  workload: name('Kind, namespace and name of the workload, such as `Deployment shop/web`.'),
   addon: optional(name('The addon that installed it.')),
   pod: optional(name('A pod that is not ready.')),
   reason: optional(
@@ -164,7 +164,7 @@ const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
 })
 
 const WorkloadsSchema = object(
-  'The last check of the workloads, before any lease. Set only until the template is known to work.',
+  "Whether the member's workloads had started when Kobe last checked, before any lease. Set only until the pool's template is known to work.",
   {
     notStarted: list('The workloads that have not started.', UnstartedWorkloadSchema),
     error: optional(text('Why the workloads could not be read.')),
@@ -183,16 +183,16 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   leaseRef: optional(objectRef('The lease that holds the cluster; absent while it is free.')),
   binding: optional(LeaseBindingSchema),
   activeBootstrap: optional(text('The bootstrap that is currently running.')),
-  idleSince: optional(timestamp('When it became idle.')),
+  idleSince: optional(timestamp('When the member became idle.')),
   stateSince: optional(timestamp('When the phase last changed.')),
-  readySince: optional(timestamp('When it first became Ready.')),
-  readyAfterMillis: optional(longCount('Milliseconds from creation to Ready. Only in a pool with snapshots.')),
+  readySince: optional(timestamp('When the member first became Ready.')),
+  readyAfterMillis: optional(longCount('Milliseconds from creation to Ready. Set only in a pool with snapshots.')),
   workloads: optional(WorkloadsSchema),
   golden: optional(GoldenSchema),
   restore: optional(RestoreSchema),
   fork: optional(ForkSchema),
   healthFailures: defaulted(count('Consecutive failed probes.'), 0),
-  lastProbeTime: optional(timestamp('When it was last probed.')),
+  lastProbeTime: optional(timestamp('When the member was last probed.')),
   network: optional(notImplemented(NetworkSchema, 'Kobe never sets it')),
   createdWith: optional(CreatedWithSchema),
   creationManifest: optional(CreationManifestSchema),

@@ -35,7 +35,7 @@ export const MAX_CLAIM_LENGTH = 512
 
 const RequesterClaimSchema = object('One claim.', {
   claim: name('Name of the claim.', { maxLength: MAX_CLAIM_LENGTH }),
-  value: text('Its value, or one of them.', { maxLength: MAX_CLAIM_LENGTH }),
+  value: text('The value of the claim, or one of its values if it is a list.', { maxLength: MAX_CLAIM_LENGTH }),
 })
 
 const RequesterSchema = object('Who requests the cluster.', {
@@ -55,7 +55,7 @@ const RequesterSchema = object('Who requests the cluster.', {
   ),
 })
 
-const IdempotencySchema = object('Lets a retried request find this lease.', {
+const IdempotencySchema = object('Lets a retried request return this lease instead of creating a second one.', {
   keyHash: text('SHA-256 of requester and idempotency key, in hex.', { pattern: '^[0-9a-f]{64}$', maxLength: 64 }),
   requestHash: text('SHA-256 of the canonical request, in hex: another request under the same key is refused.', {
     pattern: '^[0-9a-f]{64}$',
@@ -87,11 +87,11 @@ const LeaseSpecSchema = withRules(
     cleanupMode: defaulted(
       choice(
         CLEANUP_MODES,
-        'How the cluster is destroyed afterwards. `VerifiedDestroy` proves that nothing is left, where the backend can. Set once, on creation.',
+        'How the cluster is destroyed afterwards. `VerifiedDestroy` also proves that nothing is left, if the backend supports that. Set once, on creation.',
       ),
       'Standard',
     ),
-    allowStale: defaulted(flag('Accept a member built from an older template.'), true),
+    allowStale: defaulted(flag("Whether the lease accepts a member that was built before the last change of the pool's template."), true),
     diagnostics: optional(flag("Capture events, resources and logs when the lease ends. Default: the pool's setting.")),
     idleTimeout: optional(
       duration(
@@ -135,21 +135,21 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
     }),
   ),
   binding: optional(LeaseBindingSchema),
-  boundAt: optional(timestamp('When it was bound.')),
-  expiresAt: optional(timestamp('When it ends unless it is extended.')),
+  boundAt: optional(timestamp('When the lease got its cluster.')),
+  expiresAt: optional(timestamp('When the lease ends unless it is extended.')),
   lastHeartbeat: optional(
     timestamp(
-      'Time of the last heartbeat. With `idleTimeout`, use of the cluster counts as one, and is recorded at most four times per timeout.',
+      'Time of the last heartbeat. With `idleTimeout`, use of the cluster also counts as a heartbeat, and is recorded at most four times per timeout.',
     ),
   ),
   job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),
   keptAt: optional(
     timestamp('When the holder chose to keep the cluster for inspection. From then on, `idleTimeout` does not apply.'),
   ),
-  endedAt: optional(timestamp('When it was released or expired.')),
+  endedAt: optional(timestamp('When the lease was released or expired.')),
   queuePosition: defaulted(count('Place in the queue, 1 being next; 0 when not queued.'), 0),
-  extensionsCount: defaulted(count('How many times it was extended.'), 0),
-  maxExtensions: defaulted(count('How many times it may be extended.'), 0),
+  extensionsCount: defaulted(count('How many times the lease was extended.'), 0),
+  maxExtensions: defaulted(count('How many times the lease may be extended.'), 0),
   diagnosticsUrl: optional(text('HTTP API path for downloading the diagnostics.')),
   message: optional(text('Human-readable status.')),
   teardownReceipt: optional(TeardownReceiptSchema),

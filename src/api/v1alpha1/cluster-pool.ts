@@ -30,7 +30,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   size: defaulted(count('Number of members to keep Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
     count(
-      'Maximum number of members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
+      'Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10. Ignored when `scaling` is set.',
     ),
   ),
   ttl: defaulted(duration('Default lease duration.'), '2h'),
@@ -50,7 +50,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     duration('How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`.'),
   ),
   cleanupTimeout: optional(
-    duration('How long a verified cleanup may take before the member is quarantined. Default: `5m`.'),
+    duration("How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`."),
   ),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(

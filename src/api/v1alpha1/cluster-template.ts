@@ -67,20 +67,20 @@ export const TolerationSchema = object('One toleration of the pods of a member.'
 
 const PlacementSchema = object('Where in the host cluster the pods of a member run.', {
   node: optional(
-    object('Requirements on the nodes.', {
+    object('Requirements on the host nodes that run the pods of a member.', {
       selector: optional(SelectorSchema),
       tolerations: defaulted(list('Tolerations of the pods.', TolerationSchema), []),
     }),
   ),
   intraInstance: optional(
     object("Placement of a member's pods relative to each other.", {
-      mode: choice(['Any', 'SameHost'], '`SameHost`: agents run on the node of their server.'),
+      mode: choice(['Any', 'SameHost'], "With `SameHost`, a member's agent pods run on the same host node as its server pod."),
     }),
   ),
   interInstance: optional(
     object('Placement of members relative to each other.', {
       spread: optional(
-        object('Keeps the servers of different members apart.', {
+        object('Spreads the server pods of different members over host nodes or zones.', {
           strength: choice(['Preferred', 'Required'], 'Whether spreading is required or only preferred.'),
           topologyKey: defaulted(name('Node label that defines the topology domains.'), 'kubernetes.io/hostname'),
         }),
@@ -110,7 +110,7 @@ export const ClusterTemplateSchema = object('The template for each member.', {
   agents: optional(count('Number of worker nodes; none when left out. Backend k3s only.')),
   serverArgs: defaulted(
     list(
-      "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs.",
+      "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs.",
       text('One argument.'),
     ),
     [],
@@ -147,7 +147,7 @@ export const ResourcesSchema = object(
 const ChartSchema = withRules(
   object('A Helm chart, installed as a release named after the addon. It takes precedence over `manifest` and `url`.', {
     repository: optional(
-      text('URL of a chart repository, or `oci://` and the path above the chart; without a login.', {
+      text('URL of a chart repository, or `oci://` and the registry path without the name of the chart. It must not contain credentials.', {
         pattern: '^(https?|oci)://[^@\\s]+$',
         maxLength: 2048,
       }),
@@ -167,7 +167,7 @@ const ChartSchema = withRules(
     valuesFile: optional(name('Under `kobe up`: a values file, relative to where Kobe was started.')),
     valuesYaml: optional(
       text(
-        'The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.',
+        'The text of a values file, which overrides `valuesFile`. Use it to set a value to `null`, because `kubectl apply` drops a `null` from `values`.',
       ),
     ),
     values: optional(anyObject('Helm values, which override `valuesYaml`. Lease holders can read all values.')),
@@ -194,7 +194,7 @@ const AddonSchema = object('Manifests or a chart, installed into each member bef
   chart: optional(ChartSchema),
   holdUpgrade: optional(
     flag(
-      "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true.",
+      "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true.",
     ),
   ),
   manifest: optional(text('Kubernetes manifests as YAML text. Takes precedence over `url`.')),
@@ -209,7 +209,7 @@ const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   name: name('Name of a BootstrapConfig in the same namespace.'),
   params: defaulted(stringMap('Values for the `{{name}}` placeholders of the BootstrapConfig.'), {}),
   everyMember: optional(
-    flag('Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.'),
+    flag('Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.'),
   ),
 })
 

@@ -116,7 +116,7 @@ const WorkloadsSchema = object('The workloads and pods to check. Default: all.',
   ...WORKLOAD_SELECTOR,
   tolerateUnavailable: optional(
     flag(
-      'Whether an operation ignores workloads that were unavailable when it began. Default: true without `namespaces` and `matchLabels`, otherwise false.',
+      'Whether the check ignores workloads that were already unavailable when the operation began. Default: true without `namespaces` and `matchLabels`, otherwise false.',
     ),
   ),
 })
@@ -126,7 +126,7 @@ const HealthCheckSchema = withRules(
     name: name('Name of the check, for messages.', { pattern: DNS_LABEL, maxLength: 63 }),
     type: choice(
       HEALTH_CHECK_TYPES,
-      'What is checked; `http`, `prometheus`, `job` and `cel` need a block of that name.',
+      'What is checked; `http`, `prometheus`, `job` and `cel` are configured in the field of the same name.',
     ),
     timeout: optional(
       duration('Timeout of one attempt, after which it counts as unhealthy. Default: 10s, or 300s for a job.'),
@@ -134,7 +134,7 @@ const HealthCheckSchema = withRules(
     role: optional(
       choice(
         ['Service', 'Recovery'] as const,
-        'A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime`. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.',
+        'A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime` after pods have moved to a changed node. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.',
       ),
     ),
     recoveryTimeout: optional(duration('How long an operation waits for a `Recovery` check to pass. Default: 1h.')),
@@ -145,7 +145,7 @@ const HealthCheckSchema = withRules(
     cel: optional(
       object('An expression over the cluster that has to be true.', {
         expression: name(
-          'A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Evaluation stops after 250 ms.',
+          'A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (each with `name`, `type` and the counts `nodes` and `ready`). Numeric fields are doubles, so arithmetic on them needs a decimal point: `groups[0].ready + 1.0` works, and `+ 1` is an error. Evaluation stops after 250 ms.',
           { maxLength: 4096 },
         ),
       }),
@@ -186,7 +186,7 @@ export const HealthCheckStatusSchema = object('The last result of one check.', {
     ['Passing', 'Failing', 'Unknown'] as const,
     "The check's result, or `Unknown` if it has no recent one.",
   ),
-  message: optional(text('Why it is not passing.', { maxLength: 512 })),
+  message: optional(text('Why the check is not passing.', { maxLength: 512 })),
   since: timestamp('When `result` last changed, or when the current leader first reported it.'),
   specHash: name('Hash of the check that gave the result. Previews ignore the result once the check is edited.', {
     maxLength: 16,

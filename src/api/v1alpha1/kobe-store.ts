@@ -6,11 +6,11 @@ import { ConditionsSchema } from './conditions.ts'
 const StoreSpecSchema = object('Where the store is, and how many members it takes.', {
   driver: choice(
     ['etcd', 'kine-sqlite'],
-    'The kind of server. Members refuse `kine-sqlite`, which cannot delete a prefix.',
+    'The kind of server. Only `etcd` works, because `kine-sqlite` cannot delete all keys of a member by their prefix.',
   ),
   endpoints: list('Client URLs of the store.', name('One URL.', { pattern: '^https?://[^\\s,@]+$' }), { minItems: 1 }),
   tls: optional(
-    object('Mutual TLS for the endpoints. Members refuse a store that admits clients without a certificate.', {
+    object('Mutual TLS for the endpoints. The store must require client certificates, or Kobe creates no members in it.', {
       secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
     }),
   ),
@@ -22,10 +22,10 @@ const StoreSpecSchema = object('Where the store is, and how many members it take
 
 const StoreStatusSchema = object('What Kobe saw when it last created, checked or deleted a member of the store.', {
   ready: defaulted(flag('Whether the store answered.'), false),
-  currentClusters: defaulted(count('Number of members that use it.'), 0),
+  currentClusters: defaulted(count('Number of members that use the store.'), 0),
   usedBy: defaulted(
     list(
-      'The members that use it.',
+      'The members that use the store.',
       object('One member.', { name: name('Name of the ClusterInstance.'), namespace: name('Its namespace.') }),
     ),
     [],

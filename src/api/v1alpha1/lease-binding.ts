@@ -59,14 +59,14 @@ const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
 const TeardownCheckSchema = object('Verification result for one subject.', {
   subject: name('The kind of thing that must be gone, such as `serverStatefulSet` or `process`.'),
   result: choice(CHECK_RESULTS, 'Result of the check. `unknown` keeps the instance quarantined.'),
-  reason: optional(text('Reason code if it is not verified.')),
+  reason: optional(text('Reason code, if the part is not proven to be gone.')),
   verified: defaulted(list('Names or UIDs proven to be gone.', text('One name or UID.')), []),
   kind: optional(text('Kind of the object, if it is identified by UID.')),
   namespace: optional(text('Namespace of the object.')),
   name: optional(text('Name of the object.')),
   uid: optional(text('UID of the object.')),
-  at: optional(timestamp('When it was checked.')),
-  how: optional(text('How its absence was proven, or what was found instead.')),
+  at: optional(timestamp('When Kobe checked that the part is gone.')),
+  how: optional(text('How Kobe proved that the part is gone, or what was found instead.')),
 })
 
 export const TeardownReceiptSchema = object(
@@ -81,13 +81,13 @@ export const TeardownReceiptSchema = object(
     configDigest: text('SHA-256 of the backend block, in hex.', SHA256),
     instanceSpecDigest: text('Spec hash of the instance.', SPEC_DIGEST),
     startedAt: timestamp('When the first attempt began.'),
-    completedAt: optional(timestamp('When every subject was verified.')),
-    checks: defaulted(list('One entry for each subject.', TeardownCheckSchema), []),
+    completedAt: optional(timestamp('When every part of the cluster was proven to be gone.')),
+    checks: defaulted(list('One entry for each part of the cluster that must be gone.', TeardownCheckSchema), []),
     retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
     outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
     abandoned: optional(
       object('Set if the cleanup was given up without proof. The receipt is then final.', {
-        at: timestamp('When it was given up.'),
+        at: timestamp('When the cleanup was given up.'),
         reason: text('Why.'),
         by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),
       }),

@@ -42,10 +42,10 @@ const BatchNodeSchema = object('One node of the batch.', {
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
   stopRequestedAt: optional(
-    timestamp('When Kobe decided to stop or restart the machine. Stored before the provider is asked.'),
+    timestamp('When Kobe decided to stop or restart the machine.'),
   ),
   terminateRequestedAt: optional(
-    timestamp('When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.'),
+    timestamp('When Kobe decided to remove the machine.'),
   ),
   withdrawn: optional(flag('Whether the node returns to service unchanged. A later batch may pick it again.')),
   surplus: optional(
@@ -61,11 +61,11 @@ const BatchNodeSchema = object('One node of the batch.', {
   restoring: optional(
     flag('Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.'),
   ),
-  failed: optional(object('Why it failed.', FAILURE)),
-  skipped: optional(text('Why it is skipped for the rest of this operation.', { maxLength: 512 })),
+  failed: optional(object('Why the node failed.', FAILURE)),
+  skipped: optional(text('Why the node is skipped for the rest of this operation.', { maxLength: 512 })),
 })
 
-const BatchSchema = object('The nodes that are being changed together. All are recorded before any is touched.', {
+const BatchSchema = object('The nodes that are being changed together.', {
   startedAt: timestamp('When the batch began. Its deadline is `nodeTimeout` later.'),
   group: name("The group of the batch's nodes, or the first of several groups."),
   surge: optional(flag('For Replace: whether the new nodes must be Ready before these nodes are cordoned.')),
@@ -73,7 +73,7 @@ const BatchSchema = object('The nodes that are being changed together. All are r
     flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.'),
   ),
   drainStartedAt: optional(
-    timestamp('For Replace: start of the drain timeout, when the new nodes became Ready or a pause ended.'),
+    timestamp('For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended.'),
   ),
   awaitsSuccessors: optional(
     flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
@@ -83,7 +83,7 @@ const BatchSchema = object('The nodes that are being changed together. All are r
   ),
   ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
-  outdated: optional(count("For Replace: number of the group's outdated nodes outside the batch. It must not grow.")),
+  outdated: optional(count("For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`.")),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
 
@@ -126,7 +126,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   ),
   wanted: optional(
     keyedList(
-      'Target settings, fixed when the work began. Later spec changes wait for the next operation.',
+      'The target settings of each node group, fixed when the operation began. Later spec changes wait for the next operation.',
       GroupSettingsSchema,
       ['name'],
       { maxItems: 64 },
@@ -137,7 +137,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   freeze: optional(
     object('For Replace: the failure that froze the operation.', {
       ...FAILURE,
-      at: timestamp('When it happened.'),
+      at: timestamp('When the failure happened.'),
       created: optional(flag('Whether Kobe has seen the freeze ConfigMap. If so, deleting it resumes the operation.')),
     }),
   ),
@@ -147,7 +147,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
   recoveryWaitSince: optional(timestamp('When the next batch started waiting for a recovery check.')),
   batches: optional(count('Completed batches.')),
-  repairs: optional(count('Batches that had only dead nodes.')),
+  repairs: optional(count('Number of batches that had only dead nodes (see `repair.deadAfter`).')),
   done: optional(count('Nodes that this operation has updated.')),
   skipped: optional(
     keyedList(
@@ -213,19 +213,19 @@ const endedOperation = (description: string) =>
   object(description, {
     name: name('Name of the NodeOperation.'),
     uid: name('UID of the NodeOperation.'),
-    phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
-    finishedAt: timestamp('When it released the cluster.'),
+    phase: choice(OPERATION_OUTCOMES, 'How the operation ended.'),
+    finishedAt: timestamp('When the operation unlocked the cluster.'),
   })
 
 export const ManagedClusterStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
-  state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster. Changed only by compare-and-set.')),
+  state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster.')),
   operation: optional(LockSchema),
   replacements: optional(
-    keyedList('Replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
+    keyedList('Machine replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
   ),
   surges: optional(
-    keyedList('Scaling groups whose replacements are not complete yet.', SurgeSchema, ['group'], { maxItems: 64 }),
+    keyedList('Auto Scaling groups or MachineDeployments whose machine replacements are not complete yet.', SurgeSchema, ['group'], { maxItems: 64 }),
   ),
   imageChanges: optional(
     keyedList(
@@ -244,7 +244,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       'Nodes whose machine got new settings, but that have not booted since.',
       object('One node.', {
         name: name('Name of the node.', { maxLength: 253 }),
-        bootId: name('Its boot ID before the change.', { maxLength: 64 }),
+        bootId: name('The boot ID of the node before the change.', { maxLength: 64 }),
       }),
       ['name'],
       { maxItems: MAX_BATCH },
@@ -290,10 +290,10 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   version: optional(name('Kubernetes version of the oldest kubelet.')),
   upgrade: optional(
     object('An upgrade that is running or unfinished.', {
-      version: name('Its target version.', { maxLength: 64 }),
+      version: name('The target version of the upgrade.', { maxLength: 64 }),
       clusterStepDone: optional(
         flag(
-          'Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.',
+          'Whether the upgrade stopped after its cluster-wide step. If so, it counts as unfinished until every node runs the target version.',
         ),
       ),
     }),

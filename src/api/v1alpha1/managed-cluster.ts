@@ -51,7 +51,7 @@ const ConnectionSchema = withRules(
     inCluster: optional(flag('Manage the cluster that the operator runs in.')),
     endpoints: defaulted(
       list(
-        'Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and fails over if it is silent for 4 s, or is not ready while another is. With no other server to use, Kobe waits 20 s. While none responds, the state of the nodes is unknown.',
+        'Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s. It switches to another if the current one is silent for 4 s, or is not ready while another is. If there is no other server to use, Kobe waits 20 s for an answer. While no server responds, the state of the nodes is unknown.',
         name('URL, https.'),
         {
           maxItems: 16,
@@ -78,7 +78,7 @@ const ProviderSchema = withRules(
     simulated: optional(
       object('Simulated machines for simulated nodes, stored in a ConfigMap.', {
         configMap: defaulted(name('Name of the ConfigMap that holds the machines.', { maxLength: 253 }), 'machines'),
-        scalingGroups: optional(flag('Groups launch and name their own machines, like Auto Scaling groups.')),
+        scalingGroups: optional(flag('If true, each simulated group launches and names its own machines, like Auto Scaling groups.')),
       }),
     ),
     cloudstack: optional(StoredCloudStackSchema),
@@ -112,7 +112,7 @@ const DURATION_OR_ZERO = { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLe
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
-  timeout: defaulted(duration('Drain timeout, capped by the batch deadline.'), '300s'),
+  timeout: defaulted(duration('How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.'), '300s'),
   retryInterval: defaulted(duration('Interval between eviction attempts for one pod.'), '5s'),
   gracePeriodSeconds: defaulted(
     Type.Integer({
@@ -123,11 +123,11 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     }),
     -1,
   ),
-  deleteEmptyDirData: defaulted(flag('Whether pods that use an emptyDir may be moved: its content is lost.'), true),
+  deleteEmptyDirData: defaulted(flag('Whether pods that use an emptyDir may be evicted, which loses the data in that volume.'), true),
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   waitCompleted: optional(
     object(
-      'Postpones nodes that run long jobs: pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or matched here. Always in effect for strategy Replace.',
+      'If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Strategy Replace waits for them even if this is not set.',
       {
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(
@@ -160,11 +160,11 @@ const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
     choice(
       CANARIES,
-      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also skips `soakTime` and the trial move of a single pod to a changed node.',
+      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. With `Off`, Kobe also does not test a changed node by moving a single pod to it, and does not wait for `soakTime`.',
     ),
     'One',
   ),
-  consecutive: defaulted(count('How many times in a row each health check has to pass.', { minimum: 1 }), 1),
+  consecutive: defaulted(count('How many times in a row each health check has to pass before the operation continues.', { minimum: 1 }), 1),
   soakTime: optional(
     text(
       "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s.",
@@ -180,13 +180,13 @@ const ManagedClusterSpecSchema = withRules(
     provider: ProviderSchema,
     nodeGroups: NodeGroupsSchema,
     drain: defaulted(DrainSchema, {}),
-    nodeTimeout: defaulted(duration('How long one batch may take.'), '1800s'),
+    nodeTimeout: defaulted(duration('How long one batch (the nodes that are changed together) may take before it fails.'), '1800s'),
     healthChecks: defaulted(HealthChecksSchema, []),
     hooks: optional(HooksSchema),
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Pod labels, written as `label=value`, order the nodes within a group: the last listed label that one of its pods has gives a node its position.',
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry `label=value` makes the nodes that run a pod with that label go after the other nodes of their group, in the order of these entries. If a node matches several, the last one counts.',
         name('A type, the name of a group, or a pod label.', { maxLength: 128 }),
         { maxItems: 64 },
       ),

@@ -49,7 +49,7 @@ export const NodeSettingsSchema = object(
     rootDiskSizeGB: optional(count('Size of the root disk in GB. Disks grow and never shrink.', { minimum: 1 })),
     affinityGroups: optional(
       list(
-        "The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.",
+        "The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.",
         name('One group.', { maxLength: 256 }),
         { maxItems: 64 },
       ),
@@ -109,7 +109,7 @@ export const RepairSchema = object('How operations treat nodes that are not Read
   unreadyWorkers: optional(
     choice(
       ['BlockAll', 'CountInGroup'] as const,
-      '`BlockAll` (default): a worker that is not Ready keeps every healthy node from going down. `CountInGroup`: it only counts against `maxUnavailable` of its own group.',
+      '`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: it only counts against `maxUnavailable` of its own group.',
     ),
   ),
 })

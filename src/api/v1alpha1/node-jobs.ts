@@ -46,7 +46,7 @@ const CONTAINER_FIELDS = {
 }
 
 export const UpgradeJobSchema = object(
-  'Upgrades each drained node with a privileged Job, whose container is set up as by system-upgrade-controller.',
+  'Upgrades each drained node with a privileged Job, which has the root file system of the node at `/host`. Images made for system-upgrade-controller work.',
   {
     image: name(
       'Container image. If it has no tag or digest, the tag is the target version, with `+` replaced by `-`.',
@@ -55,10 +55,10 @@ export const UpgradeJobSchema = object(
     ...CONTAINER_FIELDS,
     checkArgs: optional(
       words(
-        'Arguments for a check that runs before the first cordon, on every control node that is to be upgraded. A failure stops the upgrade.',
+        'If set, the image first runs with these arguments on every outdated control node, as a check. A failure stops the upgrade before any node is cordoned.',
       ),
     ),
-    clusterArgs: optional(words('Arguments that replace `args` for one initial run on the first control node.')),
+    clusterArgs: optional(words('Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`.')),
   },
 )
 export type UpgradeJob = Static<typeof UpgradeJobSchema>
@@ -67,7 +67,7 @@ const HookSchema = object('A privileged Job that must succeed. It may run twice.
   name: name('Unique name.', { pattern: DNS_LABEL, maxLength: 30 }),
   when: choice(
     ['BeforeOperation', 'BeforeDrain', 'AfterDrain', 'AfterNode'] as const,
-    '`BeforeOperation`: once, before the first change. `BeforeDrain`: before a node is cordoned. `AfterDrain`: before it goes down. `AfterNode`: when its batch is over, also after a failure or a cancellation.',
+    'When the hook runs. `BeforeOperation`: once, before the first change. `BeforeDrain`: before a node is cordoned. `AfterDrain`: before it goes down. `AfterNode`: when its batch is over, also after a failure or a cancellation.',
   ),
   operations: optional(
     list(

@@ -150,7 +150,7 @@ const NodeOperationSpecSchema = withRules(
         maxLength: 64,
       }),
     ),
-    allowApiDowntime: optional(flag('Allows upgrading a control plane that is too small to stay available meanwhile.')),
+    allowApiDowntime: optional(flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.')),
     allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
     allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
     group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),
@@ -241,10 +241,10 @@ export type NodeStep = (typeof NODE_STEPS)[number]
 const OperationNodeSchema = object('A node that is in progress, failed or skipped.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
   group: name('Name of its group.'),
-  step: choice(NODE_STEPS, 'Its current step.'),
-  since: timestamp('When it entered that step.'),
-  message: optional(text('What it waits for, or why it failed.', { maxLength: 512 })),
-  summary: optional(text('The progress of its drain, without the pods and causes.', { maxLength: 512 })),
+  step: choice(NODE_STEPS, 'The current step of the node.'),
+  since: timestamp('When the node entered its current step.'),
+  message: optional(text('What the node waits for, or why it failed.', { maxLength: 512 })),
+  summary: optional(text('A short form of `message` for a drain, which names no pods or causes.', { maxLength: 512 })),
   podsLeft: optional(count('Number of pods that the drain has yet to move.')),
   cause: optional(NodeCauseSchema),
 })
@@ -264,7 +264,7 @@ const NodeOperationStatusSchema = object('Progress of the operation.', {
   phase: optional(choice(OPERATION_PHASES, 'Phase of the operation, for display.')),
   state: optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),
   startedAt: optional(timestamp('When the operation locked the cluster.')),
-  finishedAt: optional(timestamp('When it ended.')),
+  finishedAt: optional(timestamp('When the operation ended.')),
   counts: optional(CountsSchema),
   nodes: optional(
     keyedList(

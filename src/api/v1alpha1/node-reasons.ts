@@ -93,17 +93,17 @@ export const NodeReason = {
   CordonLost: 'CordonLost',
 
   // Why nothing new starts
-  /** No further node is taken down, because a freeze object exists or `policy.freeze` is set. */
+  /** No further node is taken down, because a ConfigMap freezes the cluster or `policy.freeze` is set. */
   Frozen: 'Frozen',
   /** The freeze that was created after a failure has been deleted, so the rotation continues. */
   Resumed: 'Resumed',
-  /** The remaining nodes run pods that are allowed to finish first. */
+  /** The remaining nodes run long jobs, such as pods labelled `wait-completed`, and Kobe waits for those to finish. */
   WaitingForJobs: 'WaitingForJobs',
   /** A check before a node goes down has failed, for example because a node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
   /** The node group already has as many unavailable nodes as its `maxUnavailable` allows. */
   BudgetSpent: 'BudgetSpent',
-  /** etcd might lose its quorum without this node. */
+  /** The node is not taken down, because etcd might lose its quorum without it. */
   QuorumAtRisk: 'QuorumAtRisk',
   /** A health check does not pass, or has no data. */
   HealthCheckFailing: 'HealthCheckFailing',
@@ -115,21 +115,21 @@ export const NodeReason = {
   NodeCheckFailing: 'NodeCheckFailing',
   /** A changed node has a new taint or condition that keeps pods away. */
   NodeTakesNoPods: 'NodeTakesNoPods',
-  /** A Ready node that the operation relies on has stopped renewing its Lease. */
+  /** A Ready node that the operation relies on has stopped renewing its Lease, so it may be down. */
   NodeSilent: 'NodeSilent',
   /** The cluster refuses a write to a Node, for example through an admission policy. */
   NodeWriteRefused: 'NodeWriteRefused',
   /** A pod that would be evicted fits on no node. */
   NoRoom: 'NoRoom',
-  /** Pods that the operation evicted have no node yet. */
+  /** The replacements of evicted pods have not been scheduled yet. */
   PodsPending: 'PodsPending',
-  /** Pods that the operation evicted crash, or cannot start, on their new nodes. */
+  /** The replacements of evicted pods crash, or cannot start, on their new nodes. */
   PodsFailing: 'PodsFailing',
   /** A workload has fewer Ready pods than before the operation evicted some, or its new pod is not Ready yet. */
   PodsNotReady: 'PodsNotReady',
-  /** A node runs a pod that must not be evicted yet. For example, the pod's database would lose its majority, or its successor would be refused. */
+  /** A node runs a pod that must not be evicted yet. For example, the pod's database would lose its majority, or a quota would refuse its replacement. */
   PodMustStay: 'PodMustStay',
-  /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. */
+  /** A PodDisruptionBudget that allowed an eviction earlier in the operation allows none now. Kobe waits until it does again. */
   BudgetClosed: 'BudgetClosed',
   /** A DaemonSet's pod that was Ready before its node was restarted or upgraded is not Ready again. */
   DaemonSetsNotReady: 'DaemonSetsNotReady',
@@ -137,11 +137,11 @@ export const NodeReason = {
   DamageRemains: 'DamageRemains',
   /** A workload will be, or was, without a Ready pod, or a running Job loses its pod. */
   Interruption: 'Interruption',
-  /** A Deployment is restarted instead of evicted, so that its new pod is Ready before the old one stops. If that is not possible, the message says why. */
+  /** A Deployment gets a rolling restart instead of an eviction, so that its new pod is Ready before the old one stops. If that is not possible, the message says why. */
   StartFirst: 'StartFirst',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
-  /** The cluster does not fit in the operator's memory. No operation starts, and a running one returns its nodes and fails. */
+  /** The cluster's objects do not fit in the operator's memory. No operation starts, and a running one returns its nodes to service and fails. */
   TooLarge: 'TooLarge',
   /** The operation waits for `bakeTime` after the last batch, or for a moved pod to stay Ready for `soakTime`. */
   Baking: 'Baking',
@@ -151,7 +151,7 @@ export const NodeReason = {
   // Nodes and checks that are skipped
   /** The cluster has too few nodes of this node's type to take one down. */
   CannotLoseNode: 'CannotLoseNode',
-  /** The node's machine holds the only copy of a volume. */
+  /** The node's machine holds the only copy of a volume, whose data would be lost if the machine were removed. */
   LocalData: 'LocalData',
   /** The node's machine has the new settings, but the node has not booted since. */
   NotRestarted: 'NotRestarted',
@@ -163,7 +163,7 @@ export const NodeReason = {
   DrainSkipped: 'DrainSkipped',
   /** The provider cannot tell whether the node needs a restart. */
   RestartUnknown: 'RestartUnknown',
-  /** The check for package locks and inhibitors could not run, so the node is restarted without it. */
+  /** Kobe could not check whether a package installation or a shutdown inhibitor is active on the node, and restarts it anyway. */
   LocksUnknown: 'LocksUnknown',
 
   // Failures
@@ -189,9 +189,9 @@ export const NodeReason = {
   NodeUnreachable: 'NodeUnreachable',
   /** A node rebooted during `kobe node maintain` while the command was not working on it. */
   StrayReboot: 'StrayReboot',
-  /** A change has probably broken a node. The node stays cordoned, unless a pod can run nowhere else. */
+  /** A change has probably broken a node. The node stays cordoned, unless some pod can run only there. */
   NodeSuspect: 'NodeSuspect',
-  /** Under `kobe node retire --replace`, no new node is in service in place of a retired one. */
+  /** Under `kobe node retire --replace`, a retired node has no working replacement yet, so the next node is not drained. */
   NoReplacement: 'NoReplacement',
   /** A node that `kobe node retire` has drained has pods again. */
   NodeNotEmpty: 'NodeNotEmpty',
@@ -203,9 +203,9 @@ export const NodeReason = {
   WrongGroup: 'WrongGroup',
   /** The node was not taken down, because another node of its batch failed. */
   BatchFailed: 'BatchFailed',
-  /** Machines that match no group remain and are not terminated. */
+  /** A Destroy cannot finish, because machines that match no node group remain, and Kobe does not terminate those. */
   MachinesLeft: 'MachinesLeft',
-  /** More nodes were skipped than the operation can record in its status. */
+  /** The operation failed, because it skipped more than the 250 nodes that its status can record. */
   TooManySkipped: 'TooManySkipped',
 
   // Scale and Upgrade
@@ -237,31 +237,31 @@ export const NodeReason = {
   Superseded: 'Superseded',
 
   // Triggers and automatic mode
-  /** A rotate trigger started an operation. */
+  /** A rotate trigger, a ConfigMap that requests the replacement of nodes, started an operation. */
   TriggerAccepted: 'TriggerAccepted',
-  /** A rotate trigger waits for a temporary problem to end, such as a busy or unreachable cluster. */
+  /** A trigger ConfigMap that requests a node replacement waits for a temporary problem to end, such as a busy or unreachable cluster. */
   TriggerWaiting: 'TriggerWaiting',
-  /** The trigger is for another cluster, names none, or has an unknown kind. */
+  /** A trigger ConfigMap is ignored, because it names another cluster or none, or its label is neither `rotate` nor `freeze`. */
   TriggerIgnored: 'TriggerIgnored',
-  /** The trigger's data is invalid, or the cluster cannot be rotated as it asks. */
+  /** The data of a trigger ConfigMap is invalid, or the nodes cannot be replaced as it asks. */
   TriggerRefused: 'TriggerRefused',
   /** Some nodes differ from their desired settings, image or version. */
   Drifted: 'Drifted',
-  /** No maintenance window is open, or the open one closes within `nodeTimeout`. */
+  /** No maintenance window is open, or the open one closes within `nodeTimeout`, so no automatic batch starts. */
   WindowClosed: 'WindowClosed',
-  /** No maintenance window lasts as long as `nodeTimeout`. */
+  /** No automatic operation can start, because no maintenance window lasts as long as a batch may take (`nodeTimeout`). */
   WindowTooShort: 'WindowTooShort',
   /** The policy has an unknown time zone or an unusable duration, so nothing starts automatically. */
   PolicyInvalid: 'PolicyInvalid',
-  /** A cluster in an earlier wave of the fleet is not up to date, is unhealthy, is restarting, or is within its bake time. */
+  /** The cluster waits for one with a lower `policy.wave`, which is outdated, unhealthy or restarting, or has not yet been healthy for `policy.bakeTime`. */
   WaveWaiting: 'WaveWaiting',
-  /** A cluster of an earlier wave is frozen. */
+  /** The cluster waits, because one with a lower `policy.wave` is frozen. */
   WaveFrozen: 'WaveFrozen',
   /** The last restart of this cluster failed, which blocks the later waves of its fleet. */
   LastRestartFailed: 'LastRestartFailed',
-  /** As many clusters of the fleet as `policy.maxUnavailableClusters` allows are rolling or unhealthy. */
+  /** The cluster waits, because the number of rolling or unhealthy clusters in its fleet has reached `policy.maxUnavailableClusters`. */
   FleetLimit: 'FleetLimit',
-  /** Automatic mode pauses after an operation that left nodes outdated. */
+  /** The last operation left nodes outdated, and automatic mode waits before it tries again. */
   RetryBackoff: 'RetryBackoff',
 
   // The state of the cluster

@@ -30,7 +30,7 @@ const ReceiverSchema = withRules(
     type: choice(['webhook', 'slack', 'pagerDuty'] as const, 'Message format.'),
     events: optional(
       list(
-        'Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
+        'Events to send. Listing `Alert` also sends `Blocked`, and listing `Recovered` also sends `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
         choice(NOTIFICATION_EVENTS, 'An event.'),
         { minItems: 1, maxItems: 16 },
       ),
@@ -65,7 +65,7 @@ const ReceiverSchema = withRules(
 export type Receiver = Static<typeof ReceiverSchema>
 
 export const NotificationsSchema = keyedList(
-  'Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when automatic work is blocked.',
+  'Who is notified when an operation starts, freezes, resumes or ends, when the cluster enters the state `Alert`, or when automatic work is blocked.',
   ReceiverSchema,
   ['name'],
   { maxItems: 8 },

@@ -21,7 +21,7 @@ export const HoldSchema = object('Set while the operation takes no further node 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(
-    text('Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.', {
+    text('Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.', {
       maxLength: 4096,
     }),
   ),
@@ -35,7 +35,7 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
   ),
   judgedBy: optional(
     list(
-      'The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.',
+      'The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.',
       name('Name of a health check.', { maxLength: 63 }),
       { maxItems: MAX_LISTED },
     ),
@@ -49,43 +49,43 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
     ),
   ),
   preempted: optional(
-    list('Workloads whose pods were preempted by replacements of evicted pods.', title, { maxItems: MAX_LISTED }),
+    list('Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.', title, { maxItems: MAX_LISTED }),
   ),
-  endedJobs: optional(list('Running Jobs and other pods that the operation ended.', title, { maxItems: MAX_LISTED })),
+  endedJobs: optional(list('Running Jobs and other pods whose work was cut short by a drain.', title, { maxItems: MAX_LISTED })),
 })
 
 const GapSchema = object('One outage of a workload or Service.', {
   uid: name('UID of the workload or Service.', { maxLength: 64 }),
   name: title,
-  loses: choice(['EveryPod', 'Majority'], 'Whether it had no Ready pod, or no majority of Ready members.'),
+  loses: choice(['EveryPod', 'Majority'], 'Whether the workload or Service had no Ready pod, or no majority of Ready members.'),
   majority: optional(count('For `Majority`: how many Ready members form a majority.')),
   workload: optional(name('For a Service: the workload of its last pod.', { maxLength: 400 })),
-  since: timestamp('When it began.'),
-  seconds: optional(count('How long the gap lasted. Absent until the gap or the operation ends.')),
-  ongoing: optional(flag('Whether the gap was still open when Kobe last checked.')),
-  nodes: list('The first ten nodes that were in progress when the gap began.', nodeName, { maxItems: 10 }),
-  foreseen: optional(flag("Whether the operation's initial plan predicted the gap. Absent if that plan is not known.")),
+  since: timestamp('When the outage began.'),
+  seconds: optional(count('How long the outage lasted. Absent until the outage or the operation ends.')),
+  ongoing: optional(flag('Whether the outage still lasted when Kobe last checked.')),
+  nodes: list('The first ten nodes that were in progress when the outage began.', nodeName, { maxItems: 10 }),
+  foreseen: optional(flag("Whether the operation's initial plan predicted the outage. Absent if that plan is not known.")),
 })
 
 export const GapsSchema = object(
-  'Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.',
+  'Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.',
   {
     items: optional(
-      list('The 50 longest gaps. While the operation runs, ongoing gaps are listed too.', GapSchema, {
+      list('The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.', GapSchema, {
         maxItems: MAX_RECORDED,
       }),
     ),
-    omitted: optional(count('How many further gaps there were.')),
+    omitted: optional(count('How many further outages are not listed in `items`.')),
     unwatched: optional(
       list(
-        'Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.',
-        object('One period.', { since: timestamp('Its earliest start.'), until: timestamp('Its end.') }),
+        'Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.',
+        object('One period.', { since: timestamp('The earliest time at which Kobe may have stopped watching.'), until: timestamp('When Kobe began to watch again.') }),
         { maxItems: MAX_LISTED },
       ),
     ),
     watchedUntil: timestamp('The time up to which this record is complete.'),
     forecast: optional(
-      list('Workloads and Services for which the plan predicts a gap. Set while the operation runs.', title, {
+      list('Workloads and Services for which the plan predicts an outage. Set while the operation runs.', title, {
         maxItems: MAX_RECORDED,
       }),
     ),
@@ -102,9 +102,9 @@ export const MAX_CAUSE_OBJECTS = 3
 export const NodeCauseSchema = object("The main obstacle to the node's drain, or why the node failed.", {
   reason: name('Stable code.'),
   objects: optional(
-    list('The first pods or claims concerned.', text('`namespace/name`', { maxLength: 317 }), {
+    list('Up to three of the pods or volume claims that the cause is about.', text('`namespace/name`', { maxLength: 317 }), {
       maxItems: MAX_CAUSE_OBJECTS,
     }),
   ),
-  message: optional(text('This cause alone, with its remedy.', { maxLength: 512 })),
+  message: optional(text('A description of the cause, and how to fix it.', { maxLength: 512 })),
 })

@@ -3,11 +3,11 @@ import type { Static } from '@sinclair/typebox'
 import { flag, list, name, object, optional } from '../field.ts'
 
 export const OverridesSchema = object(
-  'Safety rules that this operation turns off. The plan and an Event name each one. A forced drain turns off none of them.',
+  'Safety rules that this operation turns off. The preview and an Event name each one. Forcing a drain does not turn these rules off.',
   {
     acceptDamage: optional(
       flag(
-        'Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.',
+        'Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.',
       ),
     ),
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
@@ -18,7 +18,7 @@ export const OverridesSchema = object(
     ),
     allowTaints: optional(
       list(
-        'Taints that a restart or an upgrade is meant to set on its nodes.',
+        'Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.',
         name('Key of a taint.', { maxLength: 317 }),
         {
           minItems: 1,
@@ -28,7 +28,7 @@ export const OverridesSchema = object(
     ),
     discardVolumes: optional(
       list(
-        'PersistentVolumes whose only copy may be lost with its machine.',
+        'PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.',
         name('Name of a PersistentVolume.', { maxLength: 253 }),
         { minItems: 1, maxItems: 512 },
       ),

@@ -58,7 +58,7 @@ const ReadinessGateSchema = object(
     ),
     count: optional(count('Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`.')),
     url: optional(name('https URL that must answer 2xx: required for `URLHealthy`.', { maxLength: 2048 })),
-    serviceAccount: optional(name('Account whose token is tried by `InClusterToken`; `default` when left out.')),
+    serviceAccount: optional(name('ServiceAccount whose token the `InClusterToken` gate tests; `default` when left out.')),
   },
   {
     anyOf: GATE_TYPES.map((type) => {
@@ -96,7 +96,7 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
   maxClusters: defaulted(count('Maximum number of members, in any state.'), 8),
   scaleUpThreshold: defaulted(
     count(
-      'At or below this many Ready members, the pool creates one more for each member leased within `scaleDownAfter`, even if no lease is queued.',
+      'When at most this many members are Ready, the pool creates one extra member for each member that was leased during the last `scaleDownAfter`, even if no lease is queued.',
     ),
     0,
   ),
@@ -109,7 +109,7 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {
   maxRecycling: defaulted(
     count(
-      'Maximum number of outdated members recycled at once; 0 pauses their recycling, but new members still use the new template.',
+      'Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template.',
     ),
     1,
   ),
@@ -127,7 +127,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   ),
   keptTemplates: optional(
     count(
-      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or an active undo needs. Default: 10.',
+      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe keeps only the templates that a fallback, a pause or an active undo is using. Default: 10.',
       { maximum: MAX_REVISIONS },
     ),
   ),
@@ -171,7 +171,7 @@ export const DiagnosticsSchema = withRules(
 )
 
 export const SnapshotSchema = object(
-  'Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.',
+  'Restores new members from a snapshot instead of installing addons. Kobe makes the snapshot from an extra member, the golden member, which is never leased.',
   {
     enabled: defaulted(
       flag('Whether snapshots are used. A backend that does not support them builds every member from scratch.'),
@@ -179,12 +179,12 @@ export const SnapshotSchema = object(
     ),
     veleroNamespace: defaulted(
       name(
-        "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must be the one that the operator was given.",
+        "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must match the Velero namespace in the operator's configuration.",
       ),
       'velero',
     ),
     storageLocation: defaulted(
-      name('For `k3s` and `vkobe`: the BackupStorageLocation in that namespace whose bucket holds the backups.'),
+      name('For `k3s` and `vkobe`: the BackupStorageLocation in `veleroNamespace` whose bucket holds the backups.'),
       'default',
     ),
     goldenPrefix: defaulted(
@@ -195,7 +195,7 @@ export const SnapshotSchema = object(
     refreshOn: defaulted(
       choice(
         ['ProfileChange', 'Manual'],
-        'When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`.',
+        "When a snapshot is made. `ProfileChange`: whenever the template changes, and before `ttl` ends. `Manual`: only when you change the pool's annotation `kunobi.ninja/refresh-snapshot`.",
       ),
       'ProfileChange',
     ),

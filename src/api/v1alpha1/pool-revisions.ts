@@ -17,28 +17,28 @@ const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Supe
 
 export const RevisionSchema = object('One change of the spec hash or of the readiness gates.', {
   number: count('Number of the revision. Numbers are never reused.', { minimum: 1 }),
-  createdAt: timestamp('When Kobe first saw it.'),
+  createdAt: timestamp('When Kobe first saw the revision.'),
   source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
-  changes: optional(list('The first changed fields.', text('The path of a field, without its value.'))),
+  changes: optional(list('The first few fields that the revision changed.', text('The path of a field, without its value.'))),
   version: optional(
     object('Set if the revision changed the Kubernetes version. No other value of a template is recorded.', {
       from: text('The version before.'),
       to: text('The version after.'),
     }),
   ),
-  specHash: text('Spec hash of its members.', SPEC_HASH),
+  specHash: text('Spec hash of the members built from the revision.', SPEC_HASH),
   template: text(
     'Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.',
     SPEC_HASH,
   ),
-  gates: optional(text('Digest of its readiness gates.', SPEC_HASH)),
+  gates: optional(text("Digest of the revision's readiness gates.", SPEC_HASH)),
   restart: optional(count('The value that `status.restart` has with this revision.')),
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to this revision.'),
-  worked: optional(flag('Whether one of its members has been Ready with its addons started.')),
+  worked: optional(flag('Whether a member of the revision has been Ready with its addons started.')),
   undone: optional(flag('Whether the revision was undone. If so, its idle members are not leased.')),
-  reapplied: optional(list('Undone changes that this revision has applied again.', text('The path of a field.'))),
+  reapplied: optional(list('Changes that `kobe pool undo` had reverted and that this revision applies again.', text('The path of a field.'))),
   jobs: optional(
-    object('The results that `kobe with-lease` has reported.', {
+    object('The results of the commands that `kobe with-lease` ran on members of the revision.', {
       passed: longCount('Commands that exited with 0.'),
       failed: longCount('Commands that failed.'),
     }),
@@ -46,22 +46,22 @@ export const RevisionSchema = object('One change of the spec hash or of the read
 })
 
 export const PinSchema = object(
-  'Set by `kobe pool undo`, which pins the pool to `status.revision` in place of its spec.',
+  'Set by `kobe pool undo`. While it is set, the pool builds members from `status.revision` and not from its spec.',
   {
-    since: timestamp('When it was set.'),
+    since: timestamp('When the undo was requested.'),
     from: count('The revision that the pool returns to when the pin is cleared.'),
-    template: optional(text('Digest of the undone manifest, with its BootstrapConfigs.', SPEC_HASH)),
-    spec: optional(text("Digest of the undone manifest's template alone. The pin ends when it changes.", SPEC_HASH)),
-    gates: optional(text("Digest of the undone manifest's readiness gates. The pin ends when it changes.", SPEC_HASH)),
+    template: optional(text('Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.', SPEC_HASH)),
+    spec: optional(text('Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.', SPEC_HASH)),
+    gates: optional(text('Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.', SPEC_HASH)),
     bootstraps: optional(
       list(
-        'The BootstrapConfigs of the undone manifest.',
+        'The BootstrapConfigs of the pool manifest that `kobe pool undo` reverted.',
         object('One BootstrapConfig.', {
           name: name('Its name.'),
-          digest: text('Digest of its content at the time of the undo.', SPEC_HASH),
-          undone: optional(flag('Whether the undo reverted this BootstrapConfig. If so, editing it ends the pin.')),
+          digest: text('Digest of the BootstrapConfig at the time of `kobe pool undo`.', SPEC_HASH),
+          undone: optional(flag('Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.')),
           waiting: optional(
-            flag('Whether the BootstrapConfig was edited after the undo. The edit applies when the pin ends.'),
+            flag('Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.'),
           ),
         }),
       ),
@@ -70,12 +70,12 @@ export const PinSchema = object(
 )
 
 export const PauseSchema = object('Set by `kobe pool pause`.', {
-  since: timestamp('When it was set.'),
+  since: timestamp('When the upgrade was paused.'),
   revision: count('The revision that leases get, and that the pool is refilled from.'),
-  problem: optional(text('Why `revision` cannot be built. The pool then serves the current revision.')),
+  problem: optional(text('Why no member can be built from `pause.revision`. Leases then get the current revision.')),
 })
 
-export const TrialSchema = object('What is known about a current template that has not worked yet.', {
+export const TrialSchema = object('Set while no member of the current template has become Ready with its addons started.', {
   unstartedSince: optional(timestamp("When Kobe first saw that the template's addons had not started.")),
   failure: optional(text('Why the template counts as failed.')),
   undoTo: optional(count('The revision that `kobe pool undo` would return to.')),

@@ -10,24 +10,24 @@ const SuspicionSchema = object('Set once the change seems to have broken nodes. 
   raisedBy: optional(
     choice(
       ['Node', 'ServiceCheck'],
-      'What raised the suspicion. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if moved pods fail.',
+      'Why Kobe suspects that the change broke nodes. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if the reason is that moved pods fail.',
     ),
   ),
-  nodes: list('The suspect nodes.', nodeName, LIMIT),
+  nodes: list('The nodes that the change seems to have broken.', nodeName, LIMIT),
   controllers: uids('The controllers of the pods that Kobe moves off the suspect nodes.'),
   cause: text('What failed, and how.', { maxLength: 512 }),
   pods: optional(count('For `ServiceCheck`: how many moved pods the suspect nodes had.')),
-  movedAt: optional(timestamp('For `ServiceCheck`: when Kobe had moved all the pods that it could.')),
+  movedAt: optional(timestamp('For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes.')),
   waitUntil: optional(
     timestamp(
-      'Deadline for the failing pods to recover in place. Set if they may depend on pods that were waiting for a drained node.',
+      'Deadline for the failing pods to recover before Kobe moves them. Set if they may depend on pods that were waiting for a drained node.',
     ),
   ),
   movingSince: optional(timestamp('When Kobe began to move the failing pods to other nodes.')),
   culprit: optional(
     choice(
       ['Nodes', 'Workloads', 'Drain'],
-      'The likely cause. `Nodes`: the failing pods run on other nodes. `Workloads`: they fail there too. `Drain`: they recovered in place.',
+      'What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved.',
     ),
   ),
   culpritSince: optional(timestamp('When `culprit` got its current value.')),
@@ -52,17 +52,17 @@ const WatchedNodeSchema = object('One node.', {
 
 /** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
-  changed: optional(list('The latest nodes that this operation has changed in place.', nodeName, LIMIT)),
-  soakingPod: optional(name('UID of the moved pod that is Ready on a changed node.', { maxLength: 64 })),
+  changed: optional(list('The latest nodes that this operation has changed without replacing them.', nodeName, LIMIT)),
+  soakingPod: optional(name('UID of the moved pod that must stay Ready on a changed node, to show that the change works.', { maxLength: 64 })),
   soakUntil: optional(
     timestamp(
-      'The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.',
+      'The time until which `soakingPod` must stay Ready before other pods are moved. For Replace, it applies to the pods of the first batch.',
     ),
   ),
   proven: optional(flag('Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.')),
   watched: optional(
     keyedList(
-      'Nodes changed in place by the current and the last batch. Earlier nodes stay listed until `proven` is true.',
+      'Nodes that the current and the last batch changed without replacing them, which Kobe watches for problems. Earlier nodes stay listed until `proven` is true.',
       WatchedNodeSchema,
       ['name'],
       { maxItems: MAX_EVICTED },
@@ -72,10 +72,10 @@ export const PROOF_FIELDS = {
     object('The soak: a period throughout which the `Service` health checks must pass.', {
       stage: choice(
         ['Trial', 'Drain'],
-        '`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain.',
+        'Which period of passing `Service` checks this is. `Trial`: the one after the first pod has moved. `Drain`: the one after the other pods of that node have moved.',
       ),
-      since: timestamp('When the soak began, or began again after a failure.'),
-      passed: optional(flag('Whether the soak has passed.')),
+      since: timestamp('When the period in which the `Service` checks must pass began. A failure restarts it.'),
+      passed: optional(flag('Whether the `Service` checks have passed for the whole period.')),
     }),
   ),
   serviceFailures: optional(
@@ -86,7 +86,7 @@ export const PROOF_FIELDS = {
     }),
   ),
   serviceProven: optional(flag('Whether the `Service` checks have passed both stages of `serviceSoak`.')),
-  failingSince: optional(timestamp('Since when moved pods have been failing on changed nodes.')),
+  failingSince: optional(timestamp('When moved pods began to fail on changed nodes.')),
   suspicion: optional(SuspicionSchema),
 }
 
@@ -101,7 +101,7 @@ export const UNPROVEN_FIELDS = {
     ),
   ),
   unprovenNodes: optional(
-    list('Nodes with new settings or a new version that no moved pod has yet shown to work.', nodeName, LIMIT),
+    list('Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.', nodeName, LIMIT),
   ),
 }
 

@@ -21,14 +21,14 @@ export const RebootSettingsSchema = object(
       ['systemctl', 'reboot'],
     ),
     image: defaulted(
-      name('Image of the pods. It needs `sh` and `nsenter`, and the text tools of busybox to look for locks.', {
+      name('Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.', {
         maxLength: 512,
       }),
       'busybox:1.37',
     ),
     imagePullSecret: optional(name('Secret in `namespace` to pull the image with.', { maxLength: 253 })),
     namespace: defaulted(
-      name('Namespace of the pods in the managed cluster. It must admit privileged pods.', {
+      name('Namespace of the restart pods in the managed cluster. It must admit privileged pods.', {
         pattern: DNS_LABEL,
         maxLength: 63,
       }),
@@ -84,7 +84,7 @@ export const WebhookSettingsSchema = object(
     controlPlaneHealth: defaulted(
       choice(
         ['StaticPods', 'Webhook'] as const,
-        'Who reports on etcd and the API servers. `StaticPods`: the pods of kubeadm. `Webhook`: the action `health`; needed for other distributions and for machines of type `etcd`.',
+        'How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from the `health` action of your service, which other distributions and machines of type `etcd` need.',
       ),
       'StaticPods',
     ),

@@ -21,13 +21,13 @@ export const Reason = {
   // Failures in a pool
   /** Members failed to come up, three times or more in a row. */
   Failing: 'Failing',
-  /** Creation pauses after a failure. */
+  /** A member failed to come up, so the pool waits before it creates another. */
   Backoff: 'Backoff',
-  /** A member failed to come up, and the failure was added to the pool's count. */
+  /** A member failed to come up, which counts towards the pool's `consecutiveFailures`. */
   CreateFailed: 'CreateFailed',
-  /** A member did not become Ready in time. */
+  /** A member did not become Ready within `creatingTimeout`. */
   CreatingTimeout: 'CreatingTimeout',
-  /** A member is replaced because it failed or is unhealthy. */
+  /** A member failed or is unhealthy, for example because its Secret or Service was deleted from the host. It is replaced, but not while it is leased. */
   UnhealthyMember: 'UnhealthyMember',
   /** The host has no room for another member. */
   CapacityBlocked: 'CapacityBlocked',
@@ -37,7 +37,7 @@ export const Reason = {
   BootstrapUnreadable: 'BootstrapUnreadable',
 
   // Upgrading a pool
-  /** An input of the spec hash changed; the message names it. */
+  /** Something that members are built from has changed, so they are outdated. The message names the change. */
   SpecChanged: 'SpecChanged',
   /** An outdated Ready member is replaced. */
   DriftedReady: 'DriftedReady',
@@ -45,7 +45,7 @@ export const Reason = {
   DriftedCreating: 'DriftedCreating',
   /** An outdated member is not replaced yet, because fewer than `minReadyDuringUpgrade` members would be Ready. */
   HoldingForFloor: 'HoldingForFloor',
-  /** An outdated member is not replaced until the extra member that was created for the upgrade is Ready. */
+  /** The last available Ready member is outdated, but is kept until its replacement is Ready. */
   HoldingForSurge: 'HoldingForSurge',
   /** As many outdated members are being recycled as `upgradePolicy.maxRecycling` allows. */
   RecyclingLimited: 'RecyclingLimited',
@@ -73,17 +73,17 @@ export const Reason = {
   UndoneChangeReapplied: 'UndoneChangeReapplied',
   /** A pool is being deleted while `kobe pool undo` keeps it on an earlier revision. If it is created again from the same manifest, it will use the template that was undone. */
   PinLost: 'PinLost',
-  /** The history of a restored pool was read from its template Secrets. */
+  /** A pool without a status found template Secrets without an owner, for example after a restore from a backup, and read its revision history from them. */
   HistoryRestored: 'HistoryRestored',
-  /** A template Secret without an owner appeared after its pool had a history, so it is not used. */
+  /** A Secret with a pool template is ignored, because it has no owner and is not in the pool's revision history. Restore such Secrets before their pool. */
   TemplateNotAdopted: 'TemplateNotAdopted',
-  /** The readiness gates were edited, and no new member has passed them yet. */
+  /** The readiness gates were edited, but the pool is at `maxClusters`, so it cannot create a member to test them. */
   GatesUntested: 'GatesUntested',
-  /** An idle member is recycled because its revision was undone, or to make room for a member of the revision that a paused pool serves. */
+  /** An idle member is recycled because `kobe pool undo` reverted its revision, or because a paused pool needs room for a member of the revision that it leases out. */
   Withdrawn: 'Withdrawn',
-  /** The API server refused the Secret for a template, so no undo can return to its revision. */
+  /** The API server refused the Secret that stores a template, so `kobe pool undo` cannot return to that revision. */
   TemplateNotStored: 'TemplateNotStored',
-  /** Far more jobs fail on the current revision than on the one before. */
+  /** Far more commands of `kobe with-lease` fail on the pool's current revision than on the one before. */
   JobsFailing: 'JobsFailing',
   /** A new pool relies on a default that few users want. The message names the setting. */
   RiskyDefault: 'RiskyDefault',
@@ -93,7 +93,7 @@ export const Reason = {
   FloorNeverSatisfied: 'FloorNeverSatisfied',
   /** A surplus member is removed because the upgrade is over. */
   SurgeSurplus: 'SurgeSurplus',
-  /** A member has been in Recycling for longer than creation may take. */
+  /** Destroying a member has taken longer than `creatingTimeout`. */
   RecyclingStuck: 'RecyclingStuck',
 
   // Snapshots of a pool
@@ -103,11 +103,11 @@ export const Reason = {
   SnapshotSaved: 'SnapshotSaved',
   /** A snapshot could not be saved or restored; members are made from scratch instead. */
   SnapshotFailed: 'SnapshotFailed',
-  /** There is no room for a golden member under the pool's limit or on the host. */
+  /** The extra member from which the snapshot is made does not fit under `maxClusters` or on the host. */
   SnapshotNoRoom: 'SnapshotNoRoom',
   /** With `refreshOn: Manual`, no snapshot of the current template exists and none was requested. */
   SnapshotNotRequested: 'SnapshotNotRequested',
-  /** A restored member takes longer than one that is made from scratch. */
+  /** A member restored from the snapshot takes longer to become Ready than one that is made from scratch. */
   SnapshotSlower: 'SnapshotSlower',
   /** A snapshot is removed because it is outdated, expired, replaced or switched off. */
   SnapshotObsolete: 'SnapshotObsolete',
@@ -167,13 +167,13 @@ export const Reason = {
   KubeconfigUnusable: 'KubeconfigUnusable',
   /** A leased cluster is starting again. */
   Restarting: 'Restarting',
-  /** The cluster lost its data, its credentials or its address. */
+  /** The cluster's data is gone, for example with its server pod, volume or namespace. A lease on it ends. */
   DataLost: 'DataLost',
   /** The cluster is warm and free. */
   Ready: 'Ready',
   /** The cluster is bound to a lease. */
   Leased: 'Leased',
-  /** A probe failed. */
+  /** A health probe of the member failed. */
   HealthCheckFailing: 'HealthCheckFailing',
   /** A probe passed again after failures. */
   HealthCheckRecovered: 'HealthCheckRecovered',
@@ -189,7 +189,7 @@ export const Reason = {
   DestroyFailed: 'DestroyFailed',
   /** All of the cluster's resources are gone. */
   Destroyed: 'Destroyed',
-  /** Deletion waits for the lease to end. */
+  /** The instance is being deleted, but stays until its lease ends. */
   WaitingForLease: 'WaitingForLease',
   /** The instance's lease was deleted without having been ended, so the instance is recycled. */
   LeaseVanished: 'LeaseVanished',
@@ -243,7 +243,7 @@ export const Reason = {
   ReplicaStopped: 'ReplicaStopped',
   /** An operator replica that was shutting down cut an `exec` or `attach` session and could not tell the client, so the command's result is unknown. */
   ExitCodeLost: 'ExitCodeLost',
-  /** The lease stays until somebody acknowledges its teardown receipt. */
+  /** The ended lease is not deleted until somebody acknowledges the record of its cleanup with `kobe receipt LEASE --ack`. */
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',
 
   // Lease: why it waits
@@ -273,7 +273,7 @@ export const Reason = {
   UnmanagedMember: 'UnmanagedMember',
   /** Part of the spec is accepted but has no effect. */
   SpecIgnored: 'SpecIgnored',
-  /** Part of an addon or bootstrap was left out, or the member warned about it. The member still becomes Ready. */
+  /** Part of an addon or bootstrap was left out, or the member's API server returned a warning for it. The member still becomes Ready. */
   SetupWarning: 'SetupWarning',
   /** Another controller's finalizer keeps a deleted object from going away. */
   WaitingForFinalizer: 'WaitingForFinalizer',

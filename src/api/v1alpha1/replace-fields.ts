@@ -7,7 +7,7 @@ export const REPLACE_FIELDS = {
   maxSurge: optional(
     Type.Unsafe<number | string>({
       ...amount(
-        'For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`.',
+        'For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, up to `maxUnavailable` old nodes are removed before their replacements are created. Default: the value of `maxUnavailable`.',
       ),
       minimum: 0,
       pattern: '^(0|[1-9][0-9]{0,4}|([1-9]?[0-9]|100)%)$',

@@ -70,7 +70,7 @@ const RestartsSchema = object('Restarts that nodes request, as after a kernel up
 
 export const PolicySchema = object('When operations start and may proceed.', {
   freeze: optional(
-    object('While set, nothing new starts except a scale-up; work in progress finishes.', {
+    object('While set, Kobe takes no further node down. Nodes in progress are finished, and a scale-up can still start.', {
       reason: name('Reason for the freeze.', { maxLength: 1024 }),
     }),
   ),
@@ -96,7 +96,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   windows: optional(
     list(
-      'Maintenance windows. An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',
+      'Maintenance windows. An automatic operation starts a batch only if a window stays open for at least another `nodeTimeout`. Default: always open.',
       WindowSchema,
       { maxItems: 32 },
     ),
@@ -107,7 +107,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   bakeTime: optional(
     duration(
-      'How long an earlier wave must be up to date and healthy before a later one starts. If two clusters differ, the longer value applies. Default: 1m.',
+      'How long an earlier wave must be up to date and healthy before a later one starts. If the earlier and the later cluster set different values, the longer applies. Default: 1m.',
     ),
   ),
   maxUnavailableClusters: optional(
@@ -118,7 +118,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   blockedAfter: optional(
     duration(
-      'Automatic work is reported as blocked if it finishes no node for this long, or for a whole window. Default: 12h.',
+      'If automatic restarts or updates are due but no node is finished for this long, or for a whole maintenance window, Kobe sends the notification `Blocked`. Default: 12h.',
     ),
   ),
 })
@@ -134,28 +134,28 @@ export const FreezesStatusSchema = list(
   { maxItems: MAX_LISTED_FREEZES },
 )
 
-const WaitingSchema = object('Automatic work that is due. Also present while the cluster cannot be read.', {
+const WaitingSchema = object('Automatic restarts or updates that are due. Also present while the cluster cannot be read.', {
   nodes: count('Nodes that wait for a restart or an update.'),
-  since: timestamp('Since when some node has been waiting.'),
+  since: timestamp('When nodes began to wait for a restart or an update.'),
   stall: optional(
-    object('The time without progress. It begins while a window is open, and ends when a node is finished.', {
-      since: timestamp('When it began.'),
-      reason: name('What the work last waited for while a window was open.', { maxLength: 64 }),
+    object('The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.', {
+      since: timestamp('When progress stopped.'),
+      reason: name('What automatic work last waited for while a maintenance window was open.', { maxLength: 64 }),
       message: text('Details of `reason`.', { maxLength: 2048 }),
-      spansOpening: optional(flag('Whether a window has opened in this time.')),
-      blocked: optional(flag('Whether the stall has lasted for a whole window or for `policy.blockedAfter`.')),
+      spansOpening: optional(flag('Whether a maintenance window has opened since progress stopped.')),
+      blocked: optional(flag('Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.')),
     }),
   ),
 })
 
 export const PolicyStatusSchema = object(
-  'What the policy is doing. Present in automatic mode, with `restarts` and in a fleet.',
+  'The state of automatic updates and restarts. Present if `spec.policy` enables either, or if the cluster is in a fleet.',
   {
     observedGeneration: longCount('The `metadata.generation` this was computed from.'),
     reason: name('Stable reason code.', { maxLength: 64 }),
     message: text('What is outdated, and what the next operation waits for.', { maxLength: 2048 }),
     target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
-    targetSince: timestamp('When `target` was first seen.'),
+    targetSince: timestamp('When Kobe first saw the current desired settings, version and maximum age.'),
     settledSince: optional(timestamp('Since when the cluster has been up to date and healthy.')),
     fleetState: optional(
       choice(
@@ -168,20 +168,20 @@ export const PolicyStatusSchema = object(
     ),
     restartedAt: optional(timestamp('In a fleet: when the last restart was finished.')),
     waiting: optional(WaitingSchema),
-    nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
+    nextWindow: optional(timestamp('When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.')),
     attempt: optional(
-      object('The latest automatic operation for this target.', {
-        number: count('Sequence number, which is part of its name.'),
+      object('The latest automatic operation for the current desired settings.', {
+        number: count('Sequence number of the operation, which is part of its name.'),
         failures: count('Consecutive operations that failed or changed nothing.'),
         retryAt: optional(
-          timestamp('Earliest start of the next operation for the same target. Set when this one has ended.'),
+          timestamp('Earliest time at which Kobe tries the same settings again. Set when the operation has ended.'),
         ),
         reading: optional(
-          name('Hash of what the provider reported when a machine failed to apply its settings.', {
+          name('Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.', {
             maxLength: 64,
           }),
         ),
-        result: optional(text('How it ended.', { maxLength: 1024 })),
+        result: optional(text('How the operation ended.', { maxLength: 1024 })),
       }),
     ),
   },
