@@ -54,7 +54,7 @@ spec:
                           minLength: 1
                           type: string
                         certificateAuthority:
-                          description: "PEM of the CA behind the issuer's https URLs. Default: the system's CAs."
+                          description: "CA certificate, in PEM, with which Kobe verifies the issuer's https URLs. Default: the system's CAs."
                           minLength: 1
                           type: string
                         audience:
@@ -93,7 +93,7 @@ spec:
                           default:
                             - RS256
                         clientId:
-                          description: ID of the public client with which `kobe login` and the web page log in. If several policies set it, only the first is offered.
+                          description: ID of the public client with which `kobe login` and the web page log in. If several policies set it, users are offered only the first policy's login.
                           minLength: 1
                           type: string
                         scopes:
@@ -106,7 +106,7 @@ spec:
                             minLength: 1
                             type: string
                         pageClientId:
-                          description: "ID of a separate client for the web page, so that a logout there never ends `kobe login`. List it in `audience` too. Default: `clientId`."
+                          description: "ID of a separate client for the web page, so that a logout there never ends `kobe login`. List this ID in `audience` too. Default: `clientId`."
                           minLength: 1
                           type: string
                         pageScopes:
@@ -150,7 +150,7 @@ spec:
                             type: string
                           default: []
                         requireSignedBody:
-                          description: "If true, a request to create or extend a lease must sign its body, which the published client does not do. Other requests always need a signed body. Default: false."
+                          description: "If true, a request to create or extend a lease must sign its body. The client of the Rust Kobe, `kobectl`, does not, so it is then refused. Other requests always need a signed body. Default: false."
                           type: boolean
                       required:
                         - authorizedKeys
@@ -180,7 +180,7 @@ spec:
                         - name
                         - namespace
                     cloudstack:
-                      description: Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.
+                      description: Signed requests to the CloudStack-compatible `/client/api`. In `identity`, `{sub}` then stands for the name of the policy.
                       type: object
                       properties:
                         secretRef:
@@ -257,7 +257,7 @@ spec:
                         type: integer
                         default: 2
                       quarantine:
-                        description: "Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none."
+                        description: "Permissions on the members of `pools` that are quarantined because their cleanup could not be proven. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -279,7 +279,7 @@ spec:
                             - inspect
                           description: One verb.
                       upgrades:
-                        description: "The commands of `kobe pool` that may change the upgrades of `pools`. Default: none."
+                        description: "The `kobe pool` commands that the requester may run on `pools`. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -350,7 +350,7 @@ spec:
                           - maxConcurrentLeases
                           - resourceCeiling
                       clusters:
-                        description: "Permissions on managed clusters; entries add up. Default: none."
+                        description: "Permissions on managed clusters. If several entries match a cluster, the verbs of all of them apply. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -367,7 +367,7 @@ spec:
                                 minLength: 1
                                 type: string
                             verbs:
-                              description: "Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it."
+                              description: "Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: change the desired node settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               type: array

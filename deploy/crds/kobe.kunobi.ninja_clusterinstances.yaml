@@ -138,7 +138,7 @@ spec:
                           type: string
                           default: 10.248.0.0/20
                         networkPolicy:
-                          description: Give each member a NetworkPolicy that blocks private and link-local addresses.
+                          description: Give each member a NetworkPolicy that blocks its traffic to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -155,7 +155,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -196,7 +196,7 @@ spec:
                                 maxLength: 260
                                 type: string
                               secretRef:
-                                description: A Secret in the namespace of the pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
+                                description: A Secret in the namespace of the members' pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
                                 minLength: 1
                                 type: string
                             required:
@@ -207,7 +207,7 @@ spec:
                           type: object
                           properties:
                             claimName:
-                              description: A volume claim in the namespace of the pods that many pods can mount read-only.
+                              description: A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.
                               minLength: 1
                               type: string
                             hostPath:
@@ -301,7 +301,7 @@ spec:
                           description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                           x-kubernetes-preserve-unknown-fields: true
                         namespacePerMember:
-                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
+                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -359,7 +359,7 @@ spec:
                           type: integer
                           default: 8443
                         metricsPort:
-                          description: Port of the syncer's metrics and health checks.
+                          description: Port for the metrics and health checks of the syncer, which runs the member's pods on the host.
                           format: int32
                           minimum: 1
                           maximum: 65535
@@ -413,13 +413,13 @@ spec:
                             required:
                               - name
                         storeLimit:
-                          description: Size at which the member's own store refuses writes.
+                          description: Size at which the member's own database refuses writes.
                           minLength: 1
                           pattern: ^[1-9][0-9]{0,4}[MG]i$
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
@@ -465,11 +465,11 @@ spec:
                                     minimum: 0
                                     type: integer
                             priorityClassName:
-                              description: PriorityClass of the host for every pod.
+                              description: The host's PriorityClass that every guest pod gets.
                               minLength: 1
                               type: string
                             runtimeClassName:
-                              description: RuntimeClass of the host for every pod.
+                              description: The host's RuntimeClass that every guest pod gets.
                               minLength: 1
                               type: string
                             storageClasses:
@@ -482,14 +482,14 @@ spec:
                                 type: string
                             loadBalancerAnnotations:
                               type: object
-                              description: Annotations of the host's Service for each load balancer of a guest.
+                              description: Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
+                              description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
                               type: boolean
                             hostsImage:
-                              description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                               minLength: 1
                               type: string
                         ingress:
@@ -497,7 +497,7 @@ spec:
                           type: object
                           properties:
                             domain:
-                              description: Each member gets a name directly under this domain. Point `*.DOMAIN` at the controller.
+                              description: Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.
                               minLength: 1
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               maxLength: 189
@@ -522,7 +522,7 @@ spec:
                                   maxLength: 63
                                   type: string
                                 sectionName:
-                                  description: "Name of one of its listeners. Default: all that fit."
+                                  description: "Name of the Gateway's listener to use. Default: every listener that accepts the route."
                                   minLength: 1
                                   maxLength: 253
                                   type: string
@@ -545,7 +545,7 @@ spec:
                                     maxLength: 63
                                     type: string
                                   cidr:
-                                    description: Address range of a load balancer, or of the nodes if the controller uses their network.
+                                    description: Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.
                                     minLength: 1
                                     type: string
                             scheme:
@@ -567,7 +567,7 @@ spec:
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
-                              description: Annotations that a guest may set on the host.
+                              description: Annotations that are copied from a guest's Ingress to the host.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -624,7 +624,7 @@ spec:
                                   - type: integer
                                   - type: string
                         networkPolicy:
-                          description: Gives the member and its guest NetworkPolicies that block private and link-local addresses.
+                          description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -641,7 +641,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -670,7 +670,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -721,7 +721,7 @@ spec:
                           enum:
                             - sqlite
                             - memory
-                          description: "`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process."
+                          description: "Where a member keeps its objects. `sqlite`: in a file that survives restarts. `memory`: in memory, so they are lost when the process ends."
                           default: sqlite
                         workloads:
                           type: string
@@ -765,7 +765,7 @@ spec:
                           description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                           type: boolean
                         assumePresent:
-                          description: Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.
+                          description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -775,7 +775,7 @@ spec:
                             maxLength: 263
                             type: string
                         assumeReady:
-                          description: Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.
+                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -785,10 +785,10 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
+                          description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
                           type: boolean
                         failOnReferences:
-                          description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
+                          description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
                           type: boolean
                         unservedWebhooks:
                           type: string
@@ -828,7 +828,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     serverArgs:
-                      description: "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                      description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -897,7 +897,7 @@ spec:
                       type: object
                       properties:
                         node:
-                          description: Requirements on the nodes.
+                          description: Requirements on the host nodes that run the pods of a member.
                           type: object
                           properties:
                             selector:
@@ -981,7 +981,7 @@ spec:
                               enum:
                                 - Any
                                 - SameHost
-                              description: "`SameHost`: agents run on the node of their server."
+                              description: With `SameHost`, a member's agent pods run on the same host node as its server pod.
                           required:
                             - mode
                         interInstance:
@@ -989,7 +989,7 @@ spec:
                           type: object
                           properties:
                             spread:
-                              description: Keeps the servers of different members apart.
+                              description: Spreads the server pods of different members over host nodes or zones.
                               type: object
                               properties:
                                 strength:
@@ -1062,7 +1062,7 @@ spec:
                         type: object
                         properties:
                           repository:
-                            description: URL of a chart repository, or `oci://` and the path above the chart; without a login.
+                            description: URL of a chart repository, or `oci://` and the registry path without the name of the chart. It must not contain credentials.
                             pattern: ^(https?|oci)://[^@\s]+$
                             maxLength: 2048
                             type: string
@@ -1087,7 +1087,7 @@ spec:
                             minLength: 1
                             type: string
                           valuesYaml:
-                            description: The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
+                            description: The text of a values file, which overrides `valuesFile`. Use it to set a value to `null`, because `kubectl apply` drops a `null` from `values`.
                             type: string
                           values:
                             type: object
@@ -1100,7 +1100,7 @@ spec:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
                       holdUpgrade:
-                        description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        description: "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
                         type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text. Takes precedence over `url`.
@@ -1133,7 +1133,7 @@ spec:
                           type: string
                         default: {}
                       everyMember:
-                        description: Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.
+                        description: Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.
                         type: boolean
                     required:
                       - name
@@ -1253,14 +1253,14 @@ spec:
                         maxLength: 2048
                         type: string
                       serviceAccount:
-                        description: Account whose token is tried by `InClusterToken`; `default` when left out.
+                        description: ServiceAccount whose token the `InClusterToken` gate tests; `default` when left out.
                         minLength: 1
                         type: string
                     required:
                       - type
                   default: []
                 snapshot:
-                  description: "Not implemented: only a pool has snapshots. Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased."
+                  description: "Not implemented: only a pool has snapshots. Restores new members from a snapshot instead of installing addons. Kobe makes the snapshot from an extra member, the golden member, which is never leased."
                   type: object
                   properties:
                     enabled:
@@ -1268,12 +1268,12 @@ spec:
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: "Not implemented. For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must be the one that the operator was given."
+                      description: "Not implemented. For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must match the Velero namespace in the operator's configuration."
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: "Not implemented. For `k3s` and `vkobe`: the BackupStorageLocation in that namespace whose bucket holds the backups."
+                      description: "Not implemented. For `k3s` and `vkobe`: the BackupStorageLocation in `veleroNamespace` whose bucket holds the backups."
                       minLength: 1
                       type: string
                       default: default
@@ -1293,7 +1293,7 @@ spec:
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "Not implemented. When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                      description: "Not implemented. When a snapshot is made. `ProfileChange`: whenever the template changes, and before `ttl` ends. `Manual`: only when you change the pool's annotation `kunobi.ninja/refresh-snapshot`."
                       default: ProfileChange
               x-kubernetes-validations:
                 - rule: has(self.poolRef) || (has(self.backend) && has(self.cluster))
@@ -1343,7 +1343,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 specHashSources:
-                  description: A digest of each source of the spec hash.
+                  description: A separate digest of each input that members are built from, which shows what has changed.
                   type: object
                   properties:
                     version:
@@ -1365,7 +1365,7 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: Digest of what the backend would create now.
+                      description: Digest of the objects that the backend would create for a member.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -1512,7 +1512,7 @@ spec:
                   description: The bootstrap that is currently running.
                   type: string
                 idleSince:
-                  description: When it became idle.
+                  description: When the member became idle.
                   format: date-time
                   type: string
                 stateSince:
@@ -1520,16 +1520,16 @@ spec:
                   format: date-time
                   type: string
                 readySince:
-                  description: When it first became Ready.
+                  description: When the member first became Ready.
                   format: date-time
                   type: string
                 readyAfterMillis:
-                  description: Milliseconds from creation to Ready. Only in a pool with snapshots.
+                  description: Milliseconds from creation to Ready. Set only in a pool with snapshots.
                   format: int64
                   minimum: 0
                   type: integer
                 workloads:
-                  description: The last check of the workloads, before any lease. Set only until the template is known to work.
+                  description: Whether the member's workloads had started when Kobe last checked, before any lease. Set only until the pool's template is known to work.
                   type: object
                   properties:
                     notStarted:
@@ -1541,7 +1541,7 @@ spec:
                         type: object
                         properties:
                           workload:
-                            description: Its kind, namespace and name, such as `Deployment shop/web`.
+                            description: Kind, namespace and name of the workload, such as `Deployment shop/web`.
                             minLength: 1
                             type: string
                           addon:
@@ -1567,11 +1567,11 @@ spec:
                   required:
                     - notStarted
                 golden:
-                  description: "Set on a golden member, which is never leased: it is set up, saved and shut down."
+                  description: Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.
                   type: object
                   properties:
                     settings:
-                      description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
+                      description: Restores new members from a snapshot instead of installing addons. Kobe makes the snapshot from an extra member, the golden member, which is never leased.
                       type: object
                       properties:
                         enabled:
@@ -1579,12 +1579,12 @@ spec:
                           type: boolean
                           default: false
                         veleroNamespace:
-                          description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must be the one that the operator was given."
+                          description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must match the Velero namespace in the operator's configuration."
                           minLength: 1
                           type: string
                           default: velero
                         storageLocation:
-                          description: "For `k3s` and `vkobe`: the BackupStorageLocation in that namespace whose bucket holds the backups."
+                          description: "For `k3s` and `vkobe`: the BackupStorageLocation in `veleroNamespace` whose bucket holds the backups."
                           minLength: 1
                           type: string
                           default: default
@@ -1604,7 +1604,7 @@ spec:
                           enum:
                             - ProfileChange
                             - Manual
-                          description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                          description: "When a snapshot is made. `ProfileChange`: whenever the template changes, and before `ttl` ends. `Manual`: only when you change the pool's annotation `kunobi.ninja/refresh-snapshot`."
                           default: ProfileChange
                     savedAt:
                       description: When its snapshot was complete.
@@ -1632,7 +1632,7 @@ spec:
                         - name
                         - uid
                     settings:
-                      description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
+                      description: Restores new members from a snapshot instead of installing addons. Kobe makes the snapshot from an extra member, the golden member, which is never leased.
                       type: object
                       properties:
                         enabled:
@@ -1640,12 +1640,12 @@ spec:
                           type: boolean
                           default: false
                         veleroNamespace:
-                          description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must be the one that the operator was given."
+                          description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must match the Velero namespace in the operator's configuration."
                           minLength: 1
                           type: string
                           default: velero
                         storageLocation:
-                          description: "For `k3s` and `vkobe`: the BackupStorageLocation in that namespace whose bucket holds the backups."
+                          description: "For `k3s` and `vkobe`: the BackupStorageLocation in `veleroNamespace` whose bucket holds the backups."
                           minLength: 1
                           type: string
                           default: default
@@ -1665,7 +1665,7 @@ spec:
                           enum:
                             - ProfileChange
                             - Manual
-                          description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                          description: "When a snapshot is made. `ProfileChange`: whenever the template changes, and before `ttl` ends. `Manual`: only when you change the pool's annotation `kunobi.ninja/refresh-snapshot`."
                           default: ProfileChange
                     restoredAt:
                       description: When the restore was complete.
@@ -1694,7 +1694,7 @@ spec:
                   type: integer
                   default: 0
                 lastProbeTime:
-                  description: When it was last probed.
+                  description: When the member was last probed.
                   format: date-time
                   type: string
                 network:
@@ -1825,7 +1825,7 @@ spec:
                               type: string
                               default: 10.248.0.0/20
                             networkPolicy:
-                              description: Give each member a NetworkPolicy that blocks private and link-local addresses.
+                              description: Give each member a NetworkPolicy that blocks its traffic to private and link-local addresses.
                               type: boolean
                               default: true
                             allowEgress:
@@ -1842,7 +1842,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A host namespace whose pods may be reached. Other members stay blocked.
+                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -1883,7 +1883,7 @@ spec:
                                     maxLength: 260
                                     type: string
                                   secretRef:
-                                    description: A Secret in the namespace of the pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
+                                    description: A Secret in the namespace of the members' pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
                                     minLength: 1
                                     type: string
                                 required:
@@ -1894,7 +1894,7 @@ spec:
                               type: object
                               properties:
                                 claimName:
-                                  description: A volume claim in the namespace of the pods that many pods can mount read-only.
+                                  description: A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.
                                   minLength: 1
                                   type: string
                                 hostPath:
@@ -1988,7 +1988,7 @@ spec:
                               description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                               x-kubernetes-preserve-unknown-fields: true
                             namespacePerMember:
-                              description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
+                              description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false."
                               type: boolean
                           x-kubernetes-validations:
                             - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -2046,7 +2046,7 @@ spec:
                               type: integer
                               default: 8443
                             metricsPort:
-                              description: Port of the syncer's metrics and health checks.
+                              description: Port for the metrics and health checks of the syncer, which runs the member's pods on the host.
                               format: int32
                               minimum: 1
                               maximum: 65535
@@ -2100,13 +2100,13 @@ spec:
                                 required:
                                   - name
                             storeLimit:
-                              description: Size at which the member's own store refuses writes.
+                              description: Size at which the member's own database refuses writes.
                               minLength: 1
                               pattern: ^[1-9][0-9]{0,4}[MG]i$
                               type: string
                               default: 512Mi
                             serviceCidr:
-                              description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                              description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                               minLength: 1
                               pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                               type: string
@@ -2152,11 +2152,11 @@ spec:
                                         minimum: 0
                                         type: integer
                                 priorityClassName:
-                                  description: PriorityClass of the host for every pod.
+                                  description: The host's PriorityClass that every guest pod gets.
                                   minLength: 1
                                   type: string
                                 runtimeClassName:
-                                  description: RuntimeClass of the host for every pod.
+                                  description: The host's RuntimeClass that every guest pod gets.
                                   minLength: 1
                                   type: string
                                 storageClasses:
@@ -2169,14 +2169,14 @@ spec:
                                     type: string
                                 loadBalancerAnnotations:
                                   type: object
-                                  description: Annotations of the host's Service for each load balancer of a guest.
+                                  description: Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.
                                   additionalProperties:
                                     type: string
                                 alwaysPullImages:
-                                  description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
+                                  description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
                                   type: boolean
                                 hostsImage:
-                                  description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                                  description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                                   minLength: 1
                                   type: string
                             ingress:
@@ -2184,7 +2184,7 @@ spec:
                               type: object
                               properties:
                                 domain:
-                                  description: Each member gets a name directly under this domain. Point `*.DOMAIN` at the controller.
+                                  description: Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.
                                   minLength: 1
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   maxLength: 189
@@ -2209,7 +2209,7 @@ spec:
                                       maxLength: 63
                                       type: string
                                     sectionName:
-                                      description: "Name of one of its listeners. Default: all that fit."
+                                      description: "Name of the Gateway's listener to use. Default: every listener that accepts the route."
                                       minLength: 1
                                       maxLength: 253
                                       type: string
@@ -2232,7 +2232,7 @@ spec:
                                         maxLength: 63
                                         type: string
                                       cidr:
-                                        description: Address range of a load balancer, or of the nodes if the controller uses their network.
+                                        description: Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.
                                         minLength: 1
                                         type: string
                                 scheme:
@@ -2254,7 +2254,7 @@ spec:
                                   additionalProperties:
                                     type: string
                                 allowedAnnotations:
-                                  description: Annotations that a guest may set on the host.
+                                  description: Annotations that are copied from a guest's Ingress to the host.
                                   x-kubernetes-list-type: atomic
                                   type: array
                                   items:
@@ -2311,7 +2311,7 @@ spec:
                                       - type: integer
                                       - type: string
                             networkPolicy:
-                              description: Gives the member and its guest NetworkPolicies that block private and link-local addresses.
+                              description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
                               type: boolean
                               default: true
                             allowEgress:
@@ -2328,7 +2328,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A host namespace whose pods may be reached. Other members stay blocked.
+                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -2357,7 +2357,7 @@ spec:
                                     minLength: 1
                                     type: string
                                   namespace:
-                                    description: A host namespace whose pods may be reached. Other members stay blocked.
+                                    description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                     minLength: 1
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     maxLength: 63
@@ -2408,7 +2408,7 @@ spec:
                               enum:
                                 - sqlite
                                 - memory
-                              description: "`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process."
+                              description: "Where a member keeps its objects. `sqlite`: in a file that survives restarts. `memory`: in memory, so they are lost when the process ends."
                               default: sqlite
                             workloads:
                               type: string
@@ -2452,7 +2452,7 @@ spec:
                               description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                               type: boolean
                             assumePresent:
-                              description: Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.
+                              description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
                               x-kubernetes-list-type: atomic
                               maxItems: 100
                               type: array
@@ -2462,7 +2462,7 @@ spec:
                                 maxLength: 263
                                 type: string
                             assumeReady:
-                              description: Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.
+                              description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
                               x-kubernetes-list-type: atomic
                               maxItems: 100
                               type: array
@@ -2472,10 +2472,10 @@ spec:
                                 maxLength: 253
                                 type: string
                             declaredOnly:
-                              description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
+                              description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
                               type: boolean
                             failOnReferences:
-                              description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
+                              description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
                               type: boolean
                             unservedWebhooks:
                               type: string
@@ -2519,7 +2519,7 @@ spec:
                           maximum: 2147483647
                           type: integer
                         serverArgs:
-                          description: "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                          description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -2588,7 +2588,7 @@ spec:
                           type: object
                           properties:
                             node:
-                              description: Requirements on the nodes.
+                              description: Requirements on the host nodes that run the pods of a member.
                               type: object
                               properties:
                                 selector:
@@ -2672,7 +2672,7 @@ spec:
                                   enum:
                                     - Any
                                     - SameHost
-                                  description: "`SameHost`: agents run on the node of their server."
+                                  description: With `SameHost`, a member's agent pods run on the same host node as its server pod.
                               required:
                                 - mode
                             interInstance:
@@ -2680,7 +2680,7 @@ spec:
                               type: object
                               properties:
                                 spread:
-                                  description: Keeps the servers of different members apart.
+                                  description: Spreads the server pods of different members over host nodes or zones.
                                   type: object
                                   properties:
                                     strength:
@@ -2778,7 +2778,7 @@ spec:
                   required:
                     - operatorVersion
                 creationManifest:
-                  description: The parts of the cluster, recorded before the instance is bound. A verified cleanup adds parts that appeared later.
+                  description: The objects, processes and files that make up the cluster, recorded before it is leased. A verified cleanup adds those that appeared later, and checks that each is gone.
                   x-kubernetes-list-type: atomic
                   maxItems: 1000
                   type: array
@@ -2837,7 +2837,7 @@ spec:
                       minLength: 1
                       type: string
                     subjects:
-                      description: What could not be proven gone.
+                      description: The parts of the cluster that Kobe could not prove to be deleted.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -2851,7 +2851,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     lastRetry:
-                      description: Value of the `quarantine-retry` annotation that was last carried out.
+                      description: Value of the `quarantine-retry` annotation for which Kobe last retried the cleanup.
                       type: string
                   required:
                     - since

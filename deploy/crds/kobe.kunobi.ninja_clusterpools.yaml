@@ -44,7 +44,7 @@ spec:
                   type: integer
                   default: 3
                 maxClusters:
-                  description: Maximum number of members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.
+                  description: "Maximum number of members of a fixed-size pool, including those that are leased or being destroyed. Default: `size` + 10. Ignored when `scaling` is set."
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -145,7 +145,7 @@ spec:
                           type: string
                           default: 10.248.0.0/20
                         networkPolicy:
-                          description: Give each member a NetworkPolicy that blocks private and link-local addresses.
+                          description: Give each member a NetworkPolicy that blocks its traffic to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -162,7 +162,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -203,7 +203,7 @@ spec:
                                 maxLength: 260
                                 type: string
                               secretRef:
-                                description: A Secret in the namespace of the pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
+                                description: A Secret in the namespace of the members' pods. The keys `username` and `password`, or `.dockerconfigjson`, give the login, and `ca.crt` gives the CA. Lease holders can read them.
                                 minLength: 1
                                 type: string
                             required:
@@ -214,7 +214,7 @@ spec:
                           type: object
                           properties:
                             claimName:
-                              description: A volume claim in the namespace of the pods that many pods can mount read-only.
+                              description: A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.
                               minLength: 1
                               type: string
                             hostPath:
@@ -308,7 +308,7 @@ spec:
                           description: The `spec.clusterNetwork` of the Cluster, such as its pod address ranges.
                           x-kubernetes-preserve-unknown-fields: true
                         namespacePerMember:
-                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Providers that run pods beside the Cluster need this. Default: false."
+                          description: "Creates each Cluster in its own namespace instead of the pool's, and deletes both together. Set it for providers that run pods in the namespace of the Cluster, such as k0smotron. Default: false."
                           type: boolean
                       x-kubernetes-validations:
                         - rule: has(self.topology) || (has(self.infrastructureApiVersion) && has(self.infrastructureKind))
@@ -366,7 +366,7 @@ spec:
                           type: integer
                           default: 8443
                         metricsPort:
-                          description: Port of the syncer's metrics and health checks.
+                          description: Port for the metrics and health checks of the syncer, which runs the member's pods on the host.
                           format: int32
                           minimum: 1
                           maximum: 65535
@@ -420,13 +420,13 @@ spec:
                             required:
                               - name
                         storeLimit:
-                          description: Size at which the member's own store refuses writes.
+                          description: Size at which the member's own database refuses writes.
                           minLength: 1
                           pattern: ^[1-9][0-9]{0,4}[MG]i$
                           type: string
                           default: 512Mi
                         serviceCidr:
-                          description: "An address range that contains the host's Service range. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
+                          description: "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on."
                           minLength: 1
                           pattern: ^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$
                           type: string
@@ -472,11 +472,11 @@ spec:
                                     minimum: 0
                                     type: integer
                             priorityClassName:
-                              description: PriorityClass of the host for every pod.
+                              description: The host's PriorityClass that every guest pod gets.
                               minLength: 1
                               type: string
                             runtimeClassName:
-                              description: RuntimeClass of the host for every pod.
+                              description: The host's RuntimeClass that every guest pod gets.
                               minLength: 1
                               type: string
                             storageClasses:
@@ -489,14 +489,14 @@ spec:
                                 type: string
                             loadBalancerAnnotations:
                               type: object
-                              description: Annotations of the host's Service for each load balancer of a guest.
+                              description: Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.
                               additionalProperties:
                                 type: string
                             alwaysPullImages:
-                              description: "Sets `imagePullPolicy: Always`, so that a pod needs access to an image even if its node has it."
+                              description: "Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it."
                               type: boolean
                             hostsImage:
-                              description: "Image of the init container that writes a pod's full name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
+                              description: "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture."
                               minLength: 1
                               type: string
                         ingress:
@@ -504,7 +504,7 @@ spec:
                           type: object
                           properties:
                             domain:
-                              description: Each member gets a name directly under this domain. Point `*.DOMAIN` at the controller.
+                              description: Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.
                               minLength: 1
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                               maxLength: 189
@@ -529,7 +529,7 @@ spec:
                                   maxLength: 63
                                   type: string
                                 sectionName:
-                                  description: "Name of one of its listeners. Default: all that fit."
+                                  description: "Name of the Gateway's listener to use. Default: every listener that accepts the route."
                                   minLength: 1
                                   maxLength: 253
                                   type: string
@@ -552,7 +552,7 @@ spec:
                                     maxLength: 63
                                     type: string
                                   cidr:
-                                    description: Address range of a load balancer, or of the nodes if the controller uses their network.
+                                    description: Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.
                                     minLength: 1
                                     type: string
                             scheme:
@@ -574,7 +574,7 @@ spec:
                               additionalProperties:
                                 type: string
                             allowedAnnotations:
-                              description: Annotations that a guest may set on the host.
+                              description: Annotations that are copied from a guest's Ingress to the host.
                               x-kubernetes-list-type: atomic
                               type: array
                               items:
@@ -631,7 +631,7 @@ spec:
                                   - type: integer
                                   - type: string
                         networkPolicy:
-                          description: Gives the member and its guest NetworkPolicies that block private and link-local addresses.
+                          description: Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.
                           type: boolean
                           default: true
                         allowEgress:
@@ -648,7 +648,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -677,7 +677,7 @@ spec:
                                 minLength: 1
                                 type: string
                               namespace:
-                                description: A host namespace whose pods may be reached. Other members stay blocked.
+                                description: A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.
                                 minLength: 1
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 maxLength: 63
@@ -728,7 +728,7 @@ spec:
                           enum:
                             - sqlite
                             - memory
-                          description: "`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process."
+                          description: "Where a member keeps its objects. `sqlite`: in a file that survives restarts. `memory`: in memory, so they are lost when the process ends."
                           default: sqlite
                         workloads:
                           type: string
@@ -772,7 +772,7 @@ spec:
                           description: If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.
                           type: boolean
                         assumePresent:
-                          description: Secrets and ConfigMaps that a program would write on a real cluster, and unsafe sysctls that its kubelets allow. Pods start without them, and get the Warning Event `AssumedPresent`.
+                          description: Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -782,7 +782,7 @@ spec:
                             maxLength: 263
                             type: string
                         assumeReady:
-                          description: Custom resources whose objects a controller would reconcile on a real cluster. They get the condition `Ready` and their `observedGeneration`.
+                          description: Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.
                           x-kubernetes-list-type: atomic
                           maxItems: 100
                           type: array
@@ -792,10 +792,10 @@ spec:
                             maxLength: 253
                             type: string
                         declaredOnly:
-                          description: If true, a missing object is tolerated only if it is declared, as in `assumePresent`. By default, it is also tolerated if a hook or operator may create it.
+                          description: If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.
                           type: boolean
                         failOnReferences:
-                          description: If true, a broken reference between objects fails the job that uses a `strict` cluster. By default, it causes a warning.
+                          description: If true, a broken reference between objects fails the CI job that has leased a `strict` cluster. By default, the job only gets a `BrokenReference` warning.
                           type: boolean
                         unservedWebhooks:
                           type: string
@@ -837,7 +837,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     serverArgs:
-                      description: "Extra arguments of the server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
+                      description: "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -906,7 +906,7 @@ spec:
                       type: object
                       properties:
                         node:
-                          description: Requirements on the nodes.
+                          description: Requirements on the host nodes that run the pods of a member.
                           type: object
                           properties:
                             selector:
@@ -990,7 +990,7 @@ spec:
                               enum:
                                 - Any
                                 - SameHost
-                              description: "`SameHost`: agents run on the node of their server."
+                              description: With `SameHost`, a member's agent pods run on the same host node as its server pod.
                           required:
                             - mode
                         interInstance:
@@ -998,7 +998,7 @@ spec:
                           type: object
                           properties:
                             spread:
-                              description: Keeps the servers of different members apart.
+                              description: Spreads the server pods of different members over host nodes or zones.
                               type: object
                               properties:
                                 strength:
@@ -1073,7 +1073,7 @@ spec:
                         type: object
                         properties:
                           repository:
-                            description: URL of a chart repository, or `oci://` and the path above the chart; without a login.
+                            description: URL of a chart repository, or `oci://` and the registry path without the name of the chart. It must not contain credentials.
                             pattern: ^(https?|oci)://[^@\s]+$
                             maxLength: 2048
                             type: string
@@ -1098,7 +1098,7 @@ spec:
                             minLength: 1
                             type: string
                           valuesYaml:
-                            description: The text of a values file, which overrides `valuesFile`. Unlike `values`, it keeps a `null` under `kubectl apply`.
+                            description: The text of a values file, which overrides `valuesFile`. Use it to set a value to `null`, because `kubectl apply` drops a `null` from `values`.
                             type: string
                           values:
                             type: object
@@ -1111,7 +1111,7 @@ spec:
                           - rule: "has(self.path) ? !(has(self.repository) || has(self.name) || has(self.version) || has(self.secretRef)) : has(self.repository) && has(self.name) && has(self.version)"
                             message: give either repository, name and version, or path
                       holdUpgrade:
-                        description: "Whether an upgrade waits until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
+                        description: "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true."
                         type: boolean
                       manifest:
                         description: Kubernetes manifests as YAML text. Takes precedence over `url`.
@@ -1144,7 +1144,7 @@ spec:
                           type: string
                         default: {}
                       everyMember:
-                        description: Runs the bootstrap also in members restored from a snapshot, for example to generate Secrets.
+                        description: Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.
                         type: boolean
                     required:
                       - name
@@ -1285,7 +1285,7 @@ spec:
                         maxLength: 2048
                         type: string
                       serviceAccount:
-                        description: Account whose token is tried by `InClusterToken`; `default` when left out.
+                        description: ServiceAccount whose token the `InClusterToken` gate tests; `default` when left out.
                         minLength: 1
                         type: string
                     required:
@@ -1310,7 +1310,7 @@ spec:
                       type: integer
                       default: 8
                     scaleUpThreshold:
-                      description: At or below this many Ready members, the pool creates one more for each member leased within `scaleDownAfter`, even if no lease is queued.
+                      description: When at most this many members are Ready, the pool creates one extra member for each member that was leased during the last `scaleDownAfter`, even if no lease is queued.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1382,7 +1382,7 @@ spec:
                     - rule: self.matches("^\\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\\s*$")
                       message: must be a duration above zero with the units d, h, m or s, such as 30m, 1h30m, 1.5h or 7d
                 cleanupTimeout:
-                  description: "How long a verified cleanup may take before the member is quarantined. Default: `5m`."
+                  description: "How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`."
                   maxLength: 64
                   type: string
                   x-kubernetes-validations:
@@ -1393,7 +1393,7 @@ spec:
                   type: object
                   properties:
                     maxRecycling:
-                      description: Maximum number of outdated members recycled at once; 0 pauses their recycling, but new members still use the new template.
+                      description: Maximum number of outdated members that are replaced at once. With 0, none is replaced, but new members still use the new template.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -1419,7 +1419,7 @@ spec:
                         - LastWorking
                       description: "`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`."
                     keptTemplates:
-                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe stores only what a fallback, a pause or an active undo needs. Default: 10."
+                      description: "How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe keeps only the templates that a fallback, a pause or an active undo is using. Default: 10."
                       format: int32
                       minimum: 0
                       maximum: 10
@@ -1471,7 +1471,7 @@ spec:
                       reason: FieldValueForbidden
                       fieldPath: .includeSecrets
                 snapshot:
-                  description: Restores new members from a snapshot instead of installing addons. The snapshot is made from a golden member, which is never leased.
+                  description: Restores new members from a snapshot instead of installing addons. Kobe makes the snapshot from an extra member, the golden member, which is never leased.
                   type: object
                   properties:
                     enabled:
@@ -1479,12 +1479,12 @@ spec:
                       type: boolean
                       default: false
                     veleroNamespace:
-                      description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must be the one that the operator was given."
+                      description: "For `k3s` and `vkobe`: the namespace in which Velero's pods run. It must match the Velero namespace in the operator's configuration."
                       minLength: 1
                       type: string
                       default: velero
                     storageLocation:
-                      description: "For `k3s` and `vkobe`: the BackupStorageLocation in that namespace whose bucket holds the backups."
+                      description: "For `k3s` and `vkobe`: the BackupStorageLocation in `veleroNamespace` whose bucket holds the backups."
                       minLength: 1
                       type: string
                       default: default
@@ -1506,7 +1506,7 @@ spec:
                       enum:
                         - ProfileChange
                         - Manual
-                      description: "When a snapshot is made. `ProfileChange`: for each template, and before `ttl` ends. `Manual`: only for a new value of the annotation `kunobi.ninja/refresh-snapshot`."
+                      description: "When a snapshot is made. `ProfileChange`: whenever the template changes, and before `ttl` ends. `Manual`: only when you change the pool's annotation `kunobi.ninja/refresh-snapshot`."
                       default: ProfileChange
             status:
               description: Observed state of the pool.
@@ -1564,7 +1564,7 @@ spec:
                   type: integer
                   default: 0
                 quarantined:
-                  description: Members whose cleanup could not be proven; they count against the pool limit.
+                  description: Members that Kobe could not prove to be fully deleted. They count towards `maxClusters`.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1578,7 +1578,7 @@ spec:
                   type: integer
                   default: 0
                 warmTarget:
-                  description: Members that should be Ready or Creating, including surge and queued demand.
+                  description: Members that should be Ready or Creating, including the extra members for an upgrade and for queued leases.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1591,7 +1591,7 @@ spec:
                   type: integer
                   default: 0
                 currentSpecHash:
-                  description: Spec hash of the current template.
+                  description: "The spec hash: a digest of everything that new members are built from."
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 currentGates:
@@ -1599,7 +1599,7 @@ spec:
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 specHashSources:
-                  description: A digest of each source of the spec hash.
+                  description: A separate digest of each input that members are built from, which shows what has changed.
                   type: object
                   properties:
                     version:
@@ -1621,7 +1621,7 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: Digest of what the backend would create now.
+                      description: Digest of the objects that the backend would create for a member.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -1631,7 +1631,7 @@ spec:
                     - bootstraps
                     - workload
                 workingSpecHash:
-                  description: Spec hash of the last template with a Ready member whose addons started.
+                  description: "Spec hash of the last template that worked: one of its members became Ready and its addons started."
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 excusedWorkloads:
@@ -1690,11 +1690,11 @@ spec:
                             maxLength: 4096
                             type: string
                           at:
-                            description: When it failed.
+                            description: When the member failed.
                             format: date-time
                             type: string
                           specHash:
-                            description: The member's spec hash. After a template change, Kobe retries immediately.
+                            description: The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.
                             pattern: ^[0-9a-f]{16}$
                             type: string
                         required:
@@ -1734,7 +1734,7 @@ spec:
                         maximum: 2147483647
                         type: integer
                       createdAt:
-                        description: When Kobe first saw it.
+                        description: When Kobe first saw the revision.
                         format: date-time
                         type: string
                       source:
@@ -1747,7 +1747,7 @@ spec:
                           - Kobe
                         description: What made the change.
                       changes:
-                        description: The first changed fields.
+                        description: The first few fields that the revision changed.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
@@ -1767,7 +1767,7 @@ spec:
                           - from
                           - to
                       specHash:
-                        description: Spec hash of its members.
+                        description: Spec hash of the members built from the revision.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       template:
@@ -1775,7 +1775,7 @@ spec:
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       gates:
-                        description: Digest of its readiness gates.
+                        description: Digest of the revision's readiness gates.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                       restart:
@@ -1794,20 +1794,20 @@ spec:
                           - Superseded
                         description: The result of the upgrade to this revision.
                       worked:
-                        description: Whether one of its members has been Ready with its addons started.
+                        description: Whether a member of the revision has been Ready with its addons started.
                         type: boolean
                       undone:
                         description: Whether the revision was undone. If so, its idle members are not leased.
                         type: boolean
                       reapplied:
-                        description: Undone changes that this revision has applied again.
+                        description: Changes that `kobe pool undo` had reverted and that this revision applies again.
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
                           description: The path of a field.
                           type: string
                       jobs:
-                        description: The results that `kobe with-lease` has reported.
+                        description: The results of the commands that `kobe with-lease` ran on members of the revision.
                         type: object
                         properties:
                           passed:
@@ -1831,7 +1831,7 @@ spec:
                       - template
                       - outcome
                 trial:
-                  description: What is known about a current template that has not worked yet.
+                  description: Set while no member of the current template has become Ready with its addons started.
                   type: object
                   properties:
                     unstartedSince:
@@ -1848,11 +1848,11 @@ spec:
                       maximum: 2147483647
                       type: integer
                 pin:
-                  description: Set by `kobe pool undo`, which pins the pool to `status.revision` in place of its spec.
+                  description: Set by `kobe pool undo`. While it is set, the pool builds members from `status.revision` and not from its spec.
                   type: object
                   properties:
                     since:
-                      description: When it was set.
+                      description: When the undo was requested.
                       format: date-time
                       type: string
                     from:
@@ -1862,19 +1862,19 @@ spec:
                       maximum: 2147483647
                       type: integer
                     template:
-                      description: Digest of the undone manifest, with its BootstrapConfigs.
+                      description: Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     spec:
-                      description: Digest of the undone manifest's template alone. The pin ends when it changes.
+                      description: Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     gates:
-                      description: Digest of the undone manifest's readiness gates. The pin ends when it changes.
+                      description: Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
-                      description: The BootstrapConfigs of the undone manifest.
+                      description: The BootstrapConfigs of the pool manifest that `kobe pool undo` reverted.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1886,14 +1886,14 @@ spec:
                             minLength: 1
                             type: string
                           digest:
-                            description: Digest of its content at the time of the undo.
+                            description: Digest of the BootstrapConfig at the time of `kobe pool undo`.
                             pattern: ^[0-9a-f]{16}$
                             type: string
                           undone:
-                            description: Whether the undo reverted this BootstrapConfig. If so, editing it ends the pin.
+                            description: Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.
                             type: boolean
                           waiting:
-                            description: Whether the BootstrapConfig was edited after the undo. The edit applies when the pin ends.
+                            description: Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.
                             type: boolean
                         required:
                           - name
@@ -1906,7 +1906,7 @@ spec:
                   type: object
                   properties:
                     since:
-                      description: When it was set.
+                      description: When the upgrade was paused.
                       format: date-time
                       type: string
                     revision:
@@ -1916,13 +1916,13 @@ spec:
                       maximum: 2147483647
                       type: integer
                     problem:
-                      description: Why `revision` cannot be built. The pool then serves the current revision.
+                      description: Why no member can be built from `pause.revision`. Leases then get the current revision.
                       type: string
                   required:
                     - since
                     - revision
                 restart:
-                  description: A number that `kobe pool restart` sets to change the spec hash.
+                  description: A number that `kobe pool restart` sets to make all members outdated, so that they are replaced.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1937,11 +1937,11 @@ spec:
                       minimum: 0
                       type: integer
                     since:
-                      description: When the first timed out.
+                      description: When the first lease of the series timed out.
                       format: date-time
                       type: string
                     lastAt:
-                      description: When the last timed out.
+                      description: When the last lease of the series timed out.
                       format: date-time
                       type: string
                   required:
@@ -1955,7 +1955,7 @@ spec:
                   type: integer
                   default: 0
                 effectiveSurge:
-                  description: How much of `maxSurge` fits under the pool's member limit right now.
+                  description: How many of the extra members that `maxSurge` allows fit under `maxClusters` right now.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -1965,7 +1965,7 @@ spec:
                   type: object
                   properties:
                     startedAt:
-                      description: When it began.
+                      description: When the upgrade began.
                       format: date-time
                       type: string
                     oldHash:
@@ -2021,11 +2021,11 @@ spec:
                         maxLength: 4096
                         type: string
                       at:
-                        description: When it failed.
+                        description: When the member failed.
                         format: date-time
                         type: string
                       specHash:
-                        description: The member's spec hash. After a template change, Kobe retries immediately.
+                        description: The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                     required:
@@ -2053,7 +2053,7 @@ spec:
                       format: date-time
                       type: string
                     freshMillis:
-                      description: Milliseconds that this template's latest member without a snapshot took to become Ready.
+                      description: Milliseconds that the latest member built from scratch with this template took to become Ready.
                       format: int64
                       minimum: 0
                       type: integer
@@ -2094,7 +2094,7 @@ spec:
                       description: Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.
                       type: string
                     requestedAfter:
-                      description: Set while a refresh is due. The new snapshot must come from a member with a higher number than this.
+                      description: Set while a refresh is due. The new snapshot must come from a member created after the member with this number.
                       format: int64
                       minimum: 0
                       type: integer

@@ -41,7 +41,7 @@ spec:
                   enum:
                     - etcd
                     - kine-sqlite
-                  description: The kind of server. Members refuse `kine-sqlite`, which cannot delete a prefix.
+                  description: The kind of server. Only `etcd` works, because `kine-sqlite` cannot delete all keys of a member by their prefix.
                 endpoints:
                   description: Client URLs of the store.
                   x-kubernetes-list-type: atomic
@@ -53,7 +53,7 @@ spec:
                     pattern: ^https?://[^\s,@]+$
                     type: string
                 tls:
-                  description: Mutual TLS for the endpoints. Members refuse a store that admits clients without a certificate.
+                  description: Mutual TLS for the endpoints. The store must require client certificates, or Kobe creates no members in it.
                   type: object
                   properties:
                     secretRef:
@@ -93,14 +93,14 @@ spec:
                   type: boolean
                   default: false
                 currentClusters:
-                  description: Number of members that use it.
+                  description: Number of members that use the store.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
                   type: integer
                   default: 0
                 usedBy:
-                  description: The members that use it.
+                  description: The members that use the store.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:

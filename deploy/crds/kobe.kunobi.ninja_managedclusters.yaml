@@ -54,7 +54,7 @@ spec:
                       description: Manage the cluster that the operator runs in.
                       type: boolean
                     endpoints:
-                      description: Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and fails over if it is silent for 4 s, or is not ready while another is. With no other server to use, Kobe waits 20 s. While none responds, the state of the nodes is unknown.
+                      description: Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s. It switches to another if the current one is silent for 4 s, or is not ready while another is. If there is no other server to use, Kobe waits 20 s for an answer. While no server responds, the state of the nodes is unknown.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -100,7 +100,7 @@ spec:
                             - systemctl
                             - reboot
                         image:
-                          description: Image of the pods. It needs `sh` and `nsenter`, and the text tools of busybox to look for locks.
+                          description: Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.
                           minLength: 1
                           maxLength: 512
                           type: string
@@ -111,7 +111,7 @@ spec:
                           maxLength: 253
                           type: string
                         namespace:
-                          description: Namespace of the pods in the managed cluster. It must admit privileged pods.
+                          description: Namespace of the restart pods in the managed cluster. It must admit privileged pods.
                           minLength: 1
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           maxLength: 63
@@ -124,7 +124,7 @@ spec:
                           type: string
                           default: 5m
                         upgrade:
-                          description: Upgrades each drained node with a privileged Job, whose container is set up as by system-upgrade-controller.
+                          description: Upgrades each drained node with a privileged Job, which has the root file system of the node at `/host`. Images made for system-upgrade-controller work.
                           type: object
                           properties:
                             image:
@@ -200,7 +200,7 @@ spec:
                               type: string
                               default: 10m
                             checkArgs:
-                              description: Arguments for a check that runs before the first cordon, on every control node that is to be upgraded. A failure stops the upgrade.
+                              description: If set, the image first runs with these arguments on every outdated control node, as a check. A failure stops the upgrade before any node is cordoned.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -209,7 +209,7 @@ spec:
                                 maxLength: 16384
                                 type: string
                             clusterArgs:
-                              description: Arguments that replace `args` for one initial run on the first control node.
+                              description: "Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`."
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -290,7 +290,7 @@ spec:
                           enum:
                             - StaticPods
                             - Webhook
-                          description: "Who reports on etcd and the API servers. `StaticPods`: the pods of kubeadm. `Webhook`: the action `health`; needed for other distributions and for machines of type `etcd`."
+                          description: "How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from the `health` action of your service, which other distributions and machines of type `etcd` need."
                           default: StaticPods
                       required:
                         - url
@@ -306,7 +306,7 @@ spec:
                           type: string
                           default: machines
                         scalingGroups:
-                          description: Groups launch and name their own machines, like Auto Scaling groups.
+                          description: If true, each simulated group launches and names its own machines, like Auto Scaling groups.
                           type: boolean
                     cloudstack:
                       description: The VMs of a Kubernetes cluster in Apache CloudStack. Needs `url`, `secretRef` and `clusterId`; missing and unknown fields are reported in the status.
@@ -363,7 +363,7 @@ spec:
                           type: string
                           default: 15s
                         etcdSecretRef:
-                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped."
+                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, Kobe cannot check etcd, so it skips etcd and control nodes."
                           type: object
                           properties:
                             name:
@@ -407,7 +407,7 @@ spec:
                               type: string
                               default: cloud
                             port:
-                              description: Port on the VM. If the cluster's network has a port forwarding rule for it, the rule is used.
+                              description: SSH port of the VMs. If the cluster's network has a port forwarding rule for it, Kobe connects through that rule.
                               format: int32
                               minimum: 1
                               maximum: 65535
@@ -437,7 +437,7 @@ spec:
                           type: object
                           properties:
                             templateId:
-                              description: Template to use if the group sets no `image` and there is no VM to copy it from.
+                              description: CloudStack template for a new VM, if its group sets no `image` and there is no VM whose template can be copied.
                               minLength: 1
                               maxLength: 64
                               pattern: ^[-A-Za-z0-9]+$
@@ -514,7 +514,7 @@ spec:
                               description: Required. Name of the Secret.
                               type: string
                         etcdSecretRef:
-                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without it, control and etcd groups are left out."
+                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without it, Kobe cannot check etcd, so it skips control and etcd groups."
                           x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
@@ -657,7 +657,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           affinityGroups:
-                            description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -699,7 +699,7 @@ spec:
                   type: object
                   properties:
                     timeout:
-                      description: Drain timeout, capped by the batch deadline.
+                      description: How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -718,7 +718,7 @@ spec:
                       type: integer
                       default: -1
                     deleteEmptyDirData:
-                      description: "Whether pods that use an emptyDir may be moved: its content is lost."
+                      description: Whether pods that use an emptyDir may be evicted, which loses the data in that volume.
                       type: boolean
                       default: true
                     force:
@@ -726,7 +726,7 @@ spec:
                       type: boolean
                       default: false
                     waitCompleted:
-                      description: "Postpones nodes that run long jobs: pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or matched here. Always in effect for strategy Replace."
+                      description: "If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Strategy Replace waits for them even if this is not set."
                       type: object
                       properties:
                         matchLabels:
@@ -755,7 +755,7 @@ spec:
                       default: Fail
                   default: {}
                 nodeTimeout:
-                  description: How long one batch may take.
+                  description: How long one batch (the nodes that are changed together) may take before it fails.
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                   maxLength: 64
                   type: string
@@ -790,7 +790,7 @@ spec:
                           - prometheus
                           - job
                           - cel
-                        description: What is checked; `http`, `prometheus`, `job` and `cel` need a block of that name.
+                        description: What is checked; `http`, `prometheus`, `job` and `cel` are configured in the field of the same name.
                       timeout:
                         description: "Timeout of one attempt, after which it counts as unhealthy. Default: 10s, or 300s for a job."
                         pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -801,7 +801,7 @@ spec:
                         enum:
                           - Service
                           - Recovery
-                        description: A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime`. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.
+                        description: A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime` after pods have moved to a changed node. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.
                       recoveryTimeout:
                         description: "How long an operation waits for a `Recovery` check to pass. Default: 1h."
                         pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -828,7 +828,7 @@ spec:
                             additionalProperties:
                               type: string
                           tolerateUnavailable:
-                            description: "Whether an operation ignores workloads that were unavailable when it began. Default: true without `namespaces` and `matchLabels`, otherwise false."
+                            description: "Whether the check ignores workloads that were already unavailable when the operation began. Default: true without `namespaces` and `matchLabels`, otherwise false."
                             type: boolean
                       http:
                         description: An HTTP check. Redirects are not followed.
@@ -987,7 +987,7 @@ spec:
                         type: object
                         properties:
                           expression:
-                            description: "A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (name, type, nodes, ready of each). Numbers are doubles: `size(groups) == 2`, `groups[0].ready + 1.0`. Evaluation stops after 250 ms."
+                            description: "A CEL expression over `nodes`, `pods`, `daemonSets` and `budgets` (lists of the objects), `machines`, and `groups` (each with `name`, `type` and the counts `nodes` and `ready`). Numeric fields are doubles, so arithmetic on them needs a decimal point: `groups[0].ready + 1.0` works, and `+ 1` is an error. Evaluation stops after 250 ms."
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -1046,7 +1046,7 @@ spec:
                           - BeforeDrain
                           - AfterDrain
                           - AfterNode
-                        description: "`BeforeOperation`: once, before the first change. `BeforeDrain`: before a node is cordoned. `AfterDrain`: before it goes down. `AfterNode`: when its batch is over, also after a failure or a cancellation."
+                        description: "When the hook runs. `BeforeOperation`: once, before the first change. `BeforeDrain`: before a node is cordoned. `AfterDrain`: before it goes down. `AfterNode`: when its batch is over, also after a failure or a cancellation."
                       operations:
                         description: "The operations that run the hook. Default: all."
                         x-kubernetes-list-type: atomic
@@ -1170,10 +1170,10 @@ spec:
                         - One
                         - OnePerZone
                         - "Off"
-                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. `Off` also skips `soakTime` and the trial move of a single pod to a changed node."
+                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. With `Off`, Kobe also does not test a changed node by moving a single pod to it, and does not wait for `soakTime`."
                       default: One
                     consecutive:
-                      description: How many times in a row each health check has to pass.
+                      description: How many times in a row each health check has to pass before the operation continues.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
@@ -1191,7 +1191,7 @@ spec:
                       type: string
                   default: {}
                 order:
-                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Pod labels, written as `label=value`, order the nodes within a group: the last listed label that one of its pods has gives a node its position."
+                  description: Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry `label=value` makes the nodes that run a pod with that label go after the other nodes of their group, in the order of these entries. If a node matches several, the last one counts.
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
@@ -1218,13 +1218,13 @@ spec:
                       enum:
                         - BlockAll
                         - CountInGroup
-                      description: "`BlockAll` (default): a worker that is not Ready keeps every healthy node from going down. `CountInGroup`: it only counts against `maxUnavailable` of its own group."
+                      description: "`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: it only counts against `maxUnavailable` of its own group."
                 policy:
                   description: When operations start and may proceed.
                   type: object
                   properties:
                     freeze:
-                      description: While set, nothing new starts except a scale-up; work in progress finishes.
+                      description: While set, Kobe takes no further node down. Nodes in progress are finished, and a scale-up can still start.
                       type: object
                       properties:
                         reason:
@@ -1303,7 +1303,7 @@ spec:
                           additionalProperties:
                             type: string
                     windows:
-                      description: "Maintenance windows. An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
+                      description: "Maintenance windows. An automatic operation starts a batch only if a window stays open for at least another `nodeTimeout`. Default: always open."
                       x-kubernetes-list-type: atomic
                       maxItems: 32
                       type: array
@@ -1383,7 +1383,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     bakeTime:
-                      description: "How long an earlier wave must be up to date and healthy before a later one starts. If two clusters differ, the longer value applies. Default: 1m."
+                      description: "How long an earlier wave must be up to date and healthy before a later one starts. If the earlier and the later cluster set different values, the longer applies. Default: 1m."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
@@ -1394,13 +1394,13 @@ spec:
                       maximum: 2147483647
                       type: integer
                     blockedAfter:
-                      description: "Automatic work is reported as blocked if it finishes no node for this long, or for a whole window. Default: 12h."
+                      description: "If automatic restarts or updates are due but no node is finished for this long, or for a whole maintenance window, Kobe sends the notification `Blocked`. Default: 12h."
                       pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
                       maxLength: 64
                       type: string
                   default: {}
                 notifications:
-                  description: Who is notified when an operation starts, freezes, resumes or ends, when the cluster goes to Alert, or when automatic work is blocked.
+                  description: Who is notified when an operation starts, freezes, resumes or ends, when the cluster enters the state `Alert`, or when automatic work is blocked.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1424,7 +1424,7 @@ spec:
                           - pagerDuty
                         description: Message format.
                       events:
-                        description: Events to send. `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.
+                        description: Events to send. Listing `Alert` also sends `Blocked`, and listing `Recovered` also sends `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1580,7 +1580,7 @@ spec:
                     - Recovering
                     - Error
                     - Destroying
-                  description: Lifecycle state of the cluster. Changed only by compare-and-set.
+                  description: Lifecycle state of the cluster.
                 operation:
                   description: The current operation, which locks the cluster against others.
                   type: object
@@ -1640,7 +1640,7 @@ spec:
                         - Destroying
                       description: The cluster state that the operation set. Absent if it did not change the state.
                     wanted:
-                      description: Target settings, fixed when the work began. Later spec changes wait for the next operation.
+                      description: The target settings of each node group, fixed when the operation began. Later spec changes wait for the next operation.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -1670,7 +1670,7 @@ spec:
                                 maximum: 2147483647
                                 type: integer
                               affinityGroups:
-                                description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                                description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
                                 x-kubernetes-list-type: atomic
                                 maxItems: 64
                                 type: array
@@ -1732,7 +1732,7 @@ spec:
                               maximum: 2147483647
                               type: integer
                             affinityGroups:
-                              description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                              description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
                               x-kubernetes-list-type: atomic
                               maxItems: 64
                               type: array
@@ -1785,7 +1785,7 @@ spec:
                         - to
                         - nodes
                     batch:
-                      description: The nodes that are being changed together. All are recorded before any is touched.
+                      description: The nodes that are being changed together.
                       type: object
                       properties:
                         startedAt:
@@ -1803,7 +1803,7 @@ spec:
                           description: Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.
                           type: boolean
                         drainStartedAt:
-                          description: "For Replace: start of the drain timeout, when the new nodes became Ready or a pause ended."
+                          description: "For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended."
                           format: date-time
                           type: string
                         awaitsSuccessors:
@@ -1814,7 +1814,7 @@ spec:
                           format: date-time
                           type: string
                         trial:
-                          description: The pod that moves first, to show that a changed node runs pods. It is stored before its eviction.
+                          description: The pod that Kobe evicts first, to test that an already changed node can run pods.
                           type: object
                           properties:
                             pod:
@@ -1847,7 +1847,7 @@ spec:
                             maxLength: 317
                             type: string
                         startedFirst:
-                          description: Deployments that are restarted instead of evicted. Each is stored before its restart.
+                          description: Deployments that are given a rolling restart instead of an eviction, so that the new pod is Ready before the old one stops.
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - uid
@@ -1863,7 +1863,7 @@ spec:
                                 maxLength: 64
                                 type: string
                               generation:
-                                description: Its generation before the restart.
+                                description: The generation of the Deployment before the restart.
                                 format: int64
                                 minimum: 0
                                 type: integer
@@ -1883,7 +1883,7 @@ spec:
                               - replicaSet
                               - restartedAt
                         outdated:
-                          description: "For Replace: number of the group's outdated nodes outside the batch. It must not grow."
+                          description: "For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`."
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -1929,7 +1929,7 @@ spec:
                                     maximum: 2147483647
                                     type: integer
                                   affinityGroups:
-                                    description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                                    description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
                                     x-kubernetes-list-type: atomic
                                     maxItems: 64
                                     type: array
@@ -1944,11 +1944,11 @@ spec:
                                     maxLength: 512
                                     type: string
                               stopRequestedAt:
-                                description: When Kobe decided to stop or restart the machine. Stored before the provider is asked.
+                                description: When Kobe decided to stop or restart the machine.
                                 format: date-time
                                 type: string
                               terminateRequestedAt:
-                                description: When Kobe decided to remove the machine. Stored before it leaves etcd or is terminated.
+                                description: When Kobe decided to remove the machine.
                                 format: date-time
                                 type: string
                               withdrawn:
@@ -1974,7 +1974,7 @@ spec:
                                 description: Whether the machine failed to start with the new settings. Kobe then restores the old ones, once.
                                 type: boolean
                               failed:
-                                description: Why it failed.
+                                description: Why the node failed.
                                 type: object
                                 properties:
                                   reason:
@@ -1990,7 +1990,7 @@ spec:
                                   - reason
                                   - message
                               skipped:
-                                description: Why it is skipped for the rest of this operation.
+                                description: Why the node is skipped for the rest of this operation.
                                 maxLength: 512
                                 type: string
                             required:
@@ -2013,7 +2013,7 @@ spec:
                           maxLength: 512
                           type: string
                         at:
-                          description: When it happened.
+                          description: When the failure happened.
                           format: date-time
                           type: string
                         created:
@@ -2051,7 +2051,7 @@ spec:
                       maximum: 2147483647
                       type: integer
                     repairs:
-                      description: Batches that had only dead nodes.
+                      description: Number of batches that had only dead nodes (see `repair.deadAfter`).
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -2138,7 +2138,7 @@ spec:
                           - name
                           - pods
                     evicted:
-                      description: Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.
+                      description: Controllers of the pods that this operation evicted most recently.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2154,19 +2154,19 @@ spec:
                             maxLength: 64
                             type: string
                           pending:
-                            description: How many of its pods had no node before the first eviction.
+                            description: How many of the controller's pods were unscheduled before the first eviction.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           unready:
-                            description: How many of its pods had a node but were not Ready before the first eviction.
+                            description: How many of the controller's pods were scheduled but not Ready before the first eviction.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           placed:
-                            description: How many of its pods had a node. Pods beyond this number count as a scale-up.
+                            description: How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2174,7 +2174,7 @@ spec:
                         required:
                           - uid
                     workloads:
-                      description: Workloads whose pods this operation evicted most recently. Each is stored before the eviction.
+                      description: Workloads whose pods this operation evicted most recently.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2190,18 +2190,18 @@ spec:
                             maxLength: 64
                             type: string
                           ready:
-                            description: How many Ready pods the workload must have again.
+                            description: How many Ready pods the workload must have again before the operation continues.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           revision:
-                            description: Its revision before the eviction, or when it recovered.
+                            description: The revision of the workload before the eviction, or when it recovered.
                             minLength: 1
                             maxLength: 317
                             type: string
                           recovered:
-                            description: Whether the workload has had `ready` Ready pods since its last eviction. If so, Kobe does not wait for a later revision.
+                            description: Whether the workload has regained its Ready pods since its last eviction. If so, Kobe does not wait for a later rollout of that workload.
                             type: boolean
                           recoveredAt:
                             description: When the workload recovered. Pods created later are not attributed to the eviction.
@@ -2212,10 +2212,10 @@ spec:
                             format: date-time
                             type: string
                           sick:
-                            description: Whether a pod was already failing before its eviction. Its replacement need not become Ready.
+                            description: Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.
                             type: boolean
                           flapping:
-                            description: How many of its pods failed repeatedly before the first eviction.
+                            description: How many of the workload's pods failed repeatedly before the first eviction.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
@@ -2244,7 +2244,7 @@ spec:
                               - kind
                               - name
                           services:
-                            description: Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.
+                            description: Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2254,7 +2254,7 @@ spec:
                               maxLength: 64
                               type: string
                           primaryOf:
-                            description: Services whose primary pod was evicted. Each must select a Ready pod again.
+                            description: Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.
                             x-kubernetes-list-type: atomic
                             maxItems: 8
                             type: array
@@ -2271,7 +2271,7 @@ spec:
                       format: date-time
                       type: string
                     daemons:
-                      description: What must be Ready again on the nodes that were restarted or upgraded most recently.
+                      description: The DaemonSets whose pods must be Ready again on the nodes that were restarted or upgraded most recently.
                       type: object
                       properties:
                         sets:
@@ -2301,7 +2301,7 @@ spec:
                                 maxLength: 64
                                 type: string
                               generation:
-                                description: Its generation.
+                                description: The generation of the DaemonSet.
                                 format: int64
                                 minimum: 0
                                 type: integer
@@ -2335,7 +2335,7 @@ spec:
                                   maxLength: 64
                                   type: string
                               lastStart:
-                                description: When a DaemonSet container last started on the node, by the node's clock.
+                                description: When a DaemonSet container last started on the node, before the change, by the node's clock.
                                 format: date-time
                                 type: string
                             required:
@@ -2403,7 +2403,7 @@ spec:
                           - uid
                           - name
                     forcedPods:
-                      description: The first 500 pods that a forced drain deletes despite a disruption budget. Each is stored before its deletion.
+                      description: The first 500 pods that a forced drain deletes despite a disruption budget.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2433,7 +2433,7 @@ spec:
                           - name
                           - budget
                     preempted:
-                      description: The latest Ready pods that replacements of evicted pods have preempted.
+                      description: The latest Ready pods that the scheduler preempted to make room for the replacements of evicted pods.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - uid
@@ -2457,7 +2457,7 @@ spec:
                           - uid
                           - name
                     openBudgets:
-                      description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.
+                      description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2467,7 +2467,7 @@ spec:
                         maxLength: 317
                         type: string
                     changed:
-                      description: The latest nodes that this operation has changed in place.
+                      description: The latest nodes that this operation has changed without replacing them.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -2477,19 +2477,19 @@ spec:
                         maxLength: 253
                         type: string
                     soakingPod:
-                      description: UID of the moved pod that is Ready on a changed node.
+                      description: UID of the moved pod that must stay Ready on a changed node, to show that the change works.
                       minLength: 1
                       maxLength: 64
                       type: string
                     soakUntil:
-                      description: The time until which `soakingPod` must stay Ready. For Replace, it applies to the pods of the first batch.
+                      description: The time until which `soakingPod` must stay Ready before other pods are moved. For Replace, it applies to the pods of the first batch.
                       format: date-time
                       type: string
                     proven:
                       description: Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.
                       type: boolean
                     watched:
-                      description: Nodes changed in place by the current and the last batch. Earlier nodes stay listed until `proven` is true.
+                      description: Nodes that the current and the last batch changed without replacing them, which Kobe watches for problems. Earlier nodes stay listed until `proven` is true.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -2533,13 +2533,13 @@ spec:
                           enum:
                             - Trial
                             - Drain
-                          description: "`Trial`: the soak after the first pod has moved. `Drain`: the soak after the rest of that drain."
+                          description: "Which period of passing `Service` checks this is. `Trial`: the one after the first pod has moved. `Drain`: the one after the other pods of that node have moved."
                         since:
-                          description: When the soak began, or began again after a failure.
+                          description: When the period in which the `Service` checks must pass began. A failure restarts it.
                           format: date-time
                           type: string
                         passed:
-                          description: Whether the soak has passed.
+                          description: Whether the `Service` checks have passed for the whole period.
                           type: boolean
                       required:
                         - stage
@@ -2570,7 +2570,7 @@ spec:
                       description: Whether the `Service` checks have passed both stages of `serviceSoak`.
                       type: boolean
                     failingSince:
-                      description: Since when moved pods have been failing on changed nodes.
+                      description: When moved pods began to fail on changed nodes.
                       format: date-time
                       type: string
                     suspicion:
@@ -2582,9 +2582,9 @@ spec:
                           enum:
                             - Node
                             - ServiceCheck
-                          description: "What raised the suspicion. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if moved pods fail."
+                          description: "Why Kobe suspects that the change broke nodes. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if the reason is that moved pods fail."
                         nodes:
-                          description: The suspect nodes.
+                          description: The nodes that the change seems to have broken.
                           x-kubernetes-list-type: atomic
                           maxItems: 500
                           type: array
@@ -2614,11 +2614,11 @@ spec:
                           maximum: 2147483647
                           type: integer
                         movedAt:
-                          description: "For `ServiceCheck`: when Kobe had moved all the pods that it could."
+                          description: "For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes."
                           format: date-time
                           type: string
                         waitUntil:
-                          description: Deadline for the failing pods to recover in place. Set if they may depend on pods that were waiting for a drained node.
+                          description: Deadline for the failing pods to recover before Kobe moves them. Set if they may depend on pods that were waiting for a drained node.
                           format: date-time
                           type: string
                         movingSince:
@@ -2631,7 +2631,7 @@ spec:
                             - Nodes
                             - Workloads
                             - Drain
-                          description: "The likely cause. `Nodes`: the failing pods run on other nodes. `Workloads`: they fail there too. `Drain`: they recovered in place."
+                          description: "What probably made the pods fail. `Nodes`: the changed nodes, because the pods work on other nodes. `Workloads`: the pods themselves, because they fail there too. `Drain`: the drain, because they recovered without being moved."
                         culpritSince:
                           description: When `culprit` got its current value.
                           format: date-time
@@ -2693,7 +2693,7 @@ spec:
                     - startedAt
                     - from
                 replacements:
-                  description: Replacements that are not complete yet.
+                  description: Machine replacements that are not complete yet.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -2737,7 +2737,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           affinityGroups:
-                            description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                            description: The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -2791,7 +2791,7 @@ spec:
                       - group
                       - settings
                 surges:
-                  description: Scaling groups whose replacements are not complete yet.
+                  description: Auto Scaling groups or MachineDeployments whose machine replacements are not complete yet.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - group
@@ -2893,7 +2893,7 @@ spec:
                         maxLength: 253
                         type: string
                       bootId:
-                        description: Its boot ID before the change.
+                        description: The boot ID of the node before the change.
                         minLength: 1
                         maxLength: 64
                         type: string
@@ -2947,17 +2947,17 @@ spec:
                         maxLength: 317
                         type: string
                       since:
-                        description: Start of the operation that left it with too few Ready pods.
+                        description: Start of the operation that left the workload with too few Ready pods.
                         format: date-time
                         type: string
                       ready:
-                        description: "For a workload: how many Ready pods it had before."
+                        description: "For a workload: how many Ready pods it had before the operation."
                         format: int32
                         minimum: 0
                         maximum: 2147483647
                         type: integer
                       nodes:
-                        description: "For a DaemonSet: the nodes on which its pod was Ready before."
+                        description: "For a DaemonSet: the nodes on which its pod was Ready before the operation."
                         x-kubernetes-list-type: atomic
                         maxItems: 500
                         type: array
@@ -3000,7 +3000,7 @@ spec:
                           - kind
                           - name
                       services:
-                        description: Services that select the workload's pods. Without `owner`, only those that are shared or serve a webhook.
+                        description: Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3010,7 +3010,7 @@ spec:
                           maxLength: 64
                           type: string
                       primaryOf:
-                        description: Services whose primary pod was evicted. Each must select a Ready pod again.
+                        description: Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.
                         x-kubernetes-list-type: atomic
                         maxItems: 8
                         type: array
@@ -3025,7 +3025,7 @@ spec:
                       - revision
                       - since
                 openBudgets:
-                  description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits for it, also when the operation is repeated.
+                  description: PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3071,7 +3071,7 @@ spec:
                       - name
                       - claimedAt
                 unprovenNodes:
-                  description: Nodes with new settings or a new version that no moved pod has yet shown to work.
+                  description: Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.
                   x-kubernetes-list-type: atomic
                   maxItems: 500
                   type: array
@@ -3137,7 +3137,7 @@ spec:
                         maxLength: 253
                         type: string
                       bootId:
-                        description: Its boot ID at that time.
+                        description: The boot ID of the node when the operation ended.
                         minLength: 1
                         maxLength: 64
                         type: string
@@ -3167,9 +3167,9 @@ spec:
                         - Failed
                         - Cancelled
                         - Superseded
-                      description: How it ended.
+                      description: How the operation ended.
                     finishedAt:
-                      description: When it released the cluster.
+                      description: When the operation unlocked the cluster.
                       format: date-time
                       type: string
                   required:
@@ -3196,9 +3196,9 @@ spec:
                         - Failed
                         - Cancelled
                         - Superseded
-                      description: How it ended.
+                      description: How the operation ended.
                     finishedAt:
-                      description: When it released the cluster.
+                      description: When the operation unlocked the cluster.
                       format: date-time
                       type: string
                   required:
@@ -3242,7 +3242,7 @@ spec:
                       - name
                       - reason
                 policy:
-                  description: What the policy is doing. Present in automatic mode, with `restarts` and in a fleet.
+                  description: The state of automatic updates and restarts. Present if `spec.policy` enables either, or if the cluster is in a fleet.
                   type: object
                   properties:
                     observedGeneration:
@@ -3265,7 +3265,7 @@ spec:
                       maxLength: 64
                       type: string
                     targetSince:
-                      description: When `target` was first seen.
+                      description: When Kobe first saw the current desired settings, version and maximum age.
                       format: date-time
                       type: string
                     settledSince:
@@ -3289,7 +3289,7 @@ spec:
                       format: date-time
                       type: string
                     waiting:
-                      description: Automatic work that is due. Also present while the cluster cannot be read.
+                      description: Automatic restarts or updates that are due. Also present while the cluster cannot be read.
                       type: object
                       properties:
                         nodes:
@@ -3299,19 +3299,19 @@ spec:
                           maximum: 2147483647
                           type: integer
                         since:
-                          description: Since when some node has been waiting.
+                          description: When nodes began to wait for a restart or an update.
                           format: date-time
                           type: string
                         stall:
-                          description: The time without progress. It begins while a window is open, and ends when a node is finished.
+                          description: The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.
                           type: object
                           properties:
                             since:
-                              description: When it began.
+                              description: When progress stopped.
                               format: date-time
                               type: string
                             reason:
-                              description: What the work last waited for while a window was open.
+                              description: What automatic work last waited for while a maintenance window was open.
                               minLength: 1
                               maxLength: 64
                               type: string
@@ -3320,10 +3320,10 @@ spec:
                               maxLength: 2048
                               type: string
                             spansOpening:
-                              description: Whether a window has opened in this time.
+                              description: Whether a maintenance window has opened since progress stopped.
                               type: boolean
                             blocked:
-                              description: Whether the stall has lasted for a whole window or for `policy.blockedAfter`.
+                              description: Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.
                               type: boolean
                           required:
                             - since
@@ -3333,15 +3333,15 @@ spec:
                         - nodes
                         - since
                     nextWindow:
-                      description: When the next window that is long enough opens. Absent while one is open.
+                      description: When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.
                       format: date-time
                       type: string
                     attempt:
-                      description: The latest automatic operation for this target.
+                      description: The latest automatic operation for the current desired settings.
                       type: object
                       properties:
                         number:
-                          description: Sequence number, which is part of its name.
+                          description: Sequence number of the operation, which is part of its name.
                           format: int32
                           minimum: 0
                           maximum: 2147483647
@@ -3353,16 +3353,16 @@ spec:
                           maximum: 2147483647
                           type: integer
                         retryAt:
-                          description: Earliest start of the next operation for the same target. Set when this one has ended.
+                          description: Earliest time at which Kobe tries the same settings again. Set when the operation has ended.
                           format: date-time
                           type: string
                         reading:
-                          description: Hash of what the provider reported when a machine failed to apply its settings.
+                          description: Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.
                           minLength: 1
                           maxLength: 64
                           type: string
                         result:
-                          description: How it ended.
+                          description: How the operation ended.
                           maxLength: 1024
                           type: string
                       required:
@@ -3451,7 +3451,7 @@ spec:
                           - Unknown
                         description: The check's result, or `Unknown` if it has no recent one.
                       message:
-                        description: Why it is not passing.
+                        description: Why the check is not passing.
                         maxLength: 512
                         type: string
                       since:
@@ -3477,12 +3477,12 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Its target version.
+                      description: The target version of the upgrade.
                       minLength: 1
                       maxLength: 64
                       type: string
                     clusterStepDone:
-                      description: Whether the upgrade stopped after its cluster-wide step. The target version then stays until every node runs it.
+                      description: Whether the upgrade stopped after its cluster-wide step. If so, it counts as unfinished until every node runs the target version.
                       type: boolean
                   required:
                     - version

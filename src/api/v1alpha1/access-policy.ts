@@ -28,7 +28,9 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
       "URL of the issuer's keys. Default: the URL in its discovery document, else `<issuer>/.well-known/jwks.json`.",
     ),
   ),
-  certificateAuthority: optional(name("CA certificate, in PEM, with which Kobe verifies the issuer's https URLs. Default: the system's CAs.")),
+  certificateAuthority: optional(
+    name("CA certificate, in PEM, with which Kobe verifies the issuer's https URLs. Default: the system's CAs."),
+  ),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),
   authorizedParties: defaulted(list('Accepted values of the `azp` claim.', text('One party.')), []),
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
@@ -94,9 +96,12 @@ const AuthSchema = object(
     ssh: optional(SshSchema),
     serviceAccount: optional(ServiceAccountSchema),
     cloudstack: optional(
-      object('Signed requests to the CloudStack-compatible `/client/api`. In `identity`, `{sub}` then stands for the name of the policy.', {
-        secretRef: name('Name of the Secret with `api-key` and `secret-key`.'),
-      }),
+      object(
+        'Signed requests to the CloudStack-compatible `/client/api`. In `identity`, `{sub}` then stands for the name of the policy.',
+        {
+          secretRef: name('Name of the Secret with `api-key` and `secret-key`.'),
+        },
+      ),
     ),
   },
   { minProperties: 1 },
@@ -191,7 +196,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
     ),
   ),
   sandbox: optional(notImplemented(SandboxSchema, 'there are no sandbox pools, so this grants nothing')),
-  clusters: optional(list('Permissions on managed clusters. If several entries match a cluster, the verbs of all of them apply. Default: none.', ClusterGrantSchema)),
+  clusters: optional(
+    list(
+      'Permissions on managed clusters. If several entries match a cluster, the verbs of all of them apply. Default: none.',
+      ClusterGrantSchema,
+    ),
+  ),
 })
 
 const AccessPolicySpecSchema = object('The policy.', {

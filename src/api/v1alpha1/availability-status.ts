@@ -41,9 +41,13 @@ const IDENTITY = {
     ),
   ),
   primaryOf: optional(
-    list('Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.', uid, {
-      maxItems: MAX_SERVICES,
-    }),
+    list(
+      'Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.',
+      uid,
+      {
+        maxItems: MAX_SERVICES,
+      },
+    ),
   ),
 }
 
@@ -62,7 +66,11 @@ const WorkloadSchema = object('One workload.', {
   shortSince: optional(
     timestamp('When the operation began to wait because the recovered workload lost Ready pods again.'),
   ),
-  sick: optional(flag('Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.')),
+  sick: optional(
+    flag(
+      'Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.',
+    ),
+  ),
   flapping: optional(count("How many of the workload's pods failed repeatedly before the first eviction.")),
   ...IDENTITY,
 })
@@ -70,7 +78,9 @@ const WorkloadSchema = object('One workload.', {
 const DaemonNodeSchema = object('One node.', {
   name: nodeName,
   unready: optional(uids('DaemonSets that had no Ready pod on the node.')),
-  lastStart: optional(timestamp("When a DaemonSet container last started on the node, before the change, by the node's clock.")),
+  lastStart: optional(
+    timestamp("When a DaemonSet container last started on the node, before the change, by the node's clock."),
+  ),
 })
 
 const GapSchema = object('One workload.', {
@@ -107,35 +117,41 @@ export const AVAILABILITY_FIELDS = {
       object('One controller.', {
         uid,
         pending: optional(count("How many of the controller's pods were unscheduled before the first eviction.")),
-        unready: optional(count("How many of the controller's pods were scheduled but not Ready before the first eviction.")),
-        placed: optional(count("How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.")),
+        unready: optional(
+          count("How many of the controller's pods were scheduled but not Ready before the first eviction."),
+        ),
+        placed: optional(
+          count(
+            "How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.",
+          ),
+        ),
       }),
       ['uid'],
       { maxItems: MAX_EVICTED },
     ),
   ),
   workloads: optional(
-    keyedList(
-      'Workloads whose pods this operation evicted most recently.',
-      WorkloadSchema,
-      ['uid'],
-      { maxItems: MAX_EVICTED },
-    ),
+    keyedList('Workloads whose pods this operation evicted most recently.', WorkloadSchema, ['uid'], {
+      maxItems: MAX_EVICTED,
+    }),
   ),
   recoveriesAt: optional(timestamp('When a workload was last stored as recovered.')),
   daemons: optional(
-    object('The DaemonSets whose pods must be Ready again on the nodes that were restarted or upgraded most recently.', {
-      sets: uids('DaemonSets that had a Ready pod on one of the nodes.'),
-      generations: optional(
-        keyedList(
-          'Generations of the DaemonSets when the last batch began.',
-          object('One DaemonSet.', { uid, generation: longCount('The generation of the DaemonSet.') }),
-          ['uid'],
-          LIMIT,
+    object(
+      'The DaemonSets whose pods must be Ready again on the nodes that were restarted or upgraded most recently.',
+      {
+        sets: uids('DaemonSets that had a Ready pod on one of the nodes.'),
+        generations: optional(
+          keyedList(
+            'Generations of the DaemonSets when the last batch began.',
+            object('One DaemonSet.', { uid, generation: longCount('The generation of the DaemonSet.') }),
+            ['uid'],
+            LIMIT,
+          ),
         ),
-      ),
-      nodes: keyedList('The nodes, as they were when their batch began.', DaemonNodeSchema, ['name'], LIMIT),
-    }),
+        nodes: keyedList('The nodes, as they were when their batch began.', DaemonNodeSchema, ['name'], LIMIT),
+      },
+    ),
   ),
   gaps: optional(
     keyedList(

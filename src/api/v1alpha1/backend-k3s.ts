@@ -30,7 +30,12 @@ export const EgressRuleSchema = object(
   'One destination. Without `cidr` and `namespace`, it matches every address.',
   {
     cidr: optional(name('Address range, such as `10.20.0.0/24`.')),
-    namespace: optional(name('A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.', NAMESPACE)),
+    namespace: optional(
+      name(
+        'A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.',
+        NAMESPACE,
+      ),
+    ),
     ports: optional(
       list(
         'Allowed TCP ports. Port 53 also allows UDP. Default: all traffic.',
@@ -62,7 +67,11 @@ const RegistrySchema = object('The login or the CA for one registry or mirror.',
 
 const ImageArchivesSchema = withRules(
   object('A folder of image archives that every node imports when it starts, such as the air-gap archive of k3s.', {
-    claimName: optional(name("A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.")),
+    claimName: optional(
+      name(
+        "A volume claim with the archives, in the namespace of the members' pods. Many pods must be able to mount it read-only.",
+      ),
+    ),
     hostPath: optional(name('A folder on every host node that runs members.', { pattern: '^/' })),
   }),
   [{ rule: 'has(self.claimName) != has(self.hostPath)', message: 'set either claimName or hostPath' }],

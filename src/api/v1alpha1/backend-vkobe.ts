@@ -59,9 +59,13 @@ const GuestsSchema = object('How the pods of a guest, the cluster that a member 
       name('Name of a StorageClass.'),
     ),
   ),
-  loadBalancerAnnotations: optional(stringMap('Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.')),
+  loadBalancerAnnotations: optional(
+    stringMap('Annotations for the Service that Kobe creates on the host for each LoadBalancer Service of a guest.'),
+  ),
   alwaysPullImages: optional(
-    flag('Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it.'),
+    flag(
+      'Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it.',
+    ),
   ),
   hostsImage: optional(
     name(
@@ -80,7 +84,9 @@ const ControllerSchema = object(
   'Where requests come from: the pods of a namespace, or addresses.',
   {
     namespace: optional(name('Namespace of the ingress controller.', { pattern: DNS_LABEL, maxLength: 63 })),
-    cidr: optional(name('Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.')),
+    cidr: optional(
+      name('Address range of a load balancer, or of the nodes if the ingress controller uses `hostNetwork`.'),
+    ),
   },
   // An empty rule is rejected, because it would admit traffic from anywhere. The API server prunes a rule with only a
   // misspelt key to an empty one.
@@ -90,10 +96,13 @@ const ControllerSchema = object(
 const IngressSchema = object(
   "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest.",
   {
-    domain: name("Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.", {
-      pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
-      maxLength: 189,
-    }),
+    domain: name(
+      "Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.",
+      {
+        pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
+        maxLength: 189,
+      },
+    ),
     className: optional(name("The host's IngressClass for the guest's Ingresses. Set either this or `gateway`.")),
     gateway: optional(
       object(
@@ -101,7 +110,11 @@ const IngressSchema = object(
         {
           name: name('Its name.', { maxLength: 253 }),
           namespace: name('Its namespace.', { pattern: DNS_LABEL, maxLength: 63 }),
-          sectionName: optional(name("Name of the Gateway's listener to use. Default: every listener that accepts the route.", { maxLength: 253 })),
+          sectionName: optional(
+            name("Name of the Gateway's listener to use. Default: every listener that accepts the route.", {
+              maxLength: 253,
+            }),
+          ),
         },
       ),
     ),
@@ -117,7 +130,9 @@ const IngressSchema = object(
     ),
     port: optional(count('Port in the URL. Default: that of the scheme.', PORT)),
     annotations: optional(stringMap('Annotations for every Ingress or HTTPRoute on the host.')),
-    allowedAnnotations: optional(list("Annotations that are copied from a guest's Ingress to the host.", name('A whole key.'))),
+    allowedAnnotations: optional(
+      list("Annotations that are copied from a guest's Ingress to the host.", name('A whole key.')),
+    ),
     ignoredAnnotations: optional(
       list(
         'Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.',
@@ -152,7 +167,10 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     VKOBE_DEFAULTS.syncers,
   ),
   proxyPort: defaulted(count("Port of the API server in the member's pod.", PORT), VKOBE_DEFAULTS.proxyPort),
-  metricsPort: defaulted(count("Port for the metrics and health checks of the syncer, which runs the member's pods on the host.", PORT), VKOBE_DEFAULTS.metricsPort),
+  metricsPort: defaulted(
+    count("Port for the metrics and health checks of the syncer, which runs the member's pods on the host.", PORT),
+    VKOBE_DEFAULTS.metricsPort,
+  ),
   kcm: optional(
     object('The controller manager of the member.', {
       controllers: defaulted(
@@ -190,7 +208,9 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   quota: optional(quantityMap('The ResourceQuota of each guest on the host.')),
   limitRange: optional(LimitRangeSchema),
   networkPolicy: defaulted(
-    flag('Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.'),
+    flag(
+      'Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.',
+    ),
     VKOBE_DEFAULTS.networkPolicy,
   ),
   allowEgress: optional(list("Further destinations that the guest's pods may reach.", EgressRuleSchema)),

@@ -20,7 +20,10 @@ const port = (description: string, value: number) =>
 const SshSchema = object('SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.', {
   secretRef: secret('Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.'),
   user: defaulted(name('Login name.', { maxLength: 64 }), 'cloud'),
-  port: port("SSH port of the VMs. If the cluster's network has a port forwarding rule for it, Kobe connects through that rule.", 22),
+  port: port(
+    "SSH port of the VMs. If the cluster's network has a port forwarding rule for it, Kobe connects through that rule.",
+    22,
+  ),
   etcdCertificateDir: defaulted(
     name(
       'Directory on the VM with `ca.crt`, `healthcheck-client.crt` and `healthcheck-client.key`. If it does not exist, etcd is probed over plain HTTP.',
@@ -40,7 +43,11 @@ const SshSchema = object('SSH access to the VMs, for health probes and upgrades.
 const NewMachinesSchema = object(
   'Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `userDataSecretRef`.',
   {
-    templateId: optional(id('CloudStack template for a new VM, if its group sets no `image` and there is no VM whose template can be copied.')),
+    templateId: optional(
+      id(
+        'CloudStack template for a new VM, if its group sets no `image` and there is no VM whose template can be copied.',
+      ),
+    ),
     networkIds: optional(
       list(
         'Networks for new VMs. A VM gets those in its zone. Default: the networks of the VM that it replaces, or of another VM in its zone.',

@@ -132,15 +132,21 @@ const CreationManifestSchema = withRules(
 const QuarantineSchema = object('Why the instance is quarantined.', {
   since: timestamp('When cleanup verification first failed.'),
   reason: name('Stable reason code.'),
-  subjects: defaulted(list('The parts of the cluster that Kobe could not prove to be deleted.', text('One subject.')), []),
+  subjects: defaulted(
+    list('The parts of the cluster that Kobe could not prove to be deleted.', text('One subject.')),
+    [],
+  ),
   retries: optional(count('Requested retries that failed.')),
   lastRetry: optional(text('Value of the `quarantine-retry` annotation for which Kobe last retried the cleanup.')),
 })
 
-const GoldenSchema = object("Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.", {
-  settings: SnapshotSchema,
-  savedAt: optional(timestamp('When its snapshot was complete.')),
-})
+const GoldenSchema = object(
+  "Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.",
+  {
+    settings: SnapshotSchema,
+    savedAt: optional(timestamp('When its snapshot was complete.')),
+  },
+)
 
 const RestoreSchema = object('Set on a member that is restored from a snapshot.', {
   from: exactRef('The member from which the snapshot was made.'),

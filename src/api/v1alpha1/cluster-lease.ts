@@ -91,7 +91,10 @@ const LeaseSpecSchema = withRules(
       ),
       'Standard',
     ),
-    allowStale: defaulted(flag("Whether the lease accepts a member that was built before the last change of the pool's template."), true),
+    allowStale: defaulted(
+      flag("Whether the lease accepts a member that was built before the last change of the pool's template."),
+      true,
+    ),
     diagnostics: optional(flag("Capture events, resources and logs when the lease ends. Default: the pool's setting.")),
     idleTimeout: optional(
       duration(

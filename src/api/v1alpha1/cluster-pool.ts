@@ -50,7 +50,9 @@ const PoolSpecSchema = object('Desired state of the pool.', {
     duration('How long a member of a fixed-size pool may take to become Ready before it is replaced. Default: `10m`.'),
   ),
   cleanupTimeout: optional(
-    duration("How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`."),
+    duration(
+      "How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`.",
+    ),
   ),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(

@@ -74,7 +74,10 @@ const PlacementSchema = object('Where in the host cluster the pods of a member r
   ),
   intraInstance: optional(
     object("Placement of a member's pods relative to each other.", {
-      mode: choice(['Any', 'SameHost'], "With `SameHost`, a member's agent pods run on the same host node as its server pod."),
+      mode: choice(
+        ['Any', 'SameHost'],
+        "With `SameHost`, a member's agent pods run on the same host node as its server pod.",
+      ),
     }),
   ),
   interInstance: optional(
@@ -147,10 +150,13 @@ export const ResourcesSchema = object(
 const ChartSchema = withRules(
   object('A Helm chart, installed as a release named after the addon. It takes precedence over `manifest` and `url`.', {
     repository: optional(
-      text('URL of a chart repository, or `oci://` and the registry path without the name of the chart. It must not contain credentials.', {
-        pattern: '^(https?|oci)://[^@\\s]+$',
-        maxLength: 2048,
-      }),
+      text(
+        'URL of a chart repository, or `oci://` and the registry path without the name of the chart. It must not contain credentials.',
+        {
+          pattern: '^(https?|oci)://[^@\\s]+$',
+          maxLength: 2048,
+        },
+      ),
     ),
     name: optional(text('Name of the chart in the repository.', { pattern: '^[A-Za-z0-9][-A-Za-z0-9._]*$' })),
     version: optional(
@@ -209,7 +215,9 @@ const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   name: name('Name of a BootstrapConfig in the same namespace.'),
   params: defaulted(stringMap('Values for the `{{name}}` placeholders of the BootstrapConfig.'), {}),
   everyMember: optional(
-    flag('Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.'),
+    flag(
+      'Runs the bootstrap also in members restored from a snapshot, for example so that each generates its own Secrets.',
+    ),
   ),
 })
 

@@ -10,9 +10,12 @@ const StoreSpecSchema = object('Where the store is, and how many members it take
   ),
   endpoints: list('Client URLs of the store.', name('One URL.', { pattern: '^https?://[^\\s,@]+$' }), { minItems: 1 }),
   tls: optional(
-    object('Mutual TLS for the endpoints. The store must require client certificates, or Kobe creates no members in it.', {
-      secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
-    }),
+    object(
+      'Mutual TLS for the endpoints. The store must require client certificates, or Kobe creates no members in it.',
+      {
+        secretRef: name('Name of a Secret with `ca.crt`, `tls.crt` and `tls.key`.'),
+      },
+    ),
   ),
   capacity: object('Limits of the store.', {
     maxClusters: count('Maximum number of members in the store. Further members wait.'),

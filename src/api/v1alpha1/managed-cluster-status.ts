@@ -41,12 +41,8 @@ const BatchNodeSchema = object('One node of the batch.', {
   ),
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
-  stopRequestedAt: optional(
-    timestamp('When Kobe decided to stop or restart the machine.'),
-  ),
-  terminateRequestedAt: optional(
-    timestamp('When Kobe decided to remove the machine.'),
-  ),
+  stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine.')),
+  terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine.')),
   withdrawn: optional(flag('Whether the node returns to service unchanged. A later batch may pick it again.')),
   surplus: optional(
     flag(
@@ -73,7 +69,9 @@ const BatchSchema = object('The nodes that are being changed together.', {
     flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.'),
   ),
   drainStartedAt: optional(
-    timestamp('For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended.'),
+    timestamp(
+      'For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended.',
+    ),
   ),
   awaitsSuccessors: optional(
     flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
@@ -83,7 +81,11 @@ const BatchSchema = object('The nodes that are being changed together.', {
   ),
   ...BATCH_FIELDS,
   startedFirst: optional(StartedFirstSchema),
-  outdated: optional(count("For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`.")),
+  outdated: optional(
+    count(
+      "For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`.",
+    ),
+  ),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
 
@@ -222,10 +224,17 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster.')),
   operation: optional(LockSchema),
   replacements: optional(
-    keyedList('Machine replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
+    keyedList('Machine replacements that are not complete yet.', ReplacementSchema, ['name'], {
+      maxItems: 4 * MAX_BATCH,
+    }),
   ),
   surges: optional(
-    keyedList('Auto Scaling groups or MachineDeployments whose machine replacements are not complete yet.', SurgeSchema, ['group'], { maxItems: 64 }),
+    keyedList(
+      'Auto Scaling groups or MachineDeployments whose machine replacements are not complete yet.',
+      SurgeSchema,
+      ['group'],
+      { maxItems: 64 },
+    ),
   ),
   imageChanges: optional(
     keyedList(

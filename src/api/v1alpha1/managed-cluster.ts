@@ -78,7 +78,9 @@ const ProviderSchema = withRules(
     simulated: optional(
       object('Simulated machines for simulated nodes, stored in a ConfigMap.', {
         configMap: defaulted(name('Name of the ConfigMap that holds the machines.', { maxLength: 253 }), 'machines'),
-        scalingGroups: optional(flag('If true, each simulated group launches and names its own machines, like Auto Scaling groups.')),
+        scalingGroups: optional(
+          flag('If true, each simulated group launches and names its own machines, like Auto Scaling groups.'),
+        ),
       }),
     ),
     cloudstack: optional(StoredCloudStackSchema),
@@ -112,7 +114,10 @@ const DURATION_OR_ZERO = { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLe
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
-  timeout: defaulted(duration('How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.'), '300s'),
+  timeout: defaulted(
+    duration('How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.'),
+    '300s',
+  ),
   retryInterval: defaulted(duration('Interval between eviction attempts for one pod.'), '5s'),
   gracePeriodSeconds: defaulted(
     Type.Integer({
@@ -123,7 +128,10 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     }),
     -1,
   ),
-  deleteEmptyDirData: defaulted(flag('Whether pods that use an emptyDir may be evicted, which loses the data in that volume.'), true),
+  deleteEmptyDirData: defaulted(
+    flag('Whether pods that use an emptyDir may be evicted, which loses the data in that volume.'),
+    true,
+  ),
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   waitCompleted: optional(
     object(
@@ -164,7 +172,10 @@ const PaceSchema = object('Pacing between batches.', {
     ),
     'One',
   ),
-  consecutive: defaulted(count('How many times in a row each health check has to pass before the operation continues.', { minimum: 1 }), 1),
+  consecutive: defaulted(
+    count('How many times in a row each health check has to pass before the operation continues.', { minimum: 1 }),
+    1,
+  ),
   soakTime: optional(
     text(
       "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s.",
@@ -180,7 +191,10 @@ const ManagedClusterSpecSchema = withRules(
     provider: ProviderSchema,
     nodeGroups: NodeGroupsSchema,
     drain: defaulted(DrainSchema, {}),
-    nodeTimeout: defaulted(duration('How long one batch (the nodes that are changed together) may take before it fails.'), '1800s'),
+    nodeTimeout: defaulted(
+      duration('How long one batch (the nodes that are changed together) may take before it fails.'),
+      '1800s',
+    ),
     healthChecks: defaulted(HealthChecksSchema, []),
     hooks: optional(HooksSchema),
     pace: defaulted(PaceSchema, {}),

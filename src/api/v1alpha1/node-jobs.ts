@@ -58,7 +58,11 @@ export const UpgradeJobSchema = object(
         'If set, the image first runs with these arguments on every outdated control node, as a check. A failure stops the upgrade before any node is cordoned.',
       ),
     ),
-    clusterArgs: optional(words('Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`.')),
+    clusterArgs: optional(
+      words(
+        'Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`.',
+      ),
+    ),
   },
 )
 export type UpgradeJob = Static<typeof UpgradeJobSchema>

@@ -150,7 +150,9 @@ const NodeOperationSpecSchema = withRules(
         maxLength: 64,
       }),
     ),
-    allowApiDowntime: optional(flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.')),
+    allowApiDowntime: optional(
+      flag('Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.'),
+    ),
     allowRemovedApis: optional(flag("Skips an Upgrade's check for APIs that the target version no longer serves.")),
     allowNewTarget: optional(flag('Lets `version` replace the target of an unfinished upgrade.')),
     group: optional(name('The worker group to scale. Required with `size` if there are several.', { maxLength: 63 })),

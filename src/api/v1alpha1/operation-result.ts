@@ -21,9 +21,12 @@ export const HoldSchema = object('Set while the operation takes no further node 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
   cause: optional(
-    text('Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.', {
-      maxLength: 4096,
-    }),
+    text(
+      'Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.',
+      {
+        maxLength: 4096,
+      },
+    ),
   ),
   headline: optional(
     text(
@@ -49,22 +52,31 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
     ),
   ),
   preempted: optional(
-    list('Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.', title, { maxItems: MAX_LISTED }),
+    list('Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.', title, {
+      maxItems: MAX_LISTED,
+    }),
   ),
-  endedJobs: optional(list('Running Jobs and other pods whose work was cut short by a drain.', title, { maxItems: MAX_LISTED })),
+  endedJobs: optional(
+    list('Running Jobs and other pods whose work was cut short by a drain.', title, { maxItems: MAX_LISTED }),
+  ),
 })
 
 const GapSchema = object('One outage of a workload or Service.', {
   uid: name('UID of the workload or Service.', { maxLength: 64 }),
   name: title,
-  loses: choice(['EveryPod', 'Majority'], 'Whether the workload or Service had no Ready pod, or no majority of Ready members.'),
+  loses: choice(
+    ['EveryPod', 'Majority'],
+    'Whether the workload or Service had no Ready pod, or no majority of Ready members.',
+  ),
   majority: optional(count('For `Majority`: how many Ready members form a majority.')),
   workload: optional(name('For a Service: the workload of its last pod.', { maxLength: 400 })),
   since: timestamp('When the outage began.'),
   seconds: optional(count('How long the outage lasted. Absent until the outage or the operation ends.')),
   ongoing: optional(flag('Whether the outage still lasted when Kobe last checked.')),
   nodes: list('The first ten nodes that were in progress when the outage began.', nodeName, { maxItems: 10 }),
-  foreseen: optional(flag("Whether the operation's initial plan predicted the outage. Absent if that plan is not known.")),
+  foreseen: optional(
+    flag("Whether the operation's initial plan predicted the outage. Absent if that plan is not known."),
+  ),
 })
 
 export const GapsSchema = object(
@@ -79,7 +91,10 @@ export const GapsSchema = object(
     unwatched: optional(
       list(
         'Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.',
-        object('One period.', { since: timestamp('The earliest time at which Kobe may have stopped watching.'), until: timestamp('When Kobe began to watch again.') }),
+        object('One period.', {
+          since: timestamp('The earliest time at which Kobe may have stopped watching.'),
+          until: timestamp('When Kobe began to watch again.'),
+        }),
         { maxItems: MAX_LISTED },
       ),
     ),
@@ -102,9 +117,13 @@ export const MAX_CAUSE_OBJECTS = 3
 export const NodeCauseSchema = object("The main obstacle to the node's drain, or why the node failed.", {
   reason: name('Stable code.'),
   objects: optional(
-    list('Up to three of the pods or volume claims that the cause is about.', text('`namespace/name`', { maxLength: 317 }), {
-      maxItems: MAX_CAUSE_OBJECTS,
-    }),
+    list(
+      'Up to three of the pods or volume claims that the cause is about.',
+      text('`namespace/name`', { maxLength: 317 }),
+      {
+        maxItems: MAX_CAUSE_OBJECTS,
+      },
+    ),
   ),
   message: optional(text('A description of the cause, and how to fix it.', { maxLength: 512 })),
 })

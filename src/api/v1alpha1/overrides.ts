@@ -6,9 +6,7 @@ export const OverridesSchema = object(
   'Safety rules that this operation turns off. The preview and an Event name each one. Forcing a drain does not turn these rules off.',
   {
     acceptDamage: optional(
-      flag(
-        'Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.',
-      ),
+      flag('Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.'),
     ),
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
     allowPendingPods: optional(

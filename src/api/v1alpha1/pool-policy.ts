@@ -58,7 +58,9 @@ const ReadinessGateSchema = object(
     ),
     count: optional(count('Minimum number of Ready nodes: required for `NodesReady` and `WorkersReady`.')),
     url: optional(name('https URL that must answer 2xx: required for `URLHealthy`.', { maxLength: 2048 })),
-    serviceAccount: optional(name('ServiceAccount whose token the `InClusterToken` gate tests; `default` when left out.')),
+    serviceAccount: optional(
+      name('ServiceAccount whose token the `InClusterToken` gate tests; `default` when left out.'),
+    ),
   },
   {
     anyOf: GATE_TYPES.map((type) => {

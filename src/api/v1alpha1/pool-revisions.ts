@@ -19,7 +19,9 @@ export const RevisionSchema = object('One change of the spec hash or of the read
   number: count('Number of the revision. Numbers are never reused.', { minimum: 1 }),
   createdAt: timestamp('When Kobe first saw the revision.'),
   source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
-  changes: optional(list('The first few fields that the revision changed.', text('The path of a field, without its value.'))),
+  changes: optional(
+    list('The first few fields that the revision changed.', text('The path of a field, without its value.')),
+  ),
   version: optional(
     object('Set if the revision changed the Kubernetes version. No other value of a template is recorded.', {
       from: text('The version before.'),
@@ -36,7 +38,12 @@ export const RevisionSchema = object('One change of the spec hash or of the read
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to this revision.'),
   worked: optional(flag('Whether a member of the revision has been Ready with its addons started.')),
   undone: optional(flag('Whether the revision was undone. If so, its idle members are not leased.')),
-  reapplied: optional(list('Changes that `kobe pool undo` had reverted and that this revision applies again.', text('The path of a field.'))),
+  reapplied: optional(
+    list(
+      'Changes that `kobe pool undo` had reverted and that this revision applies again.',
+      text('The path of a field.'),
+    ),
+  ),
   jobs: optional(
     object('The results of the commands that `kobe with-lease` ran on members of the revision.', {
       passed: longCount('Commands that exited with 0.'),
@@ -50,18 +57,36 @@ export const PinSchema = object(
   {
     since: timestamp('When the undo was requested.'),
     from: count('The revision that the pool returns to when the pin is cleared.'),
-    template: optional(text('Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.', SPEC_HASH)),
-    spec: optional(text('Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.', SPEC_HASH)),
-    gates: optional(text('Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.', SPEC_HASH)),
+    template: optional(
+      text('Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.', SPEC_HASH),
+    ),
+    spec: optional(
+      text(
+        'Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.',
+        SPEC_HASH,
+      ),
+    ),
+    gates: optional(
+      text(
+        'Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.',
+        SPEC_HASH,
+      ),
+    ),
     bootstraps: optional(
       list(
         'The BootstrapConfigs of the pool manifest that `kobe pool undo` reverted.',
         object('One BootstrapConfig.', {
           name: name('Its name.'),
           digest: text('Digest of the BootstrapConfig at the time of `kobe pool undo`.', SPEC_HASH),
-          undone: optional(flag('Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.')),
+          undone: optional(
+            flag(
+              'Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.',
+            ),
+          ),
           waiting: optional(
-            flag('Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.'),
+            flag(
+              'Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.',
+            ),
           ),
         }),
       ),
@@ -75,11 +100,14 @@ export const PauseSchema = object('Set by `kobe pool pause`.', {
   problem: optional(text('Why no member can be built from `pause.revision`. Leases then get the current revision.')),
 })
 
-export const TrialSchema = object('Set while no member of the current template has become Ready with its addons started.', {
-  unstartedSince: optional(timestamp("When Kobe first saw that the template's addons had not started.")),
-  failure: optional(text('Why the template counts as failed.')),
-  undoTo: optional(count('The revision that `kobe pool undo` would return to.')),
-})
+export const TrialSchema = object(
+  'Set while no member of the current template has become Ready with its addons started.',
+  {
+    unstartedSince: optional(timestamp("When Kobe first saw that the template's addons had not started.")),
+    failure: optional(text('Why the template counts as failed.')),
+    undoTo: optional(count('The revision that `kobe pool undo` would return to.')),
+  },
+)
 
 export type Revision = Static<typeof RevisionSchema>
 export type Pin = Static<typeof PinSchema>

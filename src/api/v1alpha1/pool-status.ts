@@ -24,13 +24,18 @@ const digest = (description: string) => text(description, SPEC_HASH)
  * The digests of the four inputs of a pool's spec hash. They are stored so that Kobe can tell which input changed, even
  * after the operator restarts.
  */
-export const SpecHashSourcesSchema = object('A separate digest of each input that members are built from, which shows what has changed.', {
-  version: count('Version of the digest algorithm; digests of different versions are not comparable.', { minimum: 1 }),
-  spec: digest("Digest of the pool's cluster template."),
-  operator: digest('Digest of the operator settings that affect members; backend vkobe only.'),
-  bootstraps: digest('Digest of the BootstrapConfigs that the pool names.'),
-  workload: digest('Digest of the objects that the backend would create for a member.'),
-})
+export const SpecHashSourcesSchema = object(
+  'A separate digest of each input that members are built from, which shows what has changed.',
+  {
+    version: count('Version of the digest algorithm; digests of different versions are not comparable.', {
+      minimum: 1,
+    }),
+    spec: digest("Digest of the pool's cluster template."),
+    operator: digest('Digest of the operator settings that affect members; backend vkobe only.'),
+    bootstraps: digest('Digest of the BootstrapConfigs that the pool names.'),
+    workload: digest('Digest of the objects that the backend would create for a member.'),
+  },
+)
 
 export type SpecHashSources = Static<typeof SpecHashSourcesSchema>
 
@@ -47,7 +52,12 @@ const CreationFailureSchema = object('One member that could not be created.', {
   reason: name('Stable reason code.'),
   message: optional(text('Human-readable message.', { maxLength: 4096 })),
   at: timestamp('When the member failed.'),
-  specHash: optional(text('The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.', SPEC_HASH)),
+  specHash: optional(
+    text(
+      'The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.',
+      SPEC_HASH,
+    ),
+  ),
 })
 
 const FallbackStatusSchema = object(
@@ -78,7 +88,9 @@ const SnapshotStatusSchema = object('The snapshot that members are restored from
   failed: optional(list('The failed members and snapshots that still exist; each is counted once.', name('A UID.'))),
   request: optional(text('Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.')),
   requestedAfter: optional(
-    longCount('Set while a refresh is due. The new snapshot must come from a member created after the member with this number.'),
+    longCount(
+      'Set while a refresh is due. The new snapshot must come from a member created after the member with this number.',
+    ),
   ),
 })
 
@@ -90,15 +102,25 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   creating: defaulted(count('Members being created.'), 0),
   recycling: defaulted(count('Members that are being destroyed.'), 0),
   unhealthy: defaulted(count('Members that failed to come up or failed their probes.'), 0),
-  quarantined: defaulted(count('Members that Kobe could not prove to be fully deleted. They count towards `maxClusters`.'), 0),
+  quarantined: defaulted(
+    count('Members that Kobe could not prove to be fully deleted. They count towards `maxClusters`.'),
+    0,
+  ),
   queueDepth: defaulted(count('Leases that wait for a member.'), 0),
-  warmTarget: optional(count('Members that should be Ready or Creating, including the extra members for an upgrade and for queued leases.')),
+  warmTarget: optional(
+    count(
+      'Members that should be Ready or Creating, including the extra members for an upgrade and for queued leases.',
+    ),
+  ),
   drifted: defaulted(count('Outdated members, which were built from an older template, including leased ones.'), 0),
   currentSpecHash: optional(text('The spec hash: a digest of everything that new members are built from.', SPEC_HASH)),
   currentGates: optional(text('Digest of the current readiness gates.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
   workingSpecHash: optional(
-    text('Spec hash of the last template that worked: one of its members became Ready and its addons started.', SPEC_HASH),
+    text(
+      'Spec hash of the last template that worked: one of its members became Ready and its addons started.',
+      SPEC_HASH,
+    ),
   ),
   excusedWorkloads: optional(
     list(
@@ -112,7 +134,9 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   trial: optional(TrialSchema),
   pin: optional(PinSchema),
   pause: optional(PauseSchema),
-  restart: optional(count('A number that `kobe pool restart` sets to make all members outdated, so that they are replaced.')),
+  restart: optional(
+    count('A number that `kobe pool restart` sets to make all members outdated, so that they are replaced.'),
+  ),
   queueTimeouts: optional(
     object('The latest series of leases that timed out in the queue, each within an hour of the one before.', {
       count: longCount('Number of leases that timed out.'),
@@ -121,7 +145,9 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     }),
   ),
   highestIndex: defaulted(longCount('Highest number ever given to a member; numbers are never used again.'), 0),
-  effectiveSurge: optional(count('How many of the extra members that `maxSurge` allows fit under `maxClusters` right now.')),
+  effectiveSurge: optional(
+    count('How many of the extra members that `maxSurge` allows fit under `maxClusters` right now.'),
+  ),
   upgrade: optional(UpgradeStatusSchema),
   consecutiveFailures: defaulted(count('Creation failures since a member last became Ready.'), 0),
   failures: defaulted(

@@ -17,7 +17,11 @@ const SuspicionSchema = object('Set once the change seems to have broken nodes. 
   controllers: uids('The controllers of the pods that Kobe moves off the suspect nodes.'),
   cause: text('What failed, and how.', { maxLength: 512 }),
   pods: optional(count('For `ServiceCheck`: how many moved pods the suspect nodes had.')),
-  movedAt: optional(timestamp('For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes.')),
+  movedAt: optional(
+    timestamp(
+      'For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes.',
+    ),
+  ),
   waitUntil: optional(
     timestamp(
       'Deadline for the failing pods to recover before Kobe moves them. Set if they may depend on pods that were waiting for a drained node.',
@@ -53,7 +57,11 @@ const WatchedNodeSchema = object('One node.', {
 /** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
   changed: optional(list('The latest nodes that this operation has changed without replacing them.', nodeName, LIMIT)),
-  soakingPod: optional(name('UID of the moved pod that must stay Ready on a changed node, to show that the change works.', { maxLength: 64 })),
+  soakingPod: optional(
+    name('UID of the moved pod that must stay Ready on a changed node, to show that the change works.', {
+      maxLength: 64,
+    }),
+  ),
   soakUntil: optional(
     timestamp(
       'The time until which `soakingPod` must stay Ready before other pods are moved. For Replace, it applies to the pods of the first batch.',
@@ -101,7 +109,11 @@ export const UNPROVEN_FIELDS = {
     ),
   ),
   unprovenNodes: optional(
-    list('Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.', nodeName, LIMIT),
+    list(
+      'Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.',
+      nodeName,
+      LIMIT,
+    ),
   ),
 }
 

@@ -21,9 +21,12 @@ export const RebootSettingsSchema = object(
       ['systemctl', 'reboot'],
     ),
     image: defaulted(
-      name('Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.', {
-        maxLength: 512,
-      }),
+      name(
+        'Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.',
+        {
+          maxLength: 512,
+        },
+      ),
       'busybox:1.37',
     ),
     imagePullSecret: optional(name('Secret in `namespace` to pull the image with.', { maxLength: 253 })),

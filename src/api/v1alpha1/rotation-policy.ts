@@ -70,9 +70,12 @@ const RestartsSchema = object('Restarts that nodes request, as after a kernel up
 
 export const PolicySchema = object('When operations start and may proceed.', {
   freeze: optional(
-    object('While set, Kobe takes no further node down. Nodes in progress are finished, and a scale-up can still start.', {
-      reason: name('Reason for the freeze.', { maxLength: 1024 }),
-    }),
+    object(
+      'While set, Kobe takes no further node down. Nodes in progress are finished, and a scale-up can still start.',
+      {
+        reason: name('Reason for the freeze.', { maxLength: 1024 }),
+      },
+    ),
   ),
   mode: optional(
     choice(
@@ -134,19 +137,27 @@ export const FreezesStatusSchema = list(
   { maxItems: MAX_LISTED_FREEZES },
 )
 
-const WaitingSchema = object('Automatic restarts or updates that are due. Also present while the cluster cannot be read.', {
-  nodes: count('Nodes that wait for a restart or an update.'),
-  since: timestamp('When nodes began to wait for a restart or an update.'),
-  stall: optional(
-    object('The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.', {
-      since: timestamp('When progress stopped.'),
-      reason: name('What automatic work last waited for while a maintenance window was open.', { maxLength: 64 }),
-      message: text('Details of `reason`.', { maxLength: 2048 }),
-      spansOpening: optional(flag('Whether a maintenance window has opened since progress stopped.')),
-      blocked: optional(flag('Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.')),
-    }),
-  ),
-})
+const WaitingSchema = object(
+  'Automatic restarts or updates that are due. Also present while the cluster cannot be read.',
+  {
+    nodes: count('Nodes that wait for a restart or an update.'),
+    since: timestamp('When nodes began to wait for a restart or an update.'),
+    stall: optional(
+      object(
+        'The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.',
+        {
+          since: timestamp('When progress stopped.'),
+          reason: name('What automatic work last waited for while a maintenance window was open.', { maxLength: 64 }),
+          message: text('Details of `reason`.', { maxLength: 2048 }),
+          spansOpening: optional(flag('Whether a maintenance window has opened since progress stopped.')),
+          blocked: optional(
+            flag('Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.'),
+          ),
+        },
+      ),
+    ),
+  },
+)
 
 export const PolicyStatusSchema = object(
   'The state of automatic updates and restarts. Present if `spec.policy` enables either, or if the cluster is in a fleet.',
@@ -168,7 +179,11 @@ export const PolicyStatusSchema = object(
     ),
     restartedAt: optional(timestamp('In a fleet: when the last restart was finished.')),
     waiting: optional(WaitingSchema),
-    nextWindow: optional(timestamp('When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.')),
+    nextWindow: optional(
+      timestamp(
+        'When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.',
+      ),
+    ),
     attempt: optional(
       object('The latest automatic operation for the current desired settings.', {
         number: count('Sequence number of the operation, which is part of its name.'),
@@ -177,9 +192,12 @@ export const PolicyStatusSchema = object(
           timestamp('Earliest time at which Kobe tries the same settings again. Set when the operation has ended.'),
         ),
         reading: optional(
-          name('Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.', {
-            maxLength: 64,
-          }),
+          name(
+            'Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.',
+            {
+              maxLength: 64,
+            },
+          ),
         ),
         result: optional(text('How the operation ended.', { maxLength: 1024 })),
       }),

@@ -1274,11 +1274,11 @@ export interface Operations {
          */
         startedAt: string
         /**
-         * When every subject was verified.
+         * When every part of the cluster was proven to be gone.
          */
         completedAt?: string
         /**
-         * One entry for each subject.
+         * One entry for each part of the cluster that must be gone.
          *
          * Items: Verification result for one subject.
          */
@@ -1292,7 +1292,7 @@ export interface Operations {
            */
           result: 'verified' | 'notApplicable' | 'unknown'
           /**
-           * Reason code if it is not verified.
+           * Reason code, if the part is not proven to be gone.
            */
           reason?: string
           /**
@@ -1318,11 +1318,11 @@ export interface Operations {
            */
           uid?: string
           /**
-           * When it was checked.
+           * When Kobe checked that the part is gone.
            */
           at?: string
           /**
-           * How its absence was proven, or what was found instead.
+           * How Kobe proved that the part is gone, or what was found instead.
            */
           how?: string
         }[]
@@ -1339,7 +1339,7 @@ export interface Operations {
          */
         abandoned?: {
           /**
-           * When it was given up.
+           * When the cleanup was given up.
            */
           at: string
           /**
@@ -2329,7 +2329,7 @@ export interface Operations {
        */
       template?: string
       /**
-       * Digest of its readiness gates.
+       * Digest of the revision's readiness gates.
        */
       gates?: string
       /**
@@ -2460,7 +2460,7 @@ export interface Operations {
        */
       number: number
       /**
-       * When Kobe first saw it.
+       * When Kobe first saw the revision.
        */
       createdAt: string
       /**
@@ -2487,7 +2487,7 @@ export interface Operations {
         to: string
       }
       /**
-       * Spec hash of its members.
+       * Spec hash of the members built from the revision.
        */
       specHash: string
       /**
@@ -2495,7 +2495,7 @@ export interface Operations {
        */
       template: string
       /**
-       * Digest of its readiness gates.
+       * Digest of the revision's readiness gates.
        */
       gates?: string
       /**
@@ -2507,7 +2507,7 @@ export interface Operations {
        */
       outcome: 'Progressing' | 'Untried' | 'Complete' | 'Failed' | 'Superseded'
       /**
-       * Whether one of its members has been Ready with its addons started.
+       * Whether a member of the revision has been Ready with its addons started.
        */
       worked?: boolean
       /**
@@ -2515,13 +2515,13 @@ export interface Operations {
        */
       undone?: boolean
       /**
-       * Undone changes that this revision has applied again.
+       * Changes that `kobe pool undo` had reverted and that this revision applies again.
        *
        * Items: The path of a field.
        */
       reapplied?: string[]
       /**
-       * The results that `kobe with-lease` has reported.
+       * The results of the commands that `kobe with-lease` ran on members of the revision.
        */
       jobs?: {
         /**
@@ -3314,7 +3314,7 @@ export interface Operations {
            */
           result: 'Passing' | 'Failing' | 'Unknown'
           /**
-           * Why it is not passing.
+           * Why the check is not passing.
            */
           message?: string
           /**
@@ -3819,7 +3819,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -4137,7 +4137,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -4529,7 +4529,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -5030,7 +5030,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -5046,7 +5046,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -5055,7 +5055,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -5653,7 +5653,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -5982,7 +5982,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -6093,7 +6093,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -6109,7 +6109,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -6118,7 +6118,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -6278,11 +6278,11 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
        */
       gaps?: {
         /**
-         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+         * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
          *
          * @maxItems 500
          *
@@ -6298,7 +6298,7 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether it had no Ready pod, or no majority of Ready members.
+           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
            */
           loses: 'EveryPod' | 'Majority'
           /**
@@ -6310,19 +6310,19 @@ export interface Operations {
            */
           workload?: string
           /**
-           * When it began.
+           * When the outage began.
            */
           since: string
           /**
-           * How long the gap lasted. Absent until the gap or the operation ends.
+           * How long the outage lasted. Absent until the outage or the operation ends.
            */
           seconds?: number
           /**
-           * Whether the gap was still open when Kobe last checked.
+           * Whether the outage still lasted when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when the gap began.
+           * The first ten nodes that were in progress when the outage began.
            *
            * @maxItems 10
            *
@@ -6330,16 +6330,16 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
         /**
-         * How many further gaps there were.
+         * How many further outages are not listed in `items`.
          */
         omitted?: number
         /**
-         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
          *
          * @maxItems 50
          *
@@ -6347,11 +6347,11 @@ export interface Operations {
          */
         unwatched?: {
           /**
-           * Its earliest start.
+           * The earliest time at which Kobe may have stopped watching.
            */
           since: string
           /**
-           * Its end.
+           * When Kobe began to watch again.
            */
           until: string
         }[]
@@ -6390,7 +6390,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
          */
         cause?: string
         /**
@@ -6398,7 +6398,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -6435,7 +6435,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by replacements of evicted pods.
+         * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -6443,7 +6443,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Running Jobs and other pods that the operation ended.
+         * Running Jobs and other pods whose work was cut short by a drain.
          *
          * @maxItems 50
          *
@@ -6556,7 +6556,7 @@ export interface Operations {
            */
           reason: string
           /**
-           * The first pods or claims concerned.
+           * Up to three of the pods or volume claims that the cause is about.
            *
            * @maxItems 3
            *
@@ -6564,7 +6564,7 @@ export interface Operations {
            */
           objects?: string[]
           /**
-           * This cause alone, with its remedy.
+           * A description of the cause, and how to fix it.
            */
           message?: string
         }
@@ -6663,7 +6663,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -6679,7 +6679,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -6688,7 +6688,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -6768,7 +6768,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -6784,7 +6784,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -6793,7 +6793,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -7399,7 +7399,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -7719,7 +7719,7 @@ export interface Operations {
          */
         result: 'Passing' | 'Failing' | 'Unknown'
         /**
-         * Why it is not passing.
+         * Why the check is not passing.
          */
         message?: string
         /**
@@ -7919,11 +7919,11 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
          */
         gaps?: {
           /**
-           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+           * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
            *
            * @maxItems 500
            *
@@ -7939,7 +7939,7 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether it had no Ready pod, or no majority of Ready members.
+             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
              */
             loses: 'EveryPod' | 'Majority'
             /**
@@ -7951,19 +7951,19 @@ export interface Operations {
              */
             workload?: string
             /**
-             * When it began.
+             * When the outage began.
              */
             since: string
             /**
-             * How long the gap lasted. Absent until the gap or the operation ends.
+             * How long the outage lasted. Absent until the outage or the operation ends.
              */
             seconds?: number
             /**
-             * Whether the gap was still open when Kobe last checked.
+             * Whether the outage still lasted when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when the gap began.
+             * The first ten nodes that were in progress when the outage began.
              *
              * @maxItems 10
              *
@@ -7971,16 +7971,16 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
           /**
-           * How many further gaps there were.
+           * How many further outages are not listed in `items`.
            */
           omitted?: number
           /**
-           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
            *
            * @maxItems 50
            *
@@ -7988,11 +7988,11 @@ export interface Operations {
            */
           unwatched?: {
             /**
-             * Its earliest start.
+             * The earliest time at which Kobe may have stopped watching.
              */
             since: string
             /**
-             * Its end.
+             * When Kobe began to watch again.
              */
             until: string
           }[]
@@ -8031,7 +8031,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
            */
           cause?: string
           /**
@@ -8039,7 +8039,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -8076,7 +8076,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by replacements of evicted pods.
+           * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -8084,7 +8084,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Running Jobs and other pods that the operation ended.
+           * Running Jobs and other pods whose work was cut short by a drain.
            *
            * @maxItems 50
            *
@@ -8197,7 +8197,7 @@ export interface Operations {
              */
             reason: string
             /**
-             * The first pods or claims concerned.
+             * Up to three of the pods or volume claims that the cause is about.
              *
              * @maxItems 3
              *
@@ -8205,7 +8205,7 @@ export interface Operations {
              */
             objects?: string[]
             /**
-             * This cause alone, with its remedy.
+             * A description of the cause, and how to fix it.
              */
             message?: string
           }
@@ -8304,7 +8304,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+           * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
            */
           acceptDamage?: boolean
           /**
@@ -8320,7 +8320,7 @@ export interface Operations {
            */
           ignoreLocks?: boolean
           /**
-           * Taints that a restart or an upgrade is meant to set on its nodes.
+           * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
            * @minItems 1
            * @maxItems 64
@@ -8329,7 +8329,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose only copy may be lost with its machine.
+           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
@@ -8475,7 +8475,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -8491,7 +8491,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -8500,7 +8500,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -8671,11 +8671,11 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
        */
       gaps?: {
         /**
-         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+         * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
          *
          * @maxItems 500
          *
@@ -8691,7 +8691,7 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether it had no Ready pod, or no majority of Ready members.
+           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
            */
           loses: 'EveryPod' | 'Majority'
           /**
@@ -8703,19 +8703,19 @@ export interface Operations {
            */
           workload?: string
           /**
-           * When it began.
+           * When the outage began.
            */
           since: string
           /**
-           * How long the gap lasted. Absent until the gap or the operation ends.
+           * How long the outage lasted. Absent until the outage or the operation ends.
            */
           seconds?: number
           /**
-           * Whether the gap was still open when Kobe last checked.
+           * Whether the outage still lasted when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when the gap began.
+           * The first ten nodes that were in progress when the outage began.
            *
            * @maxItems 10
            *
@@ -8723,16 +8723,16 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
         /**
-         * How many further gaps there were.
+         * How many further outages are not listed in `items`.
          */
         omitted?: number
         /**
-         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
          *
          * @maxItems 50
          *
@@ -8740,11 +8740,11 @@ export interface Operations {
          */
         unwatched?: {
           /**
-           * Its earliest start.
+           * The earliest time at which Kobe may have stopped watching.
            */
           since: string
           /**
-           * Its end.
+           * When Kobe began to watch again.
            */
           until: string
         }[]
@@ -8783,7 +8783,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
          */
         cause?: string
         /**
@@ -8791,7 +8791,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -8828,7 +8828,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by replacements of evicted pods.
+         * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -8836,7 +8836,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Running Jobs and other pods that the operation ended.
+         * Running Jobs and other pods whose work was cut short by a drain.
          *
          * @maxItems 50
          *
@@ -8949,7 +8949,7 @@ export interface Operations {
            */
           reason: string
           /**
-           * The first pods or claims concerned.
+           * Up to three of the pods or volume claims that the cause is about.
            *
            * @maxItems 3
            *
@@ -8957,7 +8957,7 @@ export interface Operations {
            */
           objects?: string[]
           /**
-           * This cause alone, with its remedy.
+           * A description of the cause, and how to fix it.
            */
           message?: string
         }
@@ -9056,7 +9056,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -9072,7 +9072,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -9081,7 +9081,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -9227,11 +9227,11 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
        */
       gaps?: {
         /**
-         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+         * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
          *
          * @maxItems 500
          *
@@ -9247,7 +9247,7 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether it had no Ready pod, or no majority of Ready members.
+           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
            */
           loses: 'EveryPod' | 'Majority'
           /**
@@ -9259,19 +9259,19 @@ export interface Operations {
            */
           workload?: string
           /**
-           * When it began.
+           * When the outage began.
            */
           since: string
           /**
-           * How long the gap lasted. Absent until the gap or the operation ends.
+           * How long the outage lasted. Absent until the outage or the operation ends.
            */
           seconds?: number
           /**
-           * Whether the gap was still open when Kobe last checked.
+           * Whether the outage still lasted when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when the gap began.
+           * The first ten nodes that were in progress when the outage began.
            *
            * @maxItems 10
            *
@@ -9279,16 +9279,16 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
         /**
-         * How many further gaps there were.
+         * How many further outages are not listed in `items`.
          */
         omitted?: number
         /**
-         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
          *
          * @maxItems 50
          *
@@ -9296,11 +9296,11 @@ export interface Operations {
          */
         unwatched?: {
           /**
-           * Its earliest start.
+           * The earliest time at which Kobe may have stopped watching.
            */
           since: string
           /**
-           * Its end.
+           * When Kobe began to watch again.
            */
           until: string
         }[]
@@ -9339,7 +9339,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
          */
         cause?: string
         /**
@@ -9347,7 +9347,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -9384,7 +9384,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by replacements of evicted pods.
+         * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -9392,7 +9392,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Running Jobs and other pods that the operation ended.
+         * Running Jobs and other pods whose work was cut short by a drain.
          *
          * @maxItems 50
          *
@@ -9505,7 +9505,7 @@ export interface Operations {
            */
           reason: string
           /**
-           * The first pods or claims concerned.
+           * Up to three of the pods or volume claims that the cause is about.
            *
            * @maxItems 3
            *
@@ -9513,7 +9513,7 @@ export interface Operations {
            */
           objects?: string[]
           /**
-           * This cause alone, with its remedy.
+           * A description of the cause, and how to fix it.
            */
           message?: string
         }
@@ -9612,7 +9612,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -9628,7 +9628,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -9637,7 +9637,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -9781,11 +9781,11 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
          */
         gaps?: {
           /**
-           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+           * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
            *
            * @maxItems 500
            *
@@ -9801,7 +9801,7 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether it had no Ready pod, or no majority of Ready members.
+             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
              */
             loses: 'EveryPod' | 'Majority'
             /**
@@ -9813,19 +9813,19 @@ export interface Operations {
              */
             workload?: string
             /**
-             * When it began.
+             * When the outage began.
              */
             since: string
             /**
-             * How long the gap lasted. Absent until the gap or the operation ends.
+             * How long the outage lasted. Absent until the outage or the operation ends.
              */
             seconds?: number
             /**
-             * Whether the gap was still open when Kobe last checked.
+             * Whether the outage still lasted when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when the gap began.
+             * The first ten nodes that were in progress when the outage began.
              *
              * @maxItems 10
              *
@@ -9833,16 +9833,16 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
           /**
-           * How many further gaps there were.
+           * How many further outages are not listed in `items`.
            */
           omitted?: number
           /**
-           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
            *
            * @maxItems 50
            *
@@ -9850,11 +9850,11 @@ export interface Operations {
            */
           unwatched?: {
             /**
-             * Its earliest start.
+             * The earliest time at which Kobe may have stopped watching.
              */
             since: string
             /**
-             * Its end.
+             * When Kobe began to watch again.
              */
             until: string
           }[]
@@ -9893,7 +9893,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
            */
           cause?: string
           /**
@@ -9901,7 +9901,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -9938,7 +9938,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by replacements of evicted pods.
+           * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -9946,7 +9946,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Running Jobs and other pods that the operation ended.
+           * Running Jobs and other pods whose work was cut short by a drain.
            *
            * @maxItems 50
            *
@@ -10059,7 +10059,7 @@ export interface Operations {
              */
             reason: string
             /**
-             * The first pods or claims concerned.
+             * Up to three of the pods or volume claims that the cause is about.
              *
              * @maxItems 3
              *
@@ -10067,7 +10067,7 @@ export interface Operations {
              */
             objects?: string[]
             /**
-             * This cause alone, with its remedy.
+             * A description of the cause, and how to fix it.
              */
             message?: string
           }
@@ -10166,7 +10166,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+           * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
            */
           acceptDamage?: boolean
           /**
@@ -10182,7 +10182,7 @@ export interface Operations {
            */
           ignoreLocks?: boolean
           /**
-           * Taints that a restart or an upgrade is meant to set on its nodes.
+           * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
            * @minItems 1
            * @maxItems 64
@@ -10191,7 +10191,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose only copy may be lost with its machine.
+           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
@@ -10363,11 +10363,11 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
          */
         gaps?: {
           /**
-           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+           * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
            *
            * @maxItems 500
            *
@@ -10383,7 +10383,7 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether it had no Ready pod, or no majority of Ready members.
+             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
              */
             loses: 'EveryPod' | 'Majority'
             /**
@@ -10395,19 +10395,19 @@ export interface Operations {
              */
             workload?: string
             /**
-             * When it began.
+             * When the outage began.
              */
             since: string
             /**
-             * How long the gap lasted. Absent until the gap or the operation ends.
+             * How long the outage lasted. Absent until the outage or the operation ends.
              */
             seconds?: number
             /**
-             * Whether the gap was still open when Kobe last checked.
+             * Whether the outage still lasted when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when the gap began.
+             * The first ten nodes that were in progress when the outage began.
              *
              * @maxItems 10
              *
@@ -10415,16 +10415,16 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
           /**
-           * How many further gaps there were.
+           * How many further outages are not listed in `items`.
            */
           omitted?: number
           /**
-           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
            *
            * @maxItems 50
            *
@@ -10432,11 +10432,11 @@ export interface Operations {
            */
           unwatched?: {
             /**
-             * Its earliest start.
+             * The earliest time at which Kobe may have stopped watching.
              */
             since: string
             /**
-             * Its end.
+             * When Kobe began to watch again.
              */
             until: string
           }[]
@@ -10475,7 +10475,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
            */
           cause?: string
           /**
@@ -10483,7 +10483,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -10520,7 +10520,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by replacements of evicted pods.
+           * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -10528,7 +10528,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Running Jobs and other pods that the operation ended.
+           * Running Jobs and other pods whose work was cut short by a drain.
            *
            * @maxItems 50
            *
@@ -10641,7 +10641,7 @@ export interface Operations {
              */
             reason: string
             /**
-             * The first pods or claims concerned.
+             * Up to three of the pods or volume claims that the cause is about.
              *
              * @maxItems 3
              *
@@ -10649,7 +10649,7 @@ export interface Operations {
              */
             objects?: string[]
             /**
-             * This cause alone, with its remedy.
+             * A description of the cause, and how to fix it.
              */
             message?: string
           }
@@ -10748,7 +10748,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+           * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
            */
           acceptDamage?: boolean
           /**
@@ -10764,7 +10764,7 @@ export interface Operations {
            */
           ignoreLocks?: boolean
           /**
-           * Taints that a restart or an upgrade is meant to set on its nodes.
+           * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
            * @minItems 1
            * @maxItems 64
@@ -10773,7 +10773,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose only copy may be lost with its machine.
+           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512
@@ -11055,11 +11055,11 @@ export interface Operations {
         since: string
       }
       /**
-       * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+       * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
        */
       gaps?: {
         /**
-         * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+         * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
          *
          * @maxItems 500
          *
@@ -11075,7 +11075,7 @@ export interface Operations {
            */
           name: string
           /**
-           * Whether it had no Ready pod, or no majority of Ready members.
+           * Whether the workload or Service had no Ready pod, or no majority of Ready members.
            */
           loses: 'EveryPod' | 'Majority'
           /**
@@ -11087,19 +11087,19 @@ export interface Operations {
            */
           workload?: string
           /**
-           * When it began.
+           * When the outage began.
            */
           since: string
           /**
-           * How long the gap lasted. Absent until the gap or the operation ends.
+           * How long the outage lasted. Absent until the outage or the operation ends.
            */
           seconds?: number
           /**
-           * Whether the gap was still open when Kobe last checked.
+           * Whether the outage still lasted when Kobe last checked.
            */
           ongoing?: boolean
           /**
-           * The first ten nodes that were in progress when the gap began.
+           * The first ten nodes that were in progress when the outage began.
            *
            * @maxItems 10
            *
@@ -11107,16 +11107,16 @@ export interface Operations {
            */
           nodes: string[]
           /**
-           * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+           * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
            */
           foreseen?: boolean
         }[]
         /**
-         * How many further gaps there were.
+         * How many further outages are not listed in `items`.
          */
         omitted?: number
         /**
-         * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+         * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
          *
          * @maxItems 50
          *
@@ -11124,11 +11124,11 @@ export interface Operations {
          */
         unwatched?: {
           /**
-           * Its earliest start.
+           * The earliest time at which Kobe may have stopped watching.
            */
           since: string
           /**
-           * Its end.
+           * When Kobe began to watch again.
            */
           until: string
         }[]
@@ -11167,7 +11167,7 @@ export interface Operations {
          */
         summary: string
         /**
-         * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+         * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
          */
         cause?: string
         /**
@@ -11175,7 +11175,7 @@ export interface Operations {
          */
         headline?: string
         /**
-         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+         * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
          *
          * @maxItems 50
          *
@@ -11212,7 +11212,7 @@ export interface Operations {
           message: string
         }[]
         /**
-         * Workloads whose pods were preempted by replacements of evicted pods.
+         * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
          *
          * @maxItems 50
          *
@@ -11220,7 +11220,7 @@ export interface Operations {
          */
         preempted?: string[]
         /**
-         * Running Jobs and other pods that the operation ended.
+         * Running Jobs and other pods whose work was cut short by a drain.
          *
          * @maxItems 50
          *
@@ -11333,7 +11333,7 @@ export interface Operations {
            */
           reason: string
           /**
-           * The first pods or claims concerned.
+           * Up to three of the pods or volume claims that the cause is about.
            *
            * @maxItems 3
            *
@@ -11341,7 +11341,7 @@ export interface Operations {
            */
           objects?: string[]
           /**
-           * This cause alone, with its remedy.
+           * A description of the cause, and how to fix it.
            */
           message?: string
         }
@@ -11440,7 +11440,7 @@ export interface Operations {
        */
       overrides?: {
         /**
-         * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+         * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
          */
         acceptDamage?: boolean
         /**
@@ -11456,7 +11456,7 @@ export interface Operations {
          */
         ignoreLocks?: boolean
         /**
-         * Taints that a restart or an upgrade is meant to set on its nodes.
+         * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
          *
          * @minItems 1
          * @maxItems 64
@@ -11465,7 +11465,7 @@ export interface Operations {
          */
         allowTaints?: string[]
         /**
-         * PersistentVolumes whose only copy may be lost with its machine.
+         * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
          *
          * @minItems 1
          * @maxItems 512
@@ -12565,7 +12565,7 @@ export interface Operations {
            */
           result: 'Passing' | 'Failing' | 'Unknown'
           /**
-           * Why it is not passing.
+           * Why the check is not passing.
            */
           message?: string
           /**
@@ -12729,11 +12729,11 @@ export interface Operations {
           since: string
         }
         /**
-         * Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+         * Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
          */
         gaps?: {
           /**
-           * The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+           * The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
            *
            * @maxItems 500
            *
@@ -12749,7 +12749,7 @@ export interface Operations {
              */
             name: string
             /**
-             * Whether it had no Ready pod, or no majority of Ready members.
+             * Whether the workload or Service had no Ready pod, or no majority of Ready members.
              */
             loses: 'EveryPod' | 'Majority'
             /**
@@ -12761,19 +12761,19 @@ export interface Operations {
              */
             workload?: string
             /**
-             * When it began.
+             * When the outage began.
              */
             since: string
             /**
-             * How long the gap lasted. Absent until the gap or the operation ends.
+             * How long the outage lasted. Absent until the outage or the operation ends.
              */
             seconds?: number
             /**
-             * Whether the gap was still open when Kobe last checked.
+             * Whether the outage still lasted when Kobe last checked.
              */
             ongoing?: boolean
             /**
-             * The first ten nodes that were in progress when the gap began.
+             * The first ten nodes that were in progress when the outage began.
              *
              * @maxItems 10
              *
@@ -12781,16 +12781,16 @@ export interface Operations {
              */
             nodes: string[]
             /**
-             * Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+             * Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
              */
             foreseen?: boolean
           }[]
           /**
-           * How many further gaps there were.
+           * How many further outages are not listed in `items`.
            */
           omitted?: number
           /**
-           * Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+           * Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
            *
            * @maxItems 50
            *
@@ -12798,11 +12798,11 @@ export interface Operations {
            */
           unwatched?: {
             /**
-             * Its earliest start.
+             * The earliest time at which Kobe may have stopped watching.
              */
             since: string
             /**
-             * Its end.
+             * When Kobe began to watch again.
              */
             until: string
           }[]
@@ -12841,7 +12841,7 @@ export interface Operations {
            */
           summary: string
           /**
-           * Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`.
+           * Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.
            */
           cause?: string
           /**
@@ -12849,7 +12849,7 @@ export interface Operations {
            */
           headline?: string
           /**
-           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+           * The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
            *
            * @maxItems 50
            *
@@ -12886,7 +12886,7 @@ export interface Operations {
             message: string
           }[]
           /**
-           * Workloads whose pods were preempted by replacements of evicted pods.
+           * Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
            *
            * @maxItems 50
            *
@@ -12894,7 +12894,7 @@ export interface Operations {
            */
           preempted?: string[]
           /**
-           * Running Jobs and other pods that the operation ended.
+           * Running Jobs and other pods whose work was cut short by a drain.
            *
            * @maxItems 50
            *
@@ -13007,7 +13007,7 @@ export interface Operations {
              */
             reason: string
             /**
-             * The first pods or claims concerned.
+             * Up to three of the pods or volume claims that the cause is about.
              *
              * @maxItems 3
              *
@@ -13015,7 +13015,7 @@ export interface Operations {
              */
             objects?: string[]
             /**
-             * This cause alone, with its remedy.
+             * A description of the cause, and how to fix it.
              */
             message?: string
           }
@@ -13110,7 +13110,7 @@ export interface Operations {
          */
         overrides?: {
           /**
-           * Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks.
+           * Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
            */
           acceptDamage?: boolean
           /**
@@ -13126,7 +13126,7 @@ export interface Operations {
            */
           ignoreLocks?: boolean
           /**
-           * Taints that a restart or an upgrade is meant to set on its nodes.
+           * Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
            *
            * @minItems 1
            * @maxItems 64
@@ -13135,7 +13135,7 @@ export interface Operations {
            */
           allowTaints?: string[]
           /**
-           * PersistentVolumes whose only copy may be lost with its machine.
+           * PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
            *
            * @minItems 1
            * @maxItems 512

@@ -50,7 +50,8 @@ export function watchWorkloads(observed: InstanceObserved, now: number): Step {
 /**
  * Uses a Leased member to learn whether the addons of the pool's current template start, while the pool does not know
  * that yet. It adds a check of the member's workloads to `step` or, once a check has found the addons started, records
- * that in the status. Failures are never recorded, because the lease holder may have caused them.
+ * that in the status. Failures are never recorded, because the lease holder may have caused them, and the holder's own
+ * workloads are left out.
  */
 export function proveInUse(observed: InstanceObserved, step: Step, now: number): Step {
   const { instance, evidence } = observed

@@ -39,10 +39,13 @@ export const NOT_RESTARTED = 64
 const READY_LAG_MS = 90_000
 
 /**
- * The script that restarts the node, after waiting for package manager and shutdown locks unless `IGNORE_LOCKS` is set.
- * Its pod may start late, so it first checks that the deadline has not passed and that the boot ID is unchanged (trying
- * /proc/1/root first, because a node that is a container has its own boot ID). If the restart command exits with a
- * status above 128, the script takes it as killed by the shutdown, and succeeds.
+ * The script that restarts the node.
+ * - It checks the boot ID and the deadline, because its pod may start late: after the restart, or after the rollout
+ *   gave up and uncordoned the node.
+ * - It reads the boot ID with the image's `cat`, because the node may not have that program. It tries /proc/1/root before
+ *   the pod's own /proc, because a node that is itself a container has a boot ID that differs from the kernel's.
+ * - It waits for package manager and shutdown locks, which may have been taken since the operation checked for them.
+ * - It accepts an exit status above 128, which means that the shutdown killed the command with a signal.
  */
 const SCRIPT = `${HOLDERS_FUNCTION}
 fail() { echo "$*" | tee /dev/termination-log; exit ${NOT_RESTARTED}; }

@@ -42,7 +42,7 @@ spec:
               properties:
                 files:
                   type: object
-                  description: File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; an Event reports any other.
+                  description: File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names; other files are not applied, and an Event names them.
                   additionalProperties:
                     type: string
                   default: {}

@@ -80,7 +80,7 @@ spec:
                             maxLength: 512
                             type: string
                           value:
-                            description: Its value, or one of them.
+                            description: The value of the claim, or one of its values if it is a list.
                             maxLength: 512
                             type: string
                         required:
@@ -101,10 +101,10 @@ spec:
                   enum:
                     - Standard
                     - VerifiedDestroy
-                  description: How the cluster is destroyed afterwards. `VerifiedDestroy` proves that nothing is left, where the backend can. Set once, on creation.
+                  description: How the cluster is destroyed afterwards. `VerifiedDestroy` also proves that nothing is left, if the backend supports that. Set once, on creation.
                   default: Standard
                 allowStale:
-                  description: Accept a member built from an older template.
+                  description: Whether the lease accepts a member that was built before the last change of the pool's template.
                   type: boolean
                   default: true
                 diagnostics:
@@ -136,7 +136,7 @@ spec:
                   required:
                     - name
                 idempotency:
-                  description: Lets a retried request find this lease.
+                  description: Lets a retried request return this lease instead of creating a second one.
                   type: object
                   properties:
                     keyHash:
@@ -337,15 +337,15 @@ spec:
                     - backend
                     - instanceSpecDigest
                 boundAt:
-                  description: When it was bound.
+                  description: When the lease got its cluster.
                   format: date-time
                   type: string
                 expiresAt:
-                  description: When it ends unless it is extended.
+                  description: When the lease ends unless it is extended.
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: Time of the last heartbeat. With `idleTimeout`, use of the cluster counts as one, and is recorded at most four times per timeout.
+                  description: Time of the last heartbeat. With `idleTimeout`, use of the cluster also counts as a heartbeat, and is recorded at most four times per timeout.
                   format: date-time
                   type: string
                 job:
@@ -359,7 +359,7 @@ spec:
                   format: date-time
                   type: string
                 endedAt:
-                  description: When it was released or expired.
+                  description: When the lease was released or expired.
                   format: date-time
                   type: string
                 queuePosition:
@@ -370,14 +370,14 @@ spec:
                   type: integer
                   default: 0
                 extensionsCount:
-                  description: How many times it was extended.
+                  description: How many times the lease was extended.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
                   type: integer
                   default: 0
                 maxExtensions:
-                  description: How many times it may be extended.
+                  description: How many times the lease may be extended.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -472,11 +472,11 @@ spec:
                       format: date-time
                       type: string
                     completedAt:
-                      description: When every subject was verified.
+                      description: When every part of the cluster was proven to be gone.
                       format: date-time
                       type: string
                     checks:
-                      description: One entry for each subject.
+                      description: One entry for each part of the cluster that must be gone.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -495,7 +495,7 @@ spec:
                               - unknown
                             description: Result of the check. `unknown` keeps the instance quarantined.
                           reason:
-                            description: Reason code if it is not verified.
+                            description: Reason code, if the part is not proven to be gone.
                             type: string
                           verified:
                             description: Names or UIDs proven to be gone.
@@ -518,11 +518,11 @@ spec:
                             description: UID of the object.
                             type: string
                           at:
-                            description: When it was checked.
+                            description: When Kobe checked that the part is gone.
                             format: date-time
                             type: string
                           how:
-                            description: How its absence was proven, or what was found instead.
+                            description: How Kobe proved that the part is gone, or what was found instead.
                             type: string
                         required:
                           - subject
@@ -546,7 +546,7 @@ spec:
                       type: object
                       properties:
                         at:
-                          description: When it was given up.
+                          description: When the cleanup was given up.
                           format: date-time
                           type: string
                         reason:

@@ -119,11 +119,11 @@ spec:
                     maxLength: 63
                     type: string
                 overrides:
-                  description: Safety rules that this operation turns off. The plan and an Event name each one. A forced drain turns off none of them.
+                  description: Safety rules that this operation turns off. The preview and an Event name each one. Forcing a drain does not turn these rules off.
                   type: object
                   properties:
                     acceptDamage:
-                      description: "Stop waiting for what earlier operations left behind: workloads with too few Ready pods, and failed hooks."
+                      description: Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.
                       type: boolean
                     allowNoRoom:
                       description: Evict pods even if they fit on no node.
@@ -132,7 +132,7 @@ spec:
                       description: Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.
                       type: boolean
                     allowTaints:
-                      description: Taints that a restart or an upgrade is meant to set on its nodes.
+                      description: Taints that nodes may gain through the restart or upgrade. Any other new taint that keeps pods away stops the operation.
                       x-kubernetes-list-type: atomic
                       minItems: 1
                       maxItems: 64
@@ -143,7 +143,7 @@ spec:
                         maxLength: 317
                         type: string
                     discardVolumes:
-                      description: PersistentVolumes whose only copy may be lost with its machine.
+                      description: PersistentVolumes whose data you accept to lose. Otherwise Kobe does not remove a machine that has the only copy of a volume.
                       x-kubernetes-list-type: atomic
                       minItems: 1
                       maxItems: 512
@@ -213,7 +213,7 @@ spec:
                   minimum: 0
                   pattern: ^(0|[1-9][0-9]{0,4}|([1-9]?[0-9]|100)%)$
                   maxLength: 5
-                  description: "For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`."
+                  description: "For Replace: the number or percentage of new nodes per group that join before old nodes are drained. With 0, up to `maxUnavailable` old nodes are removed before their replacements are created. Default: the value of `maxUnavailable`."
                 drainTimeout:
                   description: "For Replace: how long a drain may take before its remaining pods are deleted despite disruption budgets. By default, the cluster's `spec.drain` applies."
                   pattern: ^\s*([0-9]+([.][0-9]+)?[dhms])*(0*[1-9][0-9]*([.][0-9]+)?|0+[.]0*[1-9][0-9]*)[dhms]([0-9]+([.][0-9]+)?[dhms])*\s*$
@@ -245,7 +245,7 @@ spec:
                   maxLength: 64
                   type: string
                 allowApiDowntime:
-                  description: Allows upgrading a control plane that is too small to stay available meanwhile.
+                  description: Allows upgrading a control plane that has too few nodes to keep the API available during the upgrade.
                   type: boolean
                 allowRemovedApis:
                   description: Skips an Upgrade's check for APIs that the target version no longer serves.
@@ -492,7 +492,7 @@ spec:
                   format: date-time
                   type: string
                 finishedAt:
-                  description: When it ended.
+                  description: When the operation ended.
                   format: date-time
                   type: string
                 counts:
@@ -588,17 +588,17 @@ spec:
                           - Restoring
                           - Failed
                           - Skipped
-                        description: Its current step.
+                        description: The current step of the node.
                       since:
-                        description: When it entered that step.
+                        description: When the node entered its current step.
                         format: date-time
                         type: string
                       message:
-                        description: What it waits for, or why it failed.
+                        description: What the node waits for, or why it failed.
                         maxLength: 512
                         type: string
                       summary:
-                        description: The progress of its drain, without the pods and causes.
+                        description: A short form of `message` for a drain, which names no pods or causes.
                         maxLength: 512
                         type: string
                       podsLeft:
@@ -616,7 +616,7 @@ spec:
                             minLength: 1
                             type: string
                           objects:
-                            description: The first pods or claims concerned.
+                            description: Up to three of the pods or volume claims that the cause is about.
                             x-kubernetes-list-type: atomic
                             maxItems: 3
                             type: array
@@ -625,7 +625,7 @@ spec:
                               maxLength: 317
                               type: string
                           message:
-                            description: This cause alone, with its remedy.
+                            description: A description of the cause, and how to fix it.
                             maxLength: 512
                             type: string
                         required:
@@ -668,11 +668,11 @@ spec:
                     - cause
                     - since
                 gaps:
-                  description: Each time that a workload or Service lost its last Ready pod or its majority during the operation, whatever the cause.
+                  description: Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.
                   type: object
                   properties:
                     items:
-                      description: The 50 longest gaps. While the operation runs, ongoing gaps are listed too.
+                      description: The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -695,7 +695,7 @@ spec:
                             enum:
                               - EveryPod
                               - Majority
-                            description: Whether it had no Ready pod, or no majority of Ready members.
+                            description: Whether the workload or Service had no Ready pod, or no majority of Ready members.
                           majority:
                             description: "For `Majority`: how many Ready members form a majority."
                             format: int32
@@ -708,20 +708,20 @@ spec:
                             maxLength: 400
                             type: string
                           since:
-                            description: When it began.
+                            description: When the outage began.
                             format: date-time
                             type: string
                           seconds:
-                            description: How long the gap lasted. Absent until the gap or the operation ends.
+                            description: How long the outage lasted. Absent until the outage or the operation ends.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           ongoing:
-                            description: Whether the gap was still open when Kobe last checked.
+                            description: Whether the outage still lasted when Kobe last checked.
                             type: boolean
                           nodes:
-                            description: The first ten nodes that were in progress when the gap began.
+                            description: The first ten nodes that were in progress when the outage began.
                             x-kubernetes-list-type: atomic
                             maxItems: 10
                             type: array
@@ -731,7 +731,7 @@ spec:
                               maxLength: 253
                               type: string
                           foreseen:
-                            description: Whether the operation's initial plan predicted the gap. Absent if that plan is not known.
+                            description: Whether the operation's initial plan predicted the outage. Absent if that plan is not known.
                             type: boolean
                         required:
                           - uid
@@ -740,13 +740,13 @@ spec:
                           - since
                           - nodes
                     omitted:
-                      description: How many further gaps there were.
+                      description: How many further outages are not listed in `items`.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     unwatched:
-                      description: Periods in which Kobe may have missed a gap, because it was not running or could not reach the cluster.
+                      description: Periods in which Kobe may have missed an outage, because it was not running or could not reach the cluster.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -755,11 +755,11 @@ spec:
                         type: object
                         properties:
                           since:
-                            description: Its earliest start.
+                            description: The earliest time at which Kobe may have stopped watching.
                             format: date-time
                             type: string
                           until:
-                            description: Its end.
+                            description: When Kobe began to watch again.
                             format: date-time
                             type: string
                         required:
@@ -770,7 +770,7 @@ spec:
                       format: date-time
                       type: string
                     forecast:
-                      description: Workloads and Services for which the plan predicts a gap. Set while the operation runs.
+                      description: Workloads and Services for which the plan predicts an outage. Set while the operation runs.
                       x-kubernetes-list-type: atomic
                       maxItems: 500
                       type: array
@@ -820,7 +820,7 @@ spec:
                       maxLength: 4096
                       type: string
                     cause:
-                      description: "Why the operation did not succeed: `status.message` without `headline` and the outages in `status.gaps`."
+                      description: "Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`."
                       maxLength: 4096
                       type: string
                     headline:
@@ -828,7 +828,7 @@ spec:
                       maxLength: 4096
                       type: string
                     judgedBy:
-                      description: The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe judged by readiness alone.
+                      description: The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -874,7 +874,7 @@ spec:
                           - reason
                           - message
                     preempted:
-                      description: Workloads whose pods were preempted by replacements of evicted pods.
+                      description: Workloads whose pods the scheduler preempted to make room for the replacements of evicted pods.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
@@ -884,7 +884,7 @@ spec:
                         maxLength: 400
                         type: string
                     endedJobs:
-                      description: Running Jobs and other pods that the operation ended.
+                      description: Running Jobs and other pods whose work was cut short by a drain.
                       x-kubernetes-list-type: atomic
                       maxItems: 50
                       type: array
