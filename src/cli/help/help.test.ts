@@ -170,7 +170,7 @@ test.each(['status', 'stat', 'stats', 'staus', 'describe', 'list', 'get', 'show'
 )
 
 test('every command that a guess offers exists', () => {
-  const source = readFromRoot('src/cli/help/guesses.ts').split('/** The words of people')[0]!
+  const source = readFromRoot('src/cli/help/guesses.ts').split('const READING')[0]!
   const offered = [...source.matchAll(/: \[('.*?')\]/g)].flatMap(([, list]) => list!.slice(1, -1).split("', '"))
   expect(offered.length).toBeGreaterThan(50)
   for (const line of offered) {
