@@ -27,17 +27,14 @@ import { NotificationsSchema } from './notifications.ts'
 import { RebootSettingsSchema, WebhookSettingsSchema } from './provider-settings.ts'
 import { PolicySchema } from './rotation-policy.ts'
 
+export { type Batch, type BatchNode, MAX_BATCH } from './batch-status.ts'
 export type { NodeHealthCheck } from './health-check.ts'
 export type {
-  Batch,
-  BatchNode,
   GroupStatus,
   ManagedClusterStatus,
   OperationLock,
   Outcome,
 } from './managed-cluster-status.ts'
-
-export { MAX_BATCH } from './managed-cluster-status.ts'
 export type { NodeGroup, NodeSelector, NodeSettings, NodeType } from './node-group.ts'
 
 export const PROVIDER_TYPES = ['reboot', 'webhook', 'simulated', 'cloudstack', 'awsAutoScaling', 'clusterApi'] as const

@@ -14,9 +14,9 @@
 
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { DaemonSet } from '../../placement/model.ts'
 import { absentDaemons, awaitedDaemonSets, lostDaemons } from '../availability/daemons.ts'

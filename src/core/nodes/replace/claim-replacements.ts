@@ -4,7 +4,8 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
+import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Taint } from '../../../api/builtin/node.ts'
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
 import type { ClusterNode, NodesObserved } from '../model.ts'

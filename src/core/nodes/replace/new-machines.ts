@@ -3,7 +3,7 @@
  * launches the machines and Kobe counts them.
  */
 
-import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'

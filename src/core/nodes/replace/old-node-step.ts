@@ -11,7 +11,7 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { soakProblem } from '../availability/proof/proof.ts'

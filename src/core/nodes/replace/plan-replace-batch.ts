@@ -5,8 +5,9 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { isPostponed } from '../availability/long-jobs.ts'

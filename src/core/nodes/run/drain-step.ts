@@ -1,6 +1,6 @@
 /** Plans the drain as one step of a node. Restarts, upgrades, rotations and scale-downs all use it. */
 
-import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { BatchNode } from '../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { BlockCause } from '../../drain/model.ts'

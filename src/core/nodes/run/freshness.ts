@@ -3,8 +3,9 @@
  * ManagedCluster are read again at every level, and the freezes at every level above `Cached`.
  */
 
+import type { Batch } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Batch, ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { ManagedClusterStatus, OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { NodeAction } from '../state/action.ts'
 import { takesNodeDown } from '../state/action.ts'

@@ -2,8 +2,10 @@
  * Handles a node that somebody uncordons when its restart cannot be stopped any more. The node is cordoned again, and
  * the operation's result names the pods that were scheduled on it meanwhile.
  */
+
+import { MAX_BATCH, MAX_EXPOSED_PODS } from '../../../api/v1alpha1/batch-status.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
-import { MAX_BATCH, MAX_EXPOSED_PODS, type OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { OperationLock } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { belongsToNode, podName } from '../../drain/pod.ts'
 import { isLive, podsOn } from '../availability/workloads.ts'

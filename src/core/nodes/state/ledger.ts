@@ -8,8 +8,8 @@
  */
 
 import { parseTimestamp } from '../../../api/timestamp.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/batch-status.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
 import { someOf } from '../../../base/some-of.ts'
 import { missingDaemons } from '../../placement/daemons.ts'

@@ -101,7 +101,9 @@ export function compareValues(left: CelValue, right: CelValue): number {
   if (typeof a.value === 'string' && typeof b.value === 'string') return compareText(a.value, b.value)
   if (a.value instanceof Uint8Array && b.value instanceof Uint8Array) return Buffer.compare(a.value, b.value)
   // Equality is tested with `<=`, because `===` never finds a bigint (an int) equal to a number (a double).
-  return a.value < b.value ? -1 : a.value > b.value ? 1 : a.value <= b.value ? 0 : Number.NaN
+  if (a.value < b.value) return -1
+  if (a.value > b.value) return 1
+  return a.value <= b.value ? 0 : Number.NaN
 }
 
 interface Ordered {

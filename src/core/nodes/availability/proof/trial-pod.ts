@@ -1,7 +1,7 @@
 /** Chooses the trial pod, which a batch evicts first and alone to test whether the nodes that were already changed can run pods. */
 
 import type { TrimmedPod } from '../../../../api/builtin/pod.ts'
-import type { Batch } from '../../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
 import { NodeReason } from '../../../../api/v1alpha1/node-reasons.ts'
 import { needsNewPlace } from '../../../drain/filters.ts'
 import type { BlockCause } from '../../../drain/model.ts'

@@ -12,7 +12,8 @@ import {
   MAX_SERVICES,
   type WorkloadRecord,
 } from '../../../../api/v1alpha1/availability-status.ts'
-import type { Batch, OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch } from '../../../../api/v1alpha1/batch-status.ts'
+import type { OperationLock } from '../../../../api/v1alpha1/managed-cluster-status.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { ownerName } from '../../../drain/pod.ts'
 import { servicesOf } from '../../../drain/services.ts'
