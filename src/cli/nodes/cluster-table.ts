@@ -75,9 +75,9 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['Blocked', cluster.policy?.blocked],
     ['Next window', cluster.policy?.nextWindowText ?? cluster.policy?.nextWindow],
     ['Capacity', capacity === undefined ? undefined : `${capacity.cpu} CPU, ${capacity.memory}`],
-    ['Last error', cluster.lastError],
     ['Ungrouped', ungrouped?.join(', ')],
   ])
+  if (cluster.lastError) output.say('Last error  ', cluster.lastError)
   output.line()
   output.table(
     ['GROUP', 'TYPE', 'NODES', 'READY', 'OUTDATED', 'UNAVAILABLE', 'MAX UNAVAILABLE', 'SETTINGS'],

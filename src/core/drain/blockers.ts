@@ -2,7 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
-import { describeDrainCause, rankOfCause } from '../../api/causes.ts'
+import { type DrainCause, describeDrainCause, rankOfCause } from '../../api/causes.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
@@ -91,8 +91,7 @@ function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly Cl
 }
 
 /** The causes that end a drain before it evicts anything. If one of them is present, the causes of the other pods are not reported. */
-const REFUSALS: ReadonlySet<BlockCause> = new Set(['Unmanaged', 'EmptyDir'])
-const FORCED_ADVICE = 'move it now, because the forced drain deletes it when its time is over'
+const REFUSALS: ReadonlySet<DrainCause['reason']> = new Set(['Unmanaged', 'EmptyDir'])
 /** The causes whose message quotes the API server's last response. For other causes, the response would only repeat the message. */
 const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
   'WebhookDenied',
@@ -104,7 +103,7 @@ const WITH_ANSWER: ReadonlySet<BlockCause> = new Set([
 ])
 
 /** Returns the causes that are worth naming, the most serious first. */
-export function explainBlockers(blockers: readonly Blocker[], { driver, onTimeout }: DrainPolicy): ExplainedCause[] {
+export function explainBlockers(blockers: readonly Blocker[], policy: DrainPolicy): ExplainedCause[] {
   const named = [
     blockers.filter(({ cause }) => REFUSALS.has(cause)),
     blockers.filter(({ cause }) => cause !== 'NotTried'),
@@ -112,9 +111,19 @@ export function explainBlockers(blockers: readonly Blocker[], { driver, onTimeou
   return (named ?? blockers)
     .toSorted((a, b) => rankOfCause(a.cause) - rankOfCause(b.cause))
     .map(({ cause: reason, pods: objects, budgets, advice: usual, lastAnswer }) => {
-      const advice = onTimeout === 'Force' && REFUSALS.has(reason) ? FORCED_ADVICE : usual
+      const advice = forcedAdvice(reason, policy) ?? usual
       const isUnexplained = WITH_ANSWER.has(reason) || (reason === 'BudgetExhausted' && budgets.length === 0)
       const answer = isUnexplained && lastAnswer ? ` (last answer: ${lastAnswer})` : ''
-      return { reason, objects, message: describeDrainCause({ reason, objects, budgets, advice }, driver) + answer }
+      return {
+        reason,
+        objects,
+        message: describeDrainCause({ reason, objects, budgets, advice }, policy.driver) + answer,
+      }
     })
 }
+
+/** Returns the advice for a pod that only a forced drain deletes. The usual advice would name a setting that is not needed. */
+export const forcedAdvice = (cause: DrainCause['reason'], { onTimeout }: DrainPolicy): string | undefined =>
+  onTimeout === 'Force' && REFUSALS.has(cause)
+    ? 'move it now, because the forced drain deletes it when its time is over'
+    : undefined

@@ -108,6 +108,8 @@ test('emptyDir data is reported, and blocks only when it must be kept; with Forc
   expect(of({})).toEqual(['Unmanaged true', 'EmptyDir false'])
   expect(of({ deleteEmptyDirData: false })).toEqual(['EmptyDir true', 'Unmanaged true'])
   expect(of({ onTimeout: 'Force' })).toEqual(['Unmanaged false', 'EmptyDir false'])
+  const [forced] = preview({ pods, policy: { ...DEFAULT_DRAIN_POLICY, onTimeout: 'Force' } })
+  expect(forced?.findings[0]?.message).toContain('the forced drain deletes it')
 })
 
 test('a pod that tolerates the cordon may come back', () => {

@@ -12,7 +12,7 @@ import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { someOf } from '../../base/some-of.ts'
 import { atOnce, mapInSteps, type Steps } from '../../base/steps.ts'
 import { append } from '../placement/pod-index.ts'
-import { UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
+import { forcedAdvice, UNREADY_ADVICE, zeroBudgetAdvice } from './blockers.ts'
 import { budgetFailure, budgetName, budgetState, budgetsOf, exemptsUnready } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
@@ -210,7 +210,7 @@ function mayBeReleased(pod: TrimmedPod, { pods, budgets }: PreviewContext): bool
 function adviceOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string | undefined {
   if (kind === 'EmptyDir' && input.policy.deleteEmptyDirData) return ''
   const [budget] = isOfBudget(kind) ? budgetsOf(pod, input.budgets) : []
-  if (budget === undefined) return undefined
+  if (budget === undefined) return forcedAdvice(kind, input.policy)
   if (isMemberBudget(budget)) return `it ${describeMemberBudget(budget, input.leases ?? [])}`
   return budgetFailure(budget) ?? budgetAdvice(budget, pod, input)
 }
