@@ -72,14 +72,17 @@ export function createOperatorMetrics(registry: Registry) {
       'profile',
       'event',
     ]),
-    verifiedCleanups: counter('kobe_verified_cleanups_total', 'Teardown receipts, by outcome.', ['profile', 'outcome']),
+    verifiedCleanups: counter('kobe_verified_cleanups_total', 'Cleanups of `VerifiedDestroy` leases, by outcome.', [
+      'profile',
+      'outcome',
+    ]),
     consecutiveFailures: gauge('kobe_pool_consecutive_failures', 'Creation failures in a row.', ['profile']),
     upgradeDrifted: gauge('kobe_upgrade_drifted', 'Members that were built from an older template of the pool.', [
       'profile',
     ]),
     addonNotStarted: gauge(
       'kobe_pool_addon_not_started',
-      '1 while a workload of an addon does not start in new members. While the value is 0, every label except `profile` is empty.',
+      '1 while a workload of an addon fails to start in new members. Otherwise 0, with only the label `profile` set.',
       ['profile', 'addon', 'workload', 'pod', 'reason'],
     ),
   }

@@ -103,12 +103,12 @@ function clusterCounters({ counter }: MetricMakers, onScrape: () => void) {
     ]),
     evictions: counter(
       'kobe_node_evictions_total',
-      'Eviction and deletion requests of drains: `accepted`, `refused` (429) or `failed`.',
+      'Requests to evict or delete a pod during drains, by result: `accepted`, `refused` (429) or `failed`.',
       [...CLUSTER, 'result'],
     ),
     notifications: counter(
       'kobe_notifications_total',
-      'Delivery attempts: `sent`, `failed` (retried) or `rejected` (dropped).',
+      'Attempts to deliver a notification: `sent`, `failed` (retried) or `rejected` (dropped).',
       [...CLUSTER, 'receiver', 'result'],
     ),
     frozenSeconds: counter(

@@ -80,7 +80,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
   },
   embedded: {
     summary:
-      'An API server beside the operator. It can [simulate workloads](embedded-clusters.md), or [run them in a container](containers.md).',
+      "An API server on the operator's machine. It can [simulate workloads](embedded-clusters.md), or [run them in a container](containers.md).",
     needsRealHost: false,
     create: createEmbeddedBackend,
   },
@@ -97,7 +97,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     create: createCapiBackend,
   },
   vcluster: {
-    summary: 'A virtual cluster installed by its Helm chart. Use `vkobe`, or `capi` with its provider, instead.',
+    summary: 'A vcluster from its Helm chart. Instead, use `vkobe`, or `capi` with the vcluster provider.',
     needsRealHost: true,
   },
 }

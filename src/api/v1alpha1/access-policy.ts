@@ -36,7 +36,7 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
   clientId: optional(
     name(
-      "ID of the public client with which `kobe login` and the web page log in. If several policies set it, users are offered only the first policy's login.",
+      "ID of the public client with which `kobe login` and the web page log in. If several policies set `clientId`, only the first policy's is used.",
     ),
   ),
   scopes: optional(
@@ -48,7 +48,7 @@ const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `a
   ),
   pageClientId: optional(
     name(
-      'ID of a separate client for the web page, so that a logout there never ends `kobe login`. List this ID in `audience` too. Default: `clientId`.',
+      'ID of a separate client for the web page, so that logging out of the page does not log out the CLI. List this ID in `audience` too. Default: `clientId`.',
     ),
   ),
   pageScopes: optional(
@@ -72,7 +72,7 @@ const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
   ),
   requireSignedBody: optional(
     flag(
-      'If true, a request to create or extend a lease must sign its body. The client of the Rust Kobe, `kobectl`, does not, so it is then refused. Other requests always need a signed body. Default: false.',
+      'If true, a request to create or extend a lease must sign its body. Kobe then refuses the older client `kobectl`, which signs no bodies. Other requests always need a signed body. Default: false.',
     ),
   ),
 })
@@ -179,7 +179,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),
   quarantine: optional(
     list(
-      'Permissions on the members of `pools` that are quarantined because their cleanup could not be proven. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: remove a member without proof of its cleanup. Default: none.',
+      'Permissions on quarantined members of `pools`, whose deletion Kobe could not confirm. `view`: list them. `retry`: repeat the cleanup. `release`: remove the member anyway. `retry` and `release` also need `view`. Default: none.',
       choice(QUARANTINE_VERBS, 'One verb.'),
     ),
   ),
@@ -208,7 +208,7 @@ const AccessPolicySpecSchema = object('The policy.', {
   auth: AuthSchema,
   identity: defaulted(
     name(
-      "Template for a requester's identity, in which `{claim}` stands for the value of that claim. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; an SSH key has `{fingerprint}`, also as `{sub}`, and `{comment}`; an OIDC token has its own claims.",
+      "Template for a requester's identity, in which `{claim}` stands for the value of that claim. For a static token, `{sub}` is the policy's name. A ServiceAccount also offers `{namespace}`, `{name}` and `{uid}`. An SSH key offers `{fingerprint}` (same as `{sub}`) and `{comment}`.",
     ),
     '{sub}',
   ),

@@ -33,7 +33,7 @@ const IDENTITY = {
   ),
   services: optional(
     list(
-      "Services that select the workload's pods. If `owner` is not set, only Services that also select another workload or serve a webhook are listed.",
+      "Some Services that select the workload's pods, recorded so that Kobe still knows them while the pods are missing.",
       uid,
       {
         maxItems: MAX_SERVICES,
@@ -42,7 +42,7 @@ const IDENTITY = {
   ),
   primaryOf: optional(
     list(
-      'Services that selected only the primary pod of a database, which was evicted. Kobe waits until each selects a Ready pod again.',
+      "Services that pointed to a database's primary pod when Kobe evicted it. Kobe waits until each Service has a Ready pod again.",
       uid,
       {
         maxItems: MAX_SERVICES,
@@ -55,21 +55,17 @@ const WorkloadSchema = object('One workload.', {
   uid,
   ready: count('How many Ready pods the workload must have again before the operation continues.'),
   revision: optional(revision('The revision of the workload before the eviction, or when it recovered.')),
-  recovered: optional(
-    flag(
-      'Whether the workload has regained its Ready pods since its last eviction. If so, Kobe does not wait for a later rollout of that workload.',
-    ),
-  ),
+  recovered: optional(flag('Whether the workload has as many Ready pods again as before Kobe evicted its pods.')),
   recoveredAt: optional(
-    timestamp('When the workload recovered. Pods created later are not attributed to the eviction.'),
+    timestamp('When the workload regained its Ready pods. Later pods do not count as replacements of evicted pods.'),
   ),
   shortSince: optional(
-    timestamp('When the operation began to wait because the recovered workload lost Ready pods again.'),
+    timestamp(
+      'When Kobe began to wait for this workload again, because the workload lost Ready pods after recovering.',
+    ),
   ),
   sick: optional(
-    flag(
-      'Whether a pod was already failing before its eviction. If so, Kobe does not wait for its replacement to be Ready.',
-    ),
+    flag("Whether a pod was already failing before Kobe evicted it. Kobe does not wait for that pod's replacement."),
   ),
   flapping: optional(count("How many of the workload's pods failed repeatedly before the first eviction.")),
   ...IDENTITY,
@@ -79,7 +75,9 @@ const DaemonNodeSchema = object('One node.', {
   name: nodeName,
   unready: optional(uids('DaemonSets that had no Ready pod on the node.')),
   lastStart: optional(
-    timestamp("When a DaemonSet container last started on the node, before the change, by the node's clock."),
+    timestamp(
+      'The latest start of a DaemonSet container before the node went down, so that Kobe can recognize restarted containers.',
+    ),
   ),
 })
 
@@ -87,11 +85,11 @@ const GapSchema = object('One workload.', {
   uid,
   name: title,
   since: optional(timestamp('When the workload lost its last Ready pod. Absent while it has one.')),
-  seconds: count('Total seconds of its earlier periods without a Ready pod.'),
+  seconds: count("Total length of the workload's outages that have ended."),
 })
 
 const OpenBudgetsSchema = list(
-  'PodDisruptionBudgets that allowed an eviction when a batch began. If one stops allowing evictions, Kobe waits until it allows them again, even in a repeated operation.',
+  'PodDisruptionBudgets that allowed evictions when a batch began. If such a budget later allows none, Kobe waits for it to recover.',
   name('Its namespace and name.', { maxLength: 317 }),
   LIMIT,
 )
@@ -122,7 +120,7 @@ export const AVAILABILITY_FIELDS = {
         ),
         placed: optional(
           count(
-            "How many of the controller's pods were scheduled. Kobe attributes further pods to a scale-up, not to the eviction.",
+            "How many of the controller's pods were scheduled, so that Kobe can tell replacements from a scale-up.",
           ),
         ),
       }),
@@ -135,7 +133,7 @@ export const AVAILABILITY_FIELDS = {
       maxItems: MAX_EVICTED,
     }),
   ),
-  recoveriesAt: optional(timestamp('When a workload was last stored as recovered.')),
+  recoveriesAt: optional(timestamp('When Kobe last recorded that an evicted workload had regained its Ready pods.')),
   daemons: optional(
     object(
       'The DaemonSets whose pods must be Ready again on the nodes that were restarted or upgraded most recently.',
@@ -143,13 +141,18 @@ export const AVAILABILITY_FIELDS = {
         sets: uids('DaemonSets that had a Ready pod on one of the nodes.'),
         generations: optional(
           keyedList(
-            'Generations of the DaemonSets when the last batch began.',
+            'The `metadata.generation` of each DaemonSet, so that Kobe notices edits during the operation.',
             object('One DaemonSet.', { uid, generation: longCount('The generation of the DaemonSet.') }),
             ['uid'],
             LIMIT,
           ),
         ),
-        nodes: keyedList('The nodes, as they were when their batch began.', DaemonNodeSchema, ['name'], LIMIT),
+        nodes: keyedList(
+          'The state of the DaemonSet pods on each node before its restart or upgrade.',
+          DaemonNodeSchema,
+          ['name'],
+          LIMIT,
+        ),
       },
     ),
   ),
@@ -163,7 +166,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   interrupted: optional(
     keyedList(
-      'Running pods of Jobs, and pods without a controller, on the drained nodes.',
+      'Pods whose work a drain cuts short: running pods of Jobs, and pods without a controller.',
       object('One pod, under the name of its Job if it has one.', { uid, name: title }),
       ['uid'],
       LIMIT,
@@ -179,7 +182,7 @@ export const AVAILABILITY_FIELDS = {
   ),
   preempted: optional(
     keyedList(
-      'The latest Ready pods that the scheduler preempted to make room for the replacements of evicted pods.',
+      'Ready pods that the scheduler recently preempted to make room for pods that Kobe moved.',
       object('One pod, under the name of its workload.', { uid, name: title }),
       ['uid'],
       LIMIT,
@@ -201,10 +204,12 @@ export const BATCH_FIELDS = {
       workload: name('UID of its workload.', { maxLength: 64 }),
     }),
   ),
-  soakSeconds: optional(count("Seconds added to the batch's deadline because `pace.soakTime` began during the batch.")),
+  soakSeconds: optional(
+    count("Seconds that Kobe added to the batch's deadline to allow for the wait of `pace.soakTime`."),
+  ),
   movedClaims: optional(
     list(
-      "For Replace: volume claims of Ready pods on the batch's nodes. Drains wait until each moved claim has a Ready pod again.",
+      'Volume claims of Ready pods on the nodes being replaced. After evicting such a pod, Kobe waits until a Ready pod uses the claim again.',
       name('Its namespace and name.', { maxLength: 317 }),
       LIMIT,
     ),
@@ -215,7 +220,7 @@ const StartFirstSchema = object('One Deployment.', {
   uid,
   generation: longCount('The generation of the Deployment before the restart.'),
   replicaSet: name('UID of the ReplicaSet that the restart replaces.', { maxLength: 64 }),
-  restartedAt: name('Value of the annotation that restarts it.', { maxLength: 64 }),
+  restartedAt: name('The annotation value that Kobe sets to restart the Deployment.', { maxLength: 64 }),
 })
 
 export const StartedFirstSchema = keyedList(
@@ -228,7 +233,7 @@ export const StartedFirstSchema = keyedList(
 const DamageSchema = object('One workload or DaemonSet.', {
   uid,
   name: title,
-  revision: revision('Its revision at that time.'),
+  revision: revision('The revision of the workload when it lost Ready pods.'),
   since: timestamp('Start of the operation that left the workload with too few Ready pods.'),
   ready: optional(count('For a workload: how many Ready pods it had before the operation.')),
   nodes: optional(list('For a DaemonSet: the nodes on which its pod was Ready before the operation.', nodeName, LIMIT)),
@@ -244,19 +249,19 @@ export const DamageListSchema = keyedList(
 )
 
 export const OwedHooksSchema = keyedList(
-  'Nodes whose `AfterNode` hooks have failed. The next operation runs them before it takes another node down.',
+  'Nodes whose `AfterNode` hooks have failed. The next operation reruns these hooks before it takes a node down.',
   object('One node.', {
     name: nodeName,
     hooks: list('The hooks that have not succeeded.', name('Name of a hook.', { maxLength: 30 }), { maxItems: 16 }),
-    operation: name('UID of the operation in which they last failed.', { maxLength: 64 }),
-    since: timestamp('When that operation began.'),
+    operation: name('UID of the operation in which the hooks last failed.', { maxLength: 64 }),
+    since: timestamp('Start of the operation in which the hooks last failed.'),
   }),
   ['name'],
   LIMIT,
 )
 
 export const JobWaitsSchema = keyedList(
-  'Nodes whose long jobs an automatic operation was waiting for when it ended.',
+  'Nodes whose long-running jobs Kobe was still waiting for when an automatic operation ended.',
   object('One node.', {
     name: nodeName,
     bootId: optional(name('The boot ID of the node when the operation ended.', { maxLength: 64 })),

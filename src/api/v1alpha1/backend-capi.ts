@@ -27,11 +27,7 @@ export const CapiSchema = withRules(
       name('apiVersion of the infrastructure object, such as `infrastructure.cluster.x-k8s.io/v1beta2`.'),
     ),
     infrastructureKind: optional(name('Kind of the infrastructure object, such as `AWSCluster`.')),
-    infrastructurePlural: optional(
-      name(
-        'Plural resource name of `infrastructureKind`. If set, it must match the name that the host cluster serves.',
-      ),
-    ),
+    infrastructurePlural: optional(name('Plural resource name of `infrastructureKind`, as its CRD defines it.')),
     infrastructureSpec: optional(anyObject('The `spec` of the infrastructure object, as its provider defines it.')),
     controlPlaneApiVersion: optional(name('apiVersion of the control plane object.')),
     controlPlaneKind: optional(

@@ -32,7 +32,7 @@ export const EgressRuleSchema = object(
     cidr: optional(name('Address range, such as `10.20.0.0/24`.')),
     namespace: optional(
       name(
-        'A namespace of the host cluster whose pods the member may reach. The pods of other members stay blocked, even there.',
+        'A namespace of the host cluster whose pods the member may reach. Other members stay unreachable, even in this namespace.',
         NAMESPACE,
       ),
     ),

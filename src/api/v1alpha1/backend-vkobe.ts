@@ -43,11 +43,13 @@ export const DEFAULT_CONTROLLERS: readonly string[] = [
 
 const PORT = { minimum: 1, maximum: 65_535 }
 
-const GuestsSchema = object('How the pods of a guest, the cluster that a member serves, run on the host.', {
-  nodeSelector: optional(stringMap('Labels of the host nodes that guests see and run on. Default: all nodes.')),
+const GuestsSchema = object('How the pods that users create in a member (the guest cluster) run on the host.', {
+  nodeSelector: optional(
+    stringMap('Labels of the host nodes that a member sees and runs its pods on. Default: all nodes.'),
+  ),
   tolerations: optional(
     list(
-      "Tolerations added to every pod. A guest's own are ignored, except `not-ready` and `unreachable`.",
+      "Tolerations added to every pod on the host. A pod's own tolerations are ignored, except for `not-ready` and `unreachable`.",
       TolerationSchema,
     ),
   ),
@@ -64,12 +66,12 @@ const GuestsSchema = object('How the pods of a guest, the cluster that a member 
   ),
   alwaysPullImages: optional(
     flag(
-      'Sets `imagePullPolicy: Always`, so that a pod cannot use an image that is cached on its node without the credentials to pull it.',
+      'Sets `imagePullPolicy: Always`, so that a pod needs pull credentials even for an image that is cached on its node.',
     ),
   ),
   hostsImage: optional(
     name(
-      "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. It must have `sh` and need no pull secret. Default: Kobe's image, unless that needs a pull secret or another architecture.",
+      "Image of the init container that writes a pod's fully qualified DNS name into /etc/hosts. The image must have `sh` and need no pull secret. Default: Kobe's image, if it needs no pull secret and matches the architecture.",
     ),
   ),
 })
@@ -94,7 +96,7 @@ const ControllerSchema = object(
 )
 
 const IngressSchema = object(
-  "Gives each lease a URL: the host's ingress controller serves the Ingresses of its guest.",
+  "Gives each lease a URL, at which the host's ingress controller serves the leased cluster's Ingresses.",
   {
     domain: name(
       "Each member gets a host name directly under this domain. Point the DNS record `*.DOMAIN` at the host's ingress controller.",
@@ -135,7 +137,7 @@ const IngressSchema = object(
     ),
     ignoredAnnotations: optional(
       list(
-        'Annotations that are accepted but not copied to the host. An Ingress with an annotation that the pool does not name is refused.',
+        "Annotations that a member's Ingress may have, but that Kobe does not copy to the host. Kobe refuses an Ingress with an annotation that the pool lists nowhere.",
         name('A key, or its beginning followed by `*`.'),
       ),
     ),
@@ -162,7 +164,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   syncers: defaulted(
     notImplemented(
       list('Kinds that are copied to the host cluster.', text('Plural name of a kind.')),
-      'pods, what they refer to, Services and disruption budgets are always copied, and Ingresses with `ingress`',
+      'you cannot choose which kinds of objects Kobe copies to the host cluster',
     ),
     VKOBE_DEFAULTS.syncers,
   ),
@@ -175,7 +177,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
     object('The controller manager of the member.', {
       controllers: defaulted(
         list(
-          'Controllers to run. The default list means all controllers. Kobe always adds those that its pod syncer needs, and disables those that the syncer replaces.',
+          'Controllers to run. If you keep the default list, all controllers run. Kobe turns some controllers on or off regardless, so that pods can run on the host.',
           text('Name of a controller.'),
         ),
         DEFAULT_CONTROLLERS,
@@ -196,7 +198,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   ),
   serviceCidr: optional(
     name(
-      "The Service range of the member, which must contain that of the host. Default: the host's ServiceCIDR, which exists from Kubernetes 1.33 on.",
+      "The member's range of Service addresses, which must contain the host's range. Default: the host's ServiceCIDR (Kubernetes 1.33 or later).",
       {
         pattern: '^[0-9a-f.:]+/[0-9]+(,[0-9a-f.:]+/[0-9]+)?$',
       },
@@ -209,7 +211,7 @@ export const VkobeSchema = object('vkobe: a control plane in one pod, whose work
   limitRange: optional(LimitRangeSchema),
   networkPolicy: defaulted(
     flag(
-      'Gives the member and its guest NetworkPolicies that block their traffic to private and link-local addresses.',
+      "Creates NetworkPolicies that block traffic from a member's control plane and pods to private and link-local addresses.",
     ),
     VKOBE_DEFAULTS.networkPolicy,
   ),

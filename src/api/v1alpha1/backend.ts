@@ -47,7 +47,7 @@ const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm
 const EMBEDDED_ISOLATIONS = ['process', 'shared'] as const
 const EMBEDDED_STORAGES = ['sqlite', 'memory'] as const
 
-const EmbeddedSchema = object('Embedded: each member is an API server of its own beside the operator.', {
+const EmbeddedSchema = object("Embedded: each member is a separate API server on the operator's machine.", {
   isolation: defaulted(
     choice(
       EMBEDDED_ISOLATIONS,
@@ -65,7 +65,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   workloads: optional(
     choice(
       ['none', 'simulated', 'containers'],
-      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods really run, in a privileged container, if Kobe was started with `--containers` or `--kubernetes`. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
+      '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: workloads are only stored. `containers` (experimental): pods run in a privileged container; start Kobe with `--containers` or `--kubernetes`. Default: `none`, or `simulated` under `kobe up` or with `nodes`.',
     ),
   ),
   controlPlane: optional(
@@ -76,14 +76,14 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   nodes: optional(
     count(
-      `Number of nodes. Default: 1. With containers, several nodes need \`controlPlane: upstream\`, and the first of them is a tainted control node. Containers allow at most ${MAX_REAL_NODES}.`,
+      `Number of nodes. Default: 1. With \`workloads: containers\`, the maximum is ${MAX_REAL_NODES}, and more than one node needs \`controlPlane: upstream\`. The first node is then a tainted control node.`,
       { minimum: 1, maximum: 100 },
     ),
   ),
   ownerPermissions: optional(
     choice(
       ['ignore', 'enforce'],
-      '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Changing the owners of an object then takes the permission to delete it, and `blockOwnerDeletion` the permission to update the finalizers of the owner. When left out: `ignore`.',
+      '`enforce`: members run the admission plugin OwnerReferencesPermissionEnforcement, as OpenShift does. Setting `ownerReferences` then needs extra permissions. Default: `ignore`.',
     ),
   ),
   nodeResources: optional(
@@ -94,12 +94,12 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   nodeLabels: optional(stringMap('Further labels of each simulated node.')),
   strict: optional(
     flag(
-      'If true, pods and claims wait where they would on Kubernetes, for example for a missing Secret. When left out, they start and get the Warning Event `WouldNotStart`.',
+      'If true, a simulated pod or claim stays stuck whenever it would on Kubernetes, for example on a missing Secret. By default, the pod starts and gets the Warning Event `WouldNotStart`.',
     ),
   ),
   assumePresent: optional(
     list(
-      'Missing Secrets and ConfigMaps that Kobe treats as present, such as `secret/shop-tls`, because a program would create them on a real cluster. Unsafe sysctls can be listed too. Pods that need them start anyway, and get the Warning Event `AssumedPresent`.',
+      'Missing Secrets and ConfigMaps, such as `secret/shop-tls`, and unsafe sysctls that Kobe treats as present. A simulated pod that needs a listed item starts, and gets the Warning Event `AssumedPresent`.',
       text(
         '`secret/NAME` or `configmap/NAME` in any namespace, or `sysctl/NAME`. Other kinds, such as `service/NAME`, only excuse a broken reference. A `*` in the name matches any text.',
         {
@@ -112,14 +112,14 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   ),
   assumeReady: optional(
     list(
-      'Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on their objects, so that a wait for them ends.',
+      'Names of CRDs whose controller would run on a real cluster. Kobe sets the condition `Ready` and `observedGeneration` on objects of these kinds, so that `kubectl wait` succeeds.',
       text('The name of a CustomResourceDefinition.', { pattern: DECLARATION_PATTERNS.assumeReady, maxLength: 253 }),
       { maxItems: 100 },
     ),
   ),
   declaredOnly: optional(
     flag(
-      'If true, Kobe treats a missing Secret or ConfigMap as present only if you declare it, for example in `assumePresent`. By default, Kobe also does so if a Helm hook or an operator may create it.',
+      'By default, Kobe treats a missing Secret or ConfigMap as present if a Helm hook or an operator might create it. Set this to true to accept only the objects that you declare, for example in `assumePresent`.',
     ),
   ),
   failOnReferences: optional(
@@ -130,7 +130,7 @@ const EmbeddedSchema = object('Embedded: each member is an API server of its own
   unservedWebhooks: optional(
     choice(
       ['skip', 'fail'],
-      'What happens to an admission webhook behind a Service, which no pod of an embedded cluster can serve. `skip`: it is skipped, and the client gets a warning. `fail`: the call fails, and its `failurePolicy` applies. `fail` also refuses every conversion whose webhook cannot be reached. When left out: `skip`, but a strict cluster skips only the calls that would reach a simulated pod.',
+      "What happens to a call to a webhook whose pod is only simulated or missing. `skip`: Kobe skips the call and warns the client. `fail`: the call fails, and the webhook's `failurePolicy` applies. Default: `skip`, but with `strict`, calls to a missing pod fail.",
     ),
   ),
 })

@@ -21,19 +21,20 @@ const BatchNodeSchema = object('One node of the batch.', {
   bootId: optional(
     name("The node's boot ID when the batch began. A different ID proves a restart.", { maxLength: 64 }),
   ),
-  machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
+  machineId: optional(name('ID of the machine, so that Kobe can find it after its Node is deleted.')),
   before: optional(NodeSettingsSchema),
   stopRequestedAt: optional(timestamp('When Kobe decided to stop or restart the machine.')),
   terminateRequestedAt: optional(timestamp('When Kobe decided to remove the machine.')),
-  withdrawn: optional(flag('Whether the node returns to service unchanged. A later batch may pick it again.')),
+  withdrawn: optional(flag("Whether Kobe has put off this node's change and returns the node to service for now.")),
   surplus: optional(
-    flag(
-      'For Replace: whether this is a new node that failed or is not needed. Removing it does not count as progress.',
-    ),
+    flag('Whether this is a replacement node that Kobe removes again, because it failed or is not needed.'),
   ),
   stopped: optional(flag('Whether the machine was seen stopped, so that Kobe does not stop it again.')),
   upgrade: optional(
-    choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
+    choice(
+      ['Cluster', 'Node'] as const,
+      "The upgrade step that is due on this node: the cluster-wide step, or the node's own.",
+    ),
   ),
   restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
   restoring: optional(
@@ -44,17 +45,13 @@ const BatchNodeSchema = object('One node of the batch.', {
 })
 
 export const BatchSchema = object('The nodes that are being changed together.', {
-  startedAt: timestamp('When the batch began. Its deadline is `nodeTimeout` later.'),
-  group: name("The group of the batch's nodes, or the first of several groups."),
-  surge: optional(flag('For Replace: whether the new nodes must be Ready before these nodes are cordoned.')),
+  startedAt: timestamp('When the batch began. `nodeTimeout` counts from this time.'),
+  group: name('The node group of the batch. If there are several, the first.'),
+  surge: optional(flag('Whether the replacement nodes must be Ready before Kobe cordons the old nodes.')),
   paused: optional(
-    flag('Whether the drains are waiting for the cluster to be healthy. Their timeout starts again afterwards.'),
+    flag('Whether the drains are paused until the cluster is healthy. The drain timeout then restarts.'),
   ),
-  drainStartedAt: optional(
-    timestamp(
-      'For Replace: when the drain timeout started, which is when the new nodes became Ready or a pause ended.',
-    ),
-  ),
+  drainStartedAt: optional(timestamp('When the drain timeout started for the nodes that are being replaced.')),
   awaitsSuccessors: optional(
     flag('Whether the drains are waiting for replacement pods to be Ready, which suspends the drain timeout.'),
   ),
@@ -65,7 +62,7 @@ export const BatchSchema = object('The nodes that are being changed together.', 
   startedFirst: optional(StartedFirstSchema),
   outdated: optional(
     count(
-      "For Replace: number of the group's outdated nodes outside the batch. If it grows, a new machine is outdated too, and Kobe reports `SettingsNotTaken`.",
+      "How many of the group's nodes outside this batch still need replacing. Kobe records this to notice new machines that come up with the old settings.",
     ),
   ),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),

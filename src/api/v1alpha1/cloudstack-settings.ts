@@ -20,10 +20,7 @@ const port = (description: string, value: number) =>
 const SshSchema = object('SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.', {
   secretRef: secret('Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.'),
   user: defaulted(name('Login name.', { maxLength: 64 }), 'cloud'),
-  port: port(
-    "SSH port of the VMs. If the cluster's network has a port forwarding rule for it, Kobe connects through that rule.",
-    22,
-  ),
+  port: port('SSH port of the VMs. Kobe uses a port forwarding rule for this port if one exists.', 22),
   etcdCertificateDir: defaulted(
     name(
       'Directory on the VM with `ca.crt`, `healthcheck-client.crt` and `healthcheck-client.key`. If it does not exist, etcd is probed over plain HTTP.',
@@ -44,13 +41,11 @@ const NewMachinesSchema = object(
   'Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `userDataSecretRef`.',
   {
     templateId: optional(
-      id(
-        'CloudStack template for a new VM, if its group sets no `image` and there is no VM whose template can be copied.',
-      ),
+      id("Fallback template for new VMs. Kobe prefers the group's `image`, and then the template of an existing VM."),
     ),
     networkIds: optional(
       list(
-        'Networks for new VMs. A VM gets those in its zone. Default: the networks of the VM that it replaces, or of another VM in its zone.',
+        'Networks for new VMs. Each VM joins the listed networks of its zone. Default: the networks of the VM that it replaces, or of another VM in its zone.',
         id('Network ID.'),
         { minItems: 1, maxItems: 16 },
       ),
@@ -86,7 +81,7 @@ export const CloudStackSettingsSchema = object(
     ssh: optional(SshSchema),
     newMachines: optional(NewMachinesSchema),
     configuration: optional(
-      object("Timeouts under CloudStack's names.", {
+      object("Timeouts, named like CloudStack's global settings.", {
         [NODE_TIMEOUT_SETTING]: optional(count('Seconds; overrides `nodeTimeout`.', { minimum: 1 })),
         [DRAIN_TIMEOUT_SETTING]: optional(count('Seconds; overrides `drain.timeout`.', { minimum: 1 })),
       }),

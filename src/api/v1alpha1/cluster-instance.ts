@@ -80,7 +80,7 @@ const NetworkSchema = object('Address ranges of the cluster.', {
 })
 
 const CreatedWithSchema = object(
-  "The configuration at creation. Written once; access and teardown use this, not the pool's current spec.",
+  "The configuration at creation. Kobe uses it to reach and destroy the cluster, even after the pool's spec changes.",
   {
     operatorVersion: name('Version of the operator that created it.'),
     backendType: optional(choice(BACKEND_TYPES, 'Type of the backend.')),
@@ -105,7 +105,7 @@ const ManifestEntrySchema = object('One part of the cluster.', {
   namespace: optional(text('Namespace of the object.')),
   name: name('Name of the object.'),
   uid: name(
-    "UID of the object. A process has its PID and start time here, a directory its path and its parent's inode, and a port its certificate's fingerprint.",
+    'UID of the object. For a process, directory or port, another unique value, such as the PID and start time.',
   ),
   subject: optional(
     name("The object's role, such as `connectTokenSecret`. Set only if the operator, not the backend, created it."),
@@ -116,7 +116,7 @@ export const MAX_MANIFEST_ENTRIES = 1000
 
 const CreationManifestSchema = withRules(
   list(
-    'The objects, processes and files that make up the cluster, recorded before it is leased. A verified cleanup adds those that appeared later, and checks that each is gone.',
+    'The objects, processes and files that make up the cluster, recorded before it is leased. After a `VerifiedDestroy` lease, Kobe checks that each of them is gone.',
     ManifestEntrySchema,
     { maxItems: MAX_MANIFEST_ENTRIES },
   ),
@@ -141,7 +141,7 @@ const QuarantineSchema = object('Why the instance is quarantined.', {
 })
 
 const GoldenSchema = object(
-  "Set on a golden member, which exists only to be saved as the pool's snapshot. It is then shut down, and is never leased.",
+  "Set on a golden member, which Kobe builds only to save it as the pool's snapshot. A golden member is never leased.",
   {
     settings: SnapshotSchema,
     savedAt: optional(timestamp('When its snapshot was complete.')),
@@ -170,7 +170,7 @@ const UnstartedWorkloadSchema = object('One workload without a ready pod.', {
 })
 
 const WorkloadsSchema = object(
-  "Whether the member's workloads had started when Kobe last checked, before any lease. Set only until the pool's template is known to work.",
+  "Whether the member's workloads have started. Kobe checks this only while it tests a new template of the pool.",
   {
     notStarted: list('The workloads that have not started.', UnstartedWorkloadSchema),
     error: optional(text('Why the workloads could not be read.')),
@@ -185,7 +185,7 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   specHash: optional(text('Hash of the template it was built from.', SPEC_HASH)),
   specHashVersion: optional(count('Version of the `specHash` algorithm.', { minimum: 1 })),
   specHashSources: optional(SpecHashSourcesSchema),
-  gates: optional(text('Digest of the readiness gates that the instance was created for or has passed.', SPEC_HASH)),
+  gates: optional(text('Digest of the readiness gates that apply to this instance.', SPEC_HASH)),
   leaseRef: optional(objectRef('The lease that holds the cluster; absent while it is free.')),
   binding: optional(LeaseBindingSchema),
   activeBootstrap: optional(text('The bootstrap that is currently running.')),

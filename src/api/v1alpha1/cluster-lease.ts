@@ -48,7 +48,7 @@ const RequesterSchema = object('Who requests the cluster.', {
   identity: name("The requester's identity, which determines quota and ownership.", { maxLength: 1024 }),
   claims: optional(
     list(
-      "The requester's claims that the AccessPolicy matches on, used to find the rule again after a policy change. Omit it in a lease created with kubectl.",
+      "The requester's token claims, kept so that Kobe can match them again after the AccessPolicy changes. Omit this field if you create the lease with kubectl.",
       RequesterClaimSchema,
       { maxItems: MAX_CLAIMS },
     ),
@@ -141,9 +141,7 @@ const LeaseStatusSchema = object('Observed state of the lease.', {
   boundAt: optional(timestamp('When the lease got its cluster.')),
   expiresAt: optional(timestamp('When the lease ends unless it is extended.')),
   lastHeartbeat: optional(
-    timestamp(
-      'Time of the last heartbeat. With `idleTimeout`, use of the cluster also counts as a heartbeat, and is recorded at most four times per timeout.',
-    ),
+    timestamp('Time of the last heartbeat. With `idleTimeout`, using the cluster also counts as a heartbeat.'),
   ),
   job: optional(choice(JOB_RESULTS, 'The result of the command that used the cluster, as its holder reported it.')),
   keptAt: optional(

@@ -51,7 +51,7 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   ),
   cleanupTimeout: optional(
     duration(
-      "How long Kobe may take to prove that a `VerifiedDestroy` lease's cluster is gone. After that, the member is quarantined. Default: `5m`.",
+      "How long Kobe may take to confirm that a `VerifiedDestroy` lease's cluster is fully deleted. After that, the member becomes Quarantined. Default: `5m`.",
     ),
   ),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),

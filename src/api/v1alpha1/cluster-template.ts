@@ -106,14 +106,14 @@ const SharedMountSchema = object(
 
 export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
-    'Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded takes a version such as `v1.36.3`, which only sets what `/version` reports unless `controlPlane` is `upstream`.',
+    'Kubernetes version. Backend k3s takes a k3s version such as `v1.34.3+k3s1`, or just `v1.34.3` with the image `rancher/k3s`. Backend vkobe takes `1.34` or `v1.34.3`. Backend capi uses it for the control plane and the workers. Backend embedded only reports this version at `/version`, and really runs it only with `controlPlane: upstream`.',
     { maxLength: 128 },
   ),
   servers: defaulted(count('Number of control plane nodes.', { minimum: 1 }), 1),
   agents: optional(count('Number of worker nodes; none when left out. Backend k3s only.')),
   serverArgs: defaulted(
     list(
-      "Extra arguments of the control plane server. With `controlPlane: upstream`, backend embedded passes on the flags of kube-apiserver, and gives `--feature-gates` to all of Kubernetes' programs.",
+      'Extra arguments of the control plane server. For backend embedded with `controlPlane: upstream`, these are kube-apiserver flags, and `--feature-gates` applies to every component.',
       text('One argument.'),
     ),
     [],
@@ -200,7 +200,7 @@ const AddonSchema = object('Manifests or a chart, installed into each member bef
   chart: optional(ChartSchema),
   holdUpgrade: optional(
     flag(
-      "Whether a pool upgrade keeps the outdated members until this addon's workloads have started in a new member. Changing it replaces no member. Default: true.",
+      "Whether Kobe keeps a pool's old members after a template change until this addon's workloads have started in a new member. Editing this field replaces no member. Default: true.",
     ),
   ),
   manifest: optional(text('Kubernetes manifests as YAML text. Takes precedence over `url`.')),

@@ -116,7 +116,7 @@ const WorkloadsSchema = object('The workloads and pods to check. Default: all.',
   ...WORKLOAD_SELECTOR,
   tolerateUnavailable: optional(
     flag(
-      'Whether the check ignores workloads that were already unavailable when the operation began. Default: true without `namespaces` and `matchLabels`, otherwise false.',
+      'Whether the check ignores workloads that were already unavailable when the operation began. Default: true, or false if you set `namespaces` or `matchLabels`.',
     ),
   ),
 })
@@ -134,7 +134,7 @@ const HealthCheckSchema = withRules(
     role: optional(
       choice(
         ['Service', 'Recovery'] as const,
-        'A `Service` check, such as an error rate, should never fail, and must pass throughout `pace.soakTime` after pods have moved to a changed node. A `Recovery` check, such as the health of storage, may fail while a node is being changed, but must pass between batches.',
+        'Use `Service` for a check that should never fail, such as an error rate. A `Service` check must keep passing for `pace.soakTime` after pods move to an updated node. Use `Recovery` for a check that may fail while a node is down but must pass between batches, such as storage health.',
       ),
     ),
     recoveryTimeout: optional(duration('How long an operation waits for a `Recovery` check to pass. Default: 1h.')),
@@ -174,7 +174,7 @@ const HealthCheckSchema = withRules(
 )
 
 export const HealthChecksSchema = keyedList(
-  'Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). A check without a role must pass before each batch, and before each step on a node that is still up.',
+  'Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). By default, each check must pass before Kobe starts a batch of nodes, and again before each step that leads to taking a node down.',
   HealthCheckSchema,
   ['name'],
   { maxItems: 32 },
@@ -187,8 +187,8 @@ export const HealthCheckStatusSchema = object('The last result of one check.', {
     "The check's result, or `Unknown` if it has no recent one.",
   ),
   message: optional(text('Why the check is not passing.', { maxLength: 512 })),
-  since: timestamp('When `result` last changed, or when the current leader first reported it.'),
-  specHash: name('Hash of the check that gave the result. Previews ignore the result once the check is edited.', {
+  since: timestamp("When `result` last changed. A change of the operator's leader resets this time."),
+  specHash: name("Hash of the check's spec, so that Kobe can ignore the result after you edit the check.", {
     maxLength: 16,
   }),
 })

@@ -50,7 +50,7 @@ export const LeaseBindingSchema = object(
     pool: exactRef('The pool of the instance.'),
     backend: ProvenanceSchema,
     instanceSpecDigest: text('Spec hash of the instance when it was bound.', SPEC_DIGEST),
-    cleanupMode: optional(choice(['VerifiedDestroy'], 'Set if the destruction of the instance has to be proven.')),
+    cleanupMode: optional(choice(['VerifiedDestroy'], 'Set if Kobe must confirm that the instance is fully deleted.')),
   },
 )
 
@@ -83,10 +83,13 @@ export const TeardownReceiptSchema = object(
     startedAt: timestamp('When the first attempt began.'),
     completedAt: optional(timestamp('When every part of the cluster was proven to be gone.')),
     checks: defaulted(list('One entry for each part of the cluster that must be gone.', TeardownCheckSchema), []),
-    retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
+    retryCount: defaulted(
+      count('How often the cleanup of the quarantined member was retried, not counting failed automatic retries.'),
+      0,
+    ),
     outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
     abandoned: optional(
-      object('Set if the cleanup was given up without proof. The receipt is then final.', {
+      object('Set if the cleanup was given up before Kobe could confirm that everything is gone.', {
         at: timestamp('When the cleanup was given up.'),
         reason: text('Why.'),
         by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),

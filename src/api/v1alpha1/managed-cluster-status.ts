@@ -27,12 +27,12 @@ const GroupSettingsSchema = object('Settings of one group as they were when the 
   settings: NodeSettingsSchema,
 })
 
-const ScaleSchema = object('The plan of a Scale operation, fixed when it locked the cluster.', {
+const ScaleSchema = object('The plan of a Scale operation, fixed when the operation began.', {
   group: name('The worker group.'),
   from: count("The group's previous size."),
   to: count("The group's desired size."),
   nodes: list(
-    'The nodes to remove, or the machines to create. Empty if a scaling group names its new machines.',
+    'The nodes to remove, or the machines to create. Empty if the cloud chooses the new names.',
     name('Name.'),
     { maxItems: MAX_BATCH },
   ),
@@ -43,7 +43,7 @@ const ScaleSchema = object('The plan of a Scale operation, fixed when it locked 
     timestamp('When the removal of machines began. From then on, the operation cannot be cancelled.'),
   ),
   aborted: optional(
-    object('Why a scale-up was given up. Its machines that never joined are being removed.', {
+    object('Why Kobe gave up a scale-up. Kobe then removes the new machines that never joined.', {
       reason: name('Stable reason code.', { maxLength: 64 }),
       message: text('Human-readable message.', { maxLength: 512 }),
     }),
@@ -70,19 +70,29 @@ const LockSchema = object('The current operation, which locks the cluster agains
   scale: optional(ScaleSchema),
   batch: optional(BatchSchema),
   freeze: optional(
-    object('For Replace: the failure that froze the operation.', {
+    object('The failure after which Kobe froze (paused) the replacement of nodes.', {
       ...FAILURE,
       at: timestamp('When the failure happened.'),
-      created: optional(flag('Whether Kobe has seen the freeze ConfigMap. If so, deleting it resumes the operation.')),
+      created: optional(
+        flag(
+          'Whether Kobe has seen the ConfigMap that freezes the operation. Deleting that ConfigMap resumes the operation.',
+        ),
+      ),
     }),
   ),
   resumes: optional(count('How often the operation resumed after a failure.')),
-  retriedSkipped: optional(flag('For Replace: whether the skipped nodes have been retried.')),
+  retriedSkipped: optional(
+    flag(
+      'Before a node replacement ends, Kobe tries the nodes that it skipped once more. This field records that the second try has begun.',
+    ),
+  ),
   lastBatchAt: optional(timestamp('When the last batch ended. `bakeTime` counts from this time.')),
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
-  recoveryWaitSince: optional(timestamp('When the next batch started waiting for a recovery check.')),
+  recoveryWaitSince: optional(
+    timestamp('When the next batch started waiting for a health check with the role `Recovery`.'),
+  ),
   batches: optional(count('Completed batches.')),
-  repairs: optional(count('Number of batches that had only dead nodes (see `repair.deadAfter`).')),
+  repairs: optional(count('Number of batches that only replaced or removed dead nodes (see `repair.deadAfter`).')),
   done: optional(count('Nodes that this operation has updated.')),
   skipped: optional(
     keyedList(
@@ -108,7 +118,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
       'Nodes that somebody uncordoned during their restart or upgrade.',
       object('One node.', {
         name: name('Name of the node.', { maxLength: 253 }),
-        pods: list('The first pods that were on it afterwards.', name('`namespace/name`.', { maxLength: 317 }), {
+        pods: list('Up to five pods seen on the uncordoned node.', name('`namespace/name`.', { maxLength: 317 }), {
           maxItems: MAX_EXPOSED_PODS,
         }),
       }),
@@ -119,7 +129,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
   ...AVAILABILITY_FIELDS,
   ...PROOF_FIELDS,
   restarted: optional(
-    list('Restarted external etcd machines, which have no Node to record the restart on.', name('Machine name.'), {
+    list('External etcd machines that Kobe has restarted. They have no Node to annotate.', name('Machine name.'), {
       maxItems: MAX_BATCH,
     }),
   ),
@@ -127,7 +137,7 @@ const LockSchema = object('The current operation, which locks the cluster agains
     list('Nodes that were deleted with their machine during their batch.', name('Node name.'), { maxItems: MAX_BATCH }),
   ),
   outcome: optional(
-    object('The outcome, recorded before the operation releases its nodes and the cluster.', {
+    object('How the operation ends. Kobe records this before it cleans up and unlocks the cluster.', {
       phase: choice(OPERATION_OUTCOMES, "The operation's final phase."),
       reason: name('Stable reason code.', { maxLength: 64 }),
       message: text('Human-readable message.', { maxLength: 4096 }),
@@ -171,7 +181,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ),
   imageChanges: optional(
     keyedList(
-      'The last change of image in each group, by which a rollback is recognized.',
+      'The last change of image in each group, so that Kobe can recognize a rollback.',
       object('One group.', {
         group: name('Name of the group.'),
         from: name('The image that was replaced.'),
@@ -199,7 +209,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ),
   daemonSets: optional(
     list(
-      'DaemonSets that were healthy when node replacement began, or Ready on a replaced node. A new node is in service once their pods are Ready on it.',
+      'DaemonSets whose pods must be Ready on a replacement node before Kobe considers that node usable.',
       name('`namespace/name`.', { maxLength: 317 }),
       { maxItems: MAX_BATCH },
     ),
@@ -212,7 +222,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   lastOperation: optional(endedOperation('The previous operation, not counting refused requests.')),
   lastRefused: optional(
     endedOperation(
-      'A request after `lastOperation` that touched no node, because its settings were refused or never stored.',
+      'The latest operation that changed nothing because its settings were refused or never stored. Set only if newer than `lastOperation`.',
     ),
   ),
   rotation: optional(
@@ -223,7 +233,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   groups: optional(keyedList('Observed state of the groups.', GroupStatusSchema, ['name'], { maxItems: 64 })),
   healthChecks: optional(
     keyedList(
-      'Results of `spec.healthChecks`, for previews. An operation does not rely on them.',
+      'Latest results of `spec.healthChecks`. Only the preview of an operation uses this list.',
       HealthCheckStatusSchema,
       ['name'],
       { maxItems: 32 },
@@ -235,7 +245,7 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       version: name('The target version of the upgrade.', { maxLength: 64 }),
       clusterStepDone: optional(
         flag(
-          'Whether the upgrade stopped after its cluster-wide step. If so, it counts as unfinished until every node runs the target version.',
+          'Whether a stopped upgrade had already done its cluster-wide step. Such an upgrade is unfinished until every node runs the target version.',
         ),
       ),
     }),

@@ -48,7 +48,7 @@ const ConnectionSchema = withRules(
     inCluster: optional(flag('Manage the cluster that the operator runs in.')),
     endpoints: defaulted(
       list(
-        'Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s. It switches to another if the current one is silent for 4 s, or is not ready while another is. If there is no other server to use, Kobe waits 20 s for an answer. While no server responds, the state of the nodes is unknown.',
+        'Additional API servers with the same credentials and CA. Kobe probes the current server every 5 s, and switches to a working server if the current one is not ready or takes over 4 s to answer. With no other server to use, Kobe waits 20 s for an answer.',
         name('URL, https.'),
         {
           maxItems: 16,
@@ -112,7 +112,7 @@ const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
   timeout: defaulted(
-    duration('How long the drain of a node may take. It also ends when its batch reaches `nodeTimeout`.'),
+    duration('How long the drain of a node may take. `nodeTimeout` can end the drain earlier.'),
     '300s',
   ),
   retryInterval: defaulted(duration('Interval between eviction attempts for one pod.'), '5s'),
@@ -132,12 +132,12 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   waitCompleted: optional(
     object(
-      'If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. Strategy Replace waits for them even if this is not set.',
+      'If set, Kobe postpones a node until its long jobs have finished. Long jobs are pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or selected by `matchLabels`. When Kobe replaces nodes, it waits for long jobs even without this field.',
       {
         matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
         timeout: defaulted(
           duration(
-            'How long Kobe waits for long jobs before it evicts them. Counted from the start of the first operation that waited for the node.',
+            'How long Kobe waits for long jobs before it evicts them. An automatic retry does not restart this timeout.',
           ),
           DEFAULT_JOB_TIMEOUT,
         ),
@@ -146,7 +146,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   ),
   loadBalancerDelay: optional(
     text(
-      `Minimum time between cordoning a node, which removes it from load balancers, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
+      `Minimum time between cordoning a node and taking it down, so that load balancers can stop sending it traffic. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
       DURATION_OR_ZERO,
     ),
   ),
@@ -165,7 +165,7 @@ const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
     choice(
       CANARIES,
-      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch. With `Off`, Kobe also does not test a changed node by moving a single pod to it, and does not wait for `soakTime`.',
+      'How many nodes of a group Kobe updates first, as a test: one node, one per zone, or a normal batch (`Off`). `Off` also turns off `soakTime`, the test of an updated node with a single pod.',
     ),
     'One',
   ),
@@ -175,7 +175,7 @@ const PaceSchema = object('Pacing between batches.', {
   ),
   soakTime: optional(
     text(
-      "How long a moved pod must stay Ready on a restarted or upgraded node before other pods follow. A `Service` check must pass for as long. Default: 1m with a `Service` check, otherwise a tenth of a batch's duration, up to 30s.",
+      "Kobe tests an updated node by moving one pod to it. That pod must stay Ready for this long before Kobe moves more pods. Default: a tenth of a batch's duration, up to 30s, or 1m if a health check has the role `Service`.",
       DURATION_OR_ZERO,
     ),
   ),
@@ -197,7 +197,7 @@ const ManagedClusterSpecSchema = withRules(
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry `label=value` makes the nodes that run a pod with that label go after the other nodes of their group, in the order of these entries. If a node matches several, the last one counts.',
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. An entry can also be a pod label, as `label=value`: nodes that run such a pod go last in their group, in the order of these entries.',
         name('A type, the name of a group, or a pod label.', { maxLength: 128 }),
         { maxItems: 64 },
       ),

@@ -49,12 +49,14 @@ export const NodeSettingsSchema = object(
     rootDiskSizeGB: optional(count('Size of the root disk in GB. Disks grow and never shrink.', { minimum: 1 })),
     affinityGroups: optional(
       list(
-        "The complete list of the machine's affinity groups, which control its placement on hosts. Omit CloudStack's groups of type ExplicitDedication (reserved hardware), which Kobe always keeps.",
+        "The complete list of the machine's affinity groups, which control its placement on hosts. Do not list CloudStack groups of type ExplicitDedication, because Kobe always keeps them.",
         name('One group.', { maxLength: 256 }),
         { maxItems: 64 },
       ),
     ),
-    image: optional(name('Image of the machine. Only a replacement changes it, never a restart.', { maxLength: 512 })),
+    image: optional(
+      name('Image of the machine. To change the image, Kobe must replace the machine.', { maxLength: 512 }),
+    ),
   },
 )
 
@@ -109,7 +111,7 @@ export const RepairSchema = object('How operations treat nodes that are not Read
   unreadyWorkers: optional(
     choice(
       ['BlockAll', 'CountInGroup'] as const,
-      '`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: it only counts against `maxUnavailable` of its own group.',
+      "`BlockAll` (default): a worker that is not Ready stops Kobe from taking down any healthy node. `CountInGroup`: such a worker only counts against its group's `maxUnavailable`.",
     ),
   ),
 })

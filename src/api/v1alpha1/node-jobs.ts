@@ -60,7 +60,7 @@ export const UpgradeJobSchema = object(
     ),
     clusterArgs: optional(
       words(
-        'Arguments for the cluster-wide step of an upgrade: the image runs once with them on the first control node, before it runs with `args`.',
+        'Arguments for the cluster-wide step of an upgrade. Kobe runs the image with these arguments once, on the first control node, before it upgrades that node.',
       ),
     ),
   },
@@ -101,7 +101,7 @@ const HookSchema = object('A privileged Job that must succeed. It may run twice.
 export type Hook = Static<typeof HookSchema>
 
 export const HooksSchema = keyedList(
-  'Jobs that run on the nodes around their drains. Hooks for the same moment run one after the other.',
+  'Jobs that run on a node before or after its drain. Hooks with the same `when` run one after the other.',
   HookSchema,
   ['name'],
   { maxItems: 16 },

@@ -134,13 +134,13 @@ const NodeOperationSpecSchema = withRules(
     restart: optional(RestartSchema),
     ...REPLACE_FIELDS,
     supersededBy: optional(
-      name('Name of the operation that takes over. This one finishes the nodes in progress and ends as Superseded.', {
+      name('The operation that takes over. The old operation finishes its nodes in progress and ends as Superseded.', {
         maxLength: 253,
       }),
     ),
     settingsStored: defaulted(
       flag(
-        'While false, the operation locks the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
+        'If false, the operation locks the cluster but changes no node yet. The requester stores the new settings in the ManagedCluster, and then sets this field to true.',
       ),
       true,
     ),
@@ -246,7 +246,9 @@ const OperationNodeSchema = object('A node that is in progress, failed or skippe
   step: choice(NODE_STEPS, 'The current step of the node.'),
   since: timestamp('When the node entered its current step.'),
   message: optional(text('What the node waits for, or why it failed.', { maxLength: 512 })),
-  summary: optional(text('A short form of `message` for a drain, which names no pods or causes.', { maxLength: 512 })),
+  summary: optional(
+    text('During a drain: a short form of `message`, without pod names or causes.', { maxLength: 512 }),
+  ),
   podsLeft: optional(count('Number of pods that the drain has yet to move.')),
   cause: optional(NodeCauseSchema),
 })

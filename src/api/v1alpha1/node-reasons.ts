@@ -15,7 +15,7 @@ export const NodeReason = {
   SettingsRefused: 'SettingsRefused',
   /** The provider or this operator does not support the request. */
   Unsupported: 'Unsupported',
-  /** The request's choice of nodes or health checks cannot be used, for example because it names a node, zone or check that does not exist. */
+  /** The request selects nodes or health checks that Kobe cannot use, such as a node that does not exist. */
   SelectorRefused: 'SelectorRefused',
   /** Another ManagedCluster refers to the same Kubernetes cluster. */
   RegisteredTwice: 'RegisteredTwice',
@@ -29,7 +29,7 @@ export const NodeReason = {
   Released: 'Released',
   /** The NodeOperation that had locked the cluster no longer exists. */
   OperationGone: 'OperationGone',
-  /** The cluster's state shows work in progress, but names no operation. Kobe leaves the state unchanged, because an older operator may be doing that work. */
+  /** The cluster's state shows work in progress, but no operation holds its lock. Kobe leaves the state unchanged, because an older version of the operator may be doing that work. */
   LeftAlone: 'LeftAlone',
 
   // Notifications
@@ -65,7 +65,7 @@ export const NodeReason = {
   Marking: 'Marking',
   /** The node is being cordoned. */
   Cordoning: 'Cordoning',
-  /** Before the first batch, Kobe has found a problem that a drain is expected to run into. */
+  /** Before changing any node, Kobe predicts that a drain will run into a problem. */
   DrainPreview: 'DrainPreview',
   /** The node's pods are being evicted. */
   Draining: 'Draining',
@@ -77,7 +77,7 @@ export const NodeReason = {
   Starting: 'Starting',
   /** The machine is being restarted in place. */
   Restarting: 'Restarting',
-  /** Evicted pods were recreated on the cordoned node; they stay there, like DaemonSet pods. */
+  /** Evicted pods came back to the node despite its cordon, and will go down with the node. */
   PodsReturned: 'PodsReturned',
   /** The machine is being terminated. */
   Terminating: 'Terminating',
@@ -95,7 +95,7 @@ export const NodeReason = {
   // Why nothing new starts
   /** No further node is taken down, because a ConfigMap freezes the cluster or `policy.freeze` is set. */
   Frozen: 'Frozen',
-  /** The freeze that was created after a failure has been deleted, so the rotation continues. */
+  /** Somebody lifted the freeze that Kobe set after a failure, so the replacement of nodes continues. */
   Resumed: 'Resumed',
   /** The remaining nodes run long jobs, such as pods labelled `wait-completed`, and Kobe waits for those to finish. */
   WaitingForJobs: 'WaitingForJobs',
@@ -111,7 +111,7 @@ export const NodeReason = {
   HealthCheckPending: 'HealthCheckPending',
   /** A health check with the role `Recovery` has not passed yet. The next batch waits for up to the check's `recoveryTimeout`. */
   RecoveryCheckFailing: 'RecoveryCheckFailing',
-  /** A `--next-if` check of `kobe node maintain` has not passed for a node that is back in service. */
+  /** `kobe node maintain` does not start the next node, because its `--next-if` check has not passed for a finished node. */
   NodeCheckFailing: 'NodeCheckFailing',
   /** A changed node has a new taint or condition that keeps pods away. */
   NodeTakesNoPods: 'NodeTakesNoPods',
@@ -137,13 +137,13 @@ export const NodeReason = {
   DamageRemains: 'DamageRemains',
   /** A workload will be, or was, without a Ready pod, or a running Job loses its pod. */
   Interruption: 'Interruption',
-  /** A Deployment gets a rolling restart instead of an eviction, so that its new pod is Ready before the old one stops. If that is not possible, the message says why. */
+  /** Kobe restarts a Deployment instead of evicting its pod, so that the new pod is Ready before the old one stops. Kobe also uses this reason to say why it cannot do so. */
   StartFirst: 'StartFirst',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
   /** The cluster's objects do not fit in the operator's memory. No operation starts, and a running one returns its nodes to service and fails. */
   TooLarge: 'TooLarge',
-  /** The operation waits for `bakeTime` after the last batch, or for a moved pod to stay Ready for `soakTime`. */
+  /** The operation waits for `pace.bakeTime` between batches, or tests an updated node with one pod for `pace.soakTime`. */
   Baking: 'Baking',
   /** Data that Kobe needs is not available, for example because the nodes or the machines could not be read. */
   NoData: 'NoData',
@@ -181,7 +181,7 @@ export const NodeReason = {
   StartFailed: 'StartFailed',
   /** The provider refused a request, or reported that a restart failed. */
   ProviderRefused: 'ProviderRefused',
-  /** The command of `kobe node maintain` failed or was ended. Its node stays cordoned. */
+  /** The command that `kobe node maintain` ran for a node failed or was stopped. The node stays cordoned. */
   CommandFailed: 'CommandFailed',
   /** A node rebooted after `kobe node maintain` had finished with it. */
   LateReboot: 'LateReboot',
@@ -237,9 +237,9 @@ export const NodeReason = {
   Superseded: 'Superseded',
 
   // Triggers and automatic mode
-  /** A rotate trigger, a ConfigMap that requests the replacement of nodes, started an operation. */
+  /** A trigger ConfigMap requested the replacement of nodes, and Kobe started the operation. */
   TriggerAccepted: 'TriggerAccepted',
-  /** A trigger ConfigMap that requests a node replacement waits for a temporary problem to end, such as a busy or unreachable cluster. */
+  /** A ConfigMap requests a node replacement, but Kobe cannot start yet, for example because the cluster is busy. */
   TriggerWaiting: 'TriggerWaiting',
   /** A trigger ConfigMap is ignored, because it names another cluster or none, or its label is neither `rotate` nor `freeze`. */
   TriggerIgnored: 'TriggerIgnored',
@@ -253,13 +253,13 @@ export const NodeReason = {
   WindowTooShort: 'WindowTooShort',
   /** The policy has an unknown time zone or an unusable duration, so nothing starts automatically. */
   PolicyInvalid: 'PolicyInvalid',
-  /** The cluster waits for one with a lower `policy.wave`, which is outdated, unhealthy or restarting, or has not yet been healthy for `policy.bakeTime`. */
+  /** Automatic work waits until the clusters with a lower `policy.wave` have been up to date and healthy for `policy.bakeTime`. */
   WaveWaiting: 'WaveWaiting',
-  /** The cluster waits, because one with a lower `policy.wave` is frozen. */
+  /** Automatic work waits, because a cluster with a lower `policy.wave` is frozen. */
   WaveFrozen: 'WaveFrozen',
-  /** The last restart of this cluster failed, which blocks the later waves of its fleet. */
+  /** The last restart of this cluster failed, which blocks clusters with a higher `policy.wave`. */
   LastRestartFailed: 'LastRestartFailed',
-  /** The cluster waits, because the number of rolling or unhealthy clusters in its fleet has reached `policy.maxUnavailableClusters`. */
+  /** Automatic work waits, because `policy.maxUnavailableClusters` clusters with the same fleet label are being updated or unhealthy. */
   FleetLimit: 'FleetLimit',
   /** The last operation left nodes outdated, and automatic mode waits before it tries again. */
   RetryBackoff: 'RetryBackoff',

@@ -30,7 +30,7 @@ const ReceiverSchema = withRules(
     type: choice(['webhook', 'slack', 'pagerDuty'] as const, 'Message format.'),
     events: optional(
       list(
-        'Events to send. Listing `Alert` also sends `Blocked`, and listing `Recovered` also sends `Unblocked`. These four are about the cluster, not an operation. By default, `webhook` gets all but these four, `slack` gets all but `Alert` and `Recovered`, and `pagerDuty` gets `AutoFrozen`, `Failed` and `Blocked`. PagerDuty is always sent the events that resolve its alerts.',
+        'Events to send; `Alert` includes `Blocked`, and `Recovered` includes `Unblocked`. By default, `webhook` gets every event about an operation, and `slack` also gets `Blocked` and `Unblocked`. `pagerDuty` defaults to `AutoFrozen`, `Failed` and `Blocked`, and always gets the events that resolve its alerts.',
         choice(NOTIFICATION_EVENTS, 'An event.'),
         { minItems: 1, maxItems: 16 },
       ),

@@ -12,7 +12,7 @@ const nodeName = name('Name of the node.', { maxLength: 253 })
 export const HoldSchema = object('Set while the operation takes no further node down.', {
   kind: choice(
     ['Waiting', 'WaitingForJobs', 'Paused', 'Frozen'],
-    '`Waiting` and `WaitingForJobs` delay the next batch, `Paused` suspends the running batch, and `Frozen` lasts until a person ends it.',
+    '`Waiting` and `WaitingForJobs` delay the next batch. `Paused` suspends the running batch. `Frozen` stops the operation until somebody unfreezes the cluster.',
   ),
   cause: text('What the operation waits for.', { maxLength: 4096 }),
   since: timestamp('When this kind of wait began.'),
@@ -20,14 +20,7 @@ export const HoldSchema = object('Set while the operation takes no further node 
 
 export const ResultSchema = object('Set when the operation ends. Each list has at most 50 entries.', {
   summary: text('The outcome in brief. `status.message` may add details.', { maxLength: 4096 }),
-  cause: optional(
-    text(
-      'Why the operation did not succeed: the part of `status.message` that is not about `headline` or the outages in `status.gaps`.',
-      {
-        maxLength: 4096,
-      },
-    ),
-  ),
+  cause: optional(text('Why the operation did not succeed.', { maxLength: 4096 })),
   headline: optional(
     text(
       'Names the workloads that are down and the nodes that are probably broken, and counts the nodes left out. Absent if there are none.',
@@ -38,7 +31,7 @@ export const ResultSchema = object('Set when the operation ends. Each list has a
   ),
   judgedBy: optional(
     list(
-      'The health checks that had to pass, if the operation took nodes down and succeeded. If the list is empty, Kobe checked only that nodes and pods were Ready.',
+      'The health checks that a successful operation had to pass. If the list is empty, Kobe checked only that nodes and pods were Ready.',
       name('Name of a health check.', { maxLength: 63 }),
       { maxItems: MAX_LISTED },
     ),
@@ -80,7 +73,7 @@ const GapSchema = object('One outage of a workload or Service.', {
 })
 
 export const GapsSchema = object(
-  'Each time that a workload or Service had no Ready pod, or a database had no majority of Ready members, during the operation, whatever the cause.',
+  'Outages during the operation, whatever their cause: a workload or Service had no Ready pod, or a database lost its majority.',
   {
     items: optional(
       list('The 50 longest outages (gaps). While the operation runs, ongoing ones are listed too.', GapSchema, {

@@ -3,7 +3,7 @@ import type { Static } from '@sinclair/typebox'
 import { flag, list, name, object, optional } from '../field.ts'
 
 export const OverridesSchema = object(
-  'Safety rules that this operation turns off. The preview and an Event name each one. Forcing a drain does not turn these rules off.',
+  'Safety rules that this operation turns off. The preview and an Event name each one. A forced drain still obeys these rules.',
   {
     acceptDamage: optional(
       flag('Continue even if earlier operations left workloads with too few Ready pods, or hooks that failed.'),
@@ -11,7 +11,7 @@ export const OverridesSchema = object(
     allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
     allowPendingPods: optional(
       flag(
-        'Continue while pods that this operation evicted are missing, unschedulable, failing or not Ready, and while DaemonSets are not Ready on a restarted node.',
+        'Do not wait for the replacements of evicted pods, or for DaemonSet pods on a restarted node, to become Ready.',
       ),
     ),
     allowTaints: optional(

@@ -98,7 +98,7 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
   maxClusters: defaulted(count('Maximum number of members, in any state.'), 8),
   scaleUpThreshold: defaulted(
     count(
-      'When at most this many members are Ready, the pool creates one extra member for each member that was leased during the last `scaleDownAfter`, even if no lease is queued.',
+      'When no more than this many members are Ready, the pool grows ahead of demand. It adds one member for each active lease that began within the last `scaleDownAfter`.',
     ),
     0,
   ),
@@ -115,7 +115,7 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
     ),
     1,
   ),
-  maxSurge: defaulted(count('How many extra members the pool may create while an outdated Ready member remains.'), 1),
+  maxSurge: defaulted(count('How many extra members the pool may create while it replaces outdated members.'), 1),
   minReadyDuringUpgrade: optional(
     count(
       'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`.',
@@ -124,12 +124,12 @@ export const UpgradePolicySchema = object('How members are replaced when the tem
   fallback: optional(
     choice(
       ['None', 'LastWorking'],
-      '`LastWorking` refills the pool from the last template that worked, until a member of the new one is Ready and its addons have started. Default: `None`.',
+      'With `LastWorking`, Kobe keeps refilling the pool from the last working template until a new template works. A template works once a member is Ready and its addons have started. Default: `None`.',
     ),
   ),
   keptTemplates: optional(
     count(
-      'How many of the latest revisions keep their template in a Secret, for `kobe pool undo`. With 0, Kobe keeps only the templates that a fallback, a pause or an active undo is using. Default: 10.',
+      "How many recent versions of the pool's template Kobe stores in Secrets, so that `kobe pool undo` can return to them. Even with 0, Kobe stores a template that the pool still needs. Default: 10.",
       { maximum: MAX_REVISIONS },
     ),
   ),
@@ -144,7 +144,7 @@ export const DiagnosticsSchema = withRules(
     enabled: defaulted(flag('Whether diagnostics are captured.'), false),
     storage: optional(
       name(
-        'External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: the operator stores the diagnostics of all pools, in S3 if it has `KOBE_DIAGNOSTICS_S3_URL`.',
+        'External storage, such as `s3://bucket/prefix`. Not supported. To store diagnostics in S3, set `KOBE_DIAGNOSTICS_S3_URL` on the operator.',
       ),
     ),
     retentionDays: defaulted(count('Retention in days.', { minimum: 1 }), 7),

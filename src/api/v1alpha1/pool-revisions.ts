@@ -18,26 +18,29 @@ const REVISION_OUTCOMES = ['Progressing', 'Untried', 'Complete', 'Failed', 'Supe
 export const RevisionSchema = object('One change of the spec hash or of the readiness gates.', {
   number: count('Number of the revision. Numbers are never reused.', { minimum: 1 }),
   createdAt: timestamp('When Kobe first saw the revision.'),
-  source: choice(['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'], 'What made the change.'),
+  source: choice(
+    ['Initial', 'Spec', 'BootstrapConfig', 'Restart', 'Kobe'],
+    'What caused the revision. `Kobe` means a change in the operator, not in the pool.',
+  ),
   changes: optional(
     list('The first few fields that the revision changed.', text('The path of a field, without its value.')),
   ),
   version: optional(
-    object('Set if the revision changed the Kubernetes version. No other value of a template is recorded.', {
+    object('Set if the revision changed the Kubernetes version.', {
       from: text('The version before.'),
       to: text('The version after.'),
     }),
   ),
-  specHash: text('Spec hash of the members built from the revision.', SPEC_HASH),
+  specHash: text('Digest of what the revision builds members from.', SPEC_HASH),
   template: text(
-    'Digest of the template and its BootstrapConfigs. `kobe pool restart` and upgrades of Kobe do not change it.',
+    'Digest of the template and its BootstrapConfigs. Restarting the pool or upgrading Kobe does not change it.',
     SPEC_HASH,
   ),
   gates: optional(text("Digest of the revision's readiness gates.", SPEC_HASH)),
-  restart: optional(count('The value that `status.restart` has with this revision.')),
+  restart: optional(count('The value of the counter `status.restart` in this revision.')),
   outcome: choice(REVISION_OUTCOMES, 'The result of the upgrade to this revision.'),
   worked: optional(flag('Whether a member of the revision has been Ready with its addons started.')),
-  undone: optional(flag('Whether the revision was undone. If so, its idle members are not leased.')),
+  undone: optional(flag('Whether `kobe pool undo` reverted the revision. Leases get no members of such a revision.')),
   reapplied: optional(
     list(
       'Changes that `kobe pool undo` had reverted and that this revision applies again.',
@@ -53,39 +56,37 @@ export const RevisionSchema = object('One change of the spec hash or of the read
 })
 
 export const PinSchema = object(
-  'Set by `kobe pool undo`. While it is set, the pool builds members from `status.revision` and not from its spec.',
+  'Set while `kobe pool undo` is in effect. The pool then ignores the template in its spec, and builds members from the earlier revision in `status.revision`.',
   {
     since: timestamp('When the undo was requested.'),
-    from: count('The revision that the pool returns to when the pin is cleared.'),
-    template: optional(
-      text('Digest of the pool manifest that `kobe pool undo` reverted, with its BootstrapConfigs.', SPEC_HASH),
-    ),
+    from: count('The revision that the pool returns to after `kobe pool undo --clear`.'),
+    template: optional(text('Digest of the template and BootstrapConfigs that `kobe pool undo` reverted.', SPEC_HASH)),
     spec: optional(
       text(
-        'Digest of the template that `kobe pool undo` reverted. If you edit the template, the pool uses its spec again.',
+        "Digest of the spec's template when `kobe pool undo` ran. Kobe uses it to detect an edit of the template, which cancels the undo.",
         SPEC_HASH,
       ),
     ),
     gates: optional(
       text(
-        'Digest of the readiness gates in the spec at the time of `kobe pool undo`. If you edit the gates, the pool uses its spec again.',
+        'Digest of `spec.readinessGates` when `kobe pool undo` ran. Kobe uses it to detect an edit of that field, which cancels the undo.',
         SPEC_HASH,
       ),
     ),
     bootstraps: optional(
       list(
-        'The BootstrapConfigs of the pool manifest that `kobe pool undo` reverted.',
+        'The BootstrapConfigs that the spec named when `kobe pool undo` ran.',
         object('One BootstrapConfig.', {
           name: name('Its name.'),
           digest: text('Digest of the BootstrapConfig at the time of `kobe pool undo`.', SPEC_HASH),
           undone: optional(
             flag(
-              'Whether the undo reverted this BootstrapConfig. If so, editing it makes the pool use its spec again.',
+              'Whether `kobe pool undo` reverted this BootstrapConfig. Editing a reverted BootstrapConfig cancels the undo.',
             ),
           ),
           waiting: optional(
             flag(
-              'Whether the BootstrapConfig was edited after the undo. The edit applies once the pool uses its spec again.',
+              'Whether the BootstrapConfig was edited after `kobe pool undo`. Kobe ignores that edit until the undo is cancelled.',
             ),
           ),
         }),
@@ -96,7 +97,7 @@ export const PinSchema = object(
 
 export const PauseSchema = object('Set by `kobe pool pause`.', {
   since: timestamp('When the upgrade was paused.'),
-  revision: count('The revision that leases get, and that the pool is refilled from.'),
+  revision: count('The revision from which Kobe builds and leases members while the upgrade is paused.'),
   problem: optional(text('Why no member can be built from `pause.revision`. Leases then get the current revision.')),
 })
 

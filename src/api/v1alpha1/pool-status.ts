@@ -41,8 +41,8 @@ export type SpecHashSources = Static<typeof SpecHashSourcesSchema>
 
 const UpgradeStatusSchema = object('The upgrade in progress.', {
   startedAt: timestamp('When the upgrade began.'),
-  oldHash: optional(text('Spec hash that most members had when the upgrade began.', SPEC_HASH)),
-  newHash: text('Target spec hash.', SPEC_HASH),
+  oldHash: optional(text('Digest of the template that most members had when the upgrade began.', SPEC_HASH)),
+  newHash: text('Digest of the new template.', SPEC_HASH),
   remaining: count('Outdated members that are left, leased ones included.'),
 })
 
@@ -53,18 +53,15 @@ const CreationFailureSchema = object('One member that could not be created.', {
   message: optional(text('Human-readable message.', { maxLength: 4096 })),
   at: timestamp('When the member failed.'),
   specHash: optional(
-    text(
-      'The spec hash of the failed member. If the template has changed since, Kobe retries without a pause.',
-      SPEC_HASH,
-    ),
+    text("Digest of the failed member's template. After a template change, Kobe retries without waiting.", SPEC_HASH),
   ),
 })
 
 const FallbackStatusSchema = object(
-  'Set while the pool is refilled from an earlier revision, because of `upgradePolicy.fallback` or a pause.',
+  'Set while Kobe builds members from an earlier template, because of `upgradePolicy.fallback` or `kobe pool pause`.',
   {
     revision: optional(count('Number of the earlier revision.')),
-    specHash: text('Spec hash of the members built from the earlier revision.', SPEC_HASH),
+    specHash: text('Digest of what the earlier revision builds members from.', SPEC_HASH),
     consecutiveFailures: count('Creation failures of the earlier revision since one of its members last became Ready.'),
     failures: keyedList("The earlier revision's creation failures, oldest first.", CreationFailureSchema, ['uid'], {
       maxItems: 64,
@@ -85,11 +82,16 @@ const SnapshotStatusSchema = object('The snapshot that members are restored from
   consecutiveFailures: count('Failures to save or restore since a member was last restored.'),
   lastFailure: optional(text('The most recent failure.', { maxLength: 4096 })),
   nextAttemptAt: optional(timestamp('No new snapshot is begun before this time.')),
-  failed: optional(list('The failed members and snapshots that still exist; each is counted once.', name('A UID.'))),
+  failed: optional(
+    list(
+      'Failed members and snapshots that still exist, listed so that Kobe counts each failure once.',
+      name('A UID.'),
+    ),
+  ),
   request: optional(text('Last seen value of the annotation `kunobi.ninja/refresh-snapshot`.')),
   requestedAfter: optional(
     longCount(
-      'Set while a refresh is due. The new snapshot must come from a member created after the member with this number.',
+      'The highest member number at the time when a new snapshot was requested. Only a newer member can provide that snapshot.',
     ),
   ),
 })
@@ -117,20 +119,17 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
   currentGates: optional(text('Digest of the current readiness gates.', SPEC_HASH)),
   specHashSources: optional(SpecHashSourcesSchema),
   workingSpecHash: optional(
-    text(
-      'Spec hash of the last template that worked: one of its members became Ready and its addons started.',
-      SPEC_HASH,
-    ),
+    text('Digest of the last template that produced a Ready member whose addons started.', SPEC_HASH),
   ),
   excusedWorkloads: optional(
     list(
-      'Workloads that an upgrade does not wait for, because they did not start in earlier members either.',
+      'Addon workloads that a pool upgrade does not wait for, because they also failed to start in older members.',
       name('A workload.'),
     ),
   ),
   fallback: optional(FallbackStatusSchema),
   revision: optional(count('Number of the current revision.')),
-  revisions: optional(list("The pool's revisions, oldest first.", RevisionSchema)),
+  revisions: optional(list("The pool's revisions (versions of its template), oldest first.", RevisionSchema)),
   trial: optional(TrialSchema),
   pin: optional(PinSchema),
   pause: optional(PauseSchema),
@@ -138,7 +137,7 @@ export const PoolStatusSchema = object('Observed state of the pool.', {
     count('A number that `kobe pool restart` sets to make all members outdated, so that they are replaced.'),
   ),
   queueTimeouts: optional(
-    object('The latest series of leases that timed out in the queue, each within an hour of the one before.', {
+    object('Recent leases that timed out in the queue. The count restarts after an hour without a timeout.', {
       count: longCount('Number of leases that timed out.'),
       since: timestamp('When the first lease of the series timed out.'),
       lastAt: timestamp('When the last lease of the series timed out.'),

@@ -6,26 +6,24 @@ import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, name, object, optional, text, timestamp } from '../field.ts'
 import { LIMIT, MAX_EVICTED, nodeName, uids } from './availability-status.ts'
 
-const SuspicionSchema = object('Set once the change seems to have broken nodes. The operation will fail.', {
+const SuspicionSchema = object('Set when Kobe suspects that its update broke nodes. The operation will fail.', {
   raisedBy: optional(
     choice(
       ['Node', 'ServiceCheck'],
-      'Why Kobe suspects that the change broke nodes. `Node`: the nodes take no pods or fail their own check. `ServiceCheck`: a `Service` health check fails. Absent if the reason is that moved pods fail.',
+      'Why Kobe suspects that its update broke nodes. `Node`: the nodes accept no pods or fail a node check. `ServiceCheck`: a `Service` health check fails. Absent: pods fail on the updated nodes.',
     ),
   ),
   nodes: list('The nodes that the change seems to have broken.', nodeName, LIMIT),
   controllers: uids('The controllers of the pods that Kobe moves off the suspect nodes.'),
   cause: text('What failed, and how.', { maxLength: 512 }),
-  pods: optional(count('For `ServiceCheck`: how many moved pods the suspect nodes had.')),
+  pods: optional(count('How many pods had moved to the suspect nodes when a `Service` health check failed.')),
   movedAt: optional(
     timestamp(
-      'For `ServiceCheck`: when Kobe finished moving pods off the suspect nodes, to see whether the check then passes.',
+      'When Kobe finished moving pods off the suspect nodes, to see whether the failing health check then passes.',
     ),
   ),
   waitUntil: optional(
-    timestamp(
-      'Deadline for the failing pods to recover before Kobe moves them. Set if they may depend on pods that were waiting for a drained node.',
-    ),
+    timestamp('Until this time, Kobe lets the failing pods try to recover before it moves them to other nodes.'),
   ),
   movingSince: optional(timestamp('When Kobe began to move the failing pods to other nodes.')),
   culprit: optional(
@@ -43,7 +41,7 @@ export const MAX_TAINTS = 64
 
 const WatchedNodeSchema = object('One node.', {
   name: nodeName,
-  claimedAt: timestamp('When its batch began.'),
+  claimedAt: timestamp('When Kobe began to work on the node.'),
   taints: optional(
     list(
       'The taints and conditions that kept pods off the node before the change.',
@@ -51,49 +49,53 @@ const WatchedNodeSchema = object('One node.', {
       { maxItems: MAX_TAINTS },
     ),
   ),
-  verified: optional(flag('Whether the node has taken pods and passed its checks since the change.')),
+  verified: optional(flag('Whether the node has accepted pods and passed its checks since its update.')),
 })
 
 /** The fields of a ManagedCluster's `status.operation` that track whether pods work on the nodes that were changed. */
 export const PROOF_FIELDS = {
-  changed: optional(list('The latest nodes that this operation has changed without replacing them.', nodeName, LIMIT)),
+  changed: optional(list('The nodes that this operation most recently restarted or upgraded.', nodeName, LIMIT)),
   soakingPod: optional(
-    name('UID of the moved pod that must stay Ready on a changed node, to show that the change works.', {
+    name('UID of the pod with which Kobe tests that an updated node can run pods.', {
       maxLength: 64,
     }),
   ),
   soakUntil: optional(
-    timestamp(
-      'The time until which `soakingPod` must stay Ready before other pods are moved. For Replace, it applies to the pods of the first batch.',
+    timestamp('The first pods that moved to an updated node must stay Ready until this time, before Kobe moves more.'),
+  ),
+  proven: optional(
+    flag(
+      "Whether the update is known to work: an evicted pod's replacement has stayed Ready on an updated node for `pace.soakTime`.",
     ),
   ),
-  proven: optional(flag('Whether a moved pod has stayed Ready on a changed node for `pace.soakTime`.')),
   watched: optional(
     keyedList(
-      'Nodes that the current and the last batch changed without replacing them, which Kobe watches for problems. Earlier nodes stay listed until `proven` is true.',
+      'Recently restarted or upgraded nodes, which Kobe watches for signs that the change broke them.',
       WatchedNodeSchema,
       ['name'],
       { maxItems: MAX_EVICTED },
     ),
   ),
   serviceSoak: optional(
-    object('The soak: a period throughout which the `Service` health checks must pass.', {
+    object('A test period after pods move to an updated node. `Service` health checks must pass throughout.', {
       stage: choice(
         ['Trial', 'Drain'],
-        'Which period of passing `Service` checks this is. `Trial`: the one after the first pod has moved. `Drain`: the one after the other pods of that node have moved.',
+        'Kobe tests an updated node twice: after moving a single pod to it (`Trial`), and after the rest of that drain (`Drain`).',
       ),
-      since: timestamp('When the period in which the `Service` checks must pass began. A failure restarts it.'),
+      since: timestamp('When the test period began. A failed `Service` health check restarts the period.'),
       passed: optional(flag('Whether the `Service` checks have passed for the whole period.')),
     }),
   ),
   serviceFailures: optional(
-    object('Failures of `Service` health checks during `serviceSoak`.', {
+    object('Failures of `Service` health checks while Kobe tests an updated node.', {
       count: count('Number of failures.'),
       lastAt: timestamp('When the last failure happened.'),
       cause: text('Cause of the last failure.', { maxLength: 512 }),
     }),
   ),
-  serviceProven: optional(flag('Whether the `Service` checks have passed both stages of `serviceSoak`.')),
+  serviceProven: optional(
+    flag('Whether the `Service` health checks kept passing after pods moved to an updated node.'),
+  ),
   failingSince: optional(timestamp('When moved pods began to fail on changed nodes.')),
   suspicion: optional(SuspicionSchema),
 }
@@ -102,7 +104,7 @@ export const PROOF_FIELDS = {
 export const UNPROVEN_FIELDS = {
   unverifiedNodes: optional(
     keyedList(
-      'Nodes that have not taken pods, or passed their checks, since an earlier operation changed them.',
+      'Nodes that an earlier operation updated, and that have yet to accept pods or pass their checks.',
       WatchedNodeSchema,
       ['name'],
       LIMIT,
@@ -110,7 +112,7 @@ export const UNPROVEN_FIELDS = {
   ),
   unprovenNodes: optional(
     list(
-      'Nodes with new settings or a new version on which no moved pod has stayed Ready yet, so the change is not known to work.',
+      "Nodes that an earlier operation updated, but where Kobe has not yet seen an evicted pod's replacement stay Ready.",
       nodeName,
       LIMIT,
     ),

@@ -22,7 +22,7 @@ export const RebootSettingsSchema = object(
     ),
     image: defaulted(
       name(
-        'Image of the pods that restart nodes. It needs `sh`, `nsenter` and the text tools of busybox, with which Kobe checks that no package installation is running.',
+        'Image of the pods that restart nodes. The image must contain `sh`, `nsenter` and the text tools of busybox.',
         {
           maxLength: 512,
         },
@@ -39,7 +39,7 @@ export const RebootSettingsSchema = object(
     ),
     timeout: defaulted(
       duration(
-        'Timeout for each of these steps: the Job starts, the node goes down, and, after an upgrade Job, the kubelet reports its version. The boot itself counts towards `nodeTimeout`.',
+        'How long Kobe waits for each of these: the restart Job to start, the node to go down, and an upgraded kubelet to report its version. `nodeTimeout` limits the boot itself.',
       ),
       DEFAULT_REBOOT_TIMEOUT,
     ),
@@ -67,7 +67,7 @@ export const WebhookSettingsSchema = object(
       'Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed.',
     ),
     secretRef: secretKey(
-      'Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If it has several, one per line, each is used to sign.',
+      'Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. If the key holds several secrets, one per line, Kobe signs with all of them.',
       'secret',
     ),
     caSecretRef: optional(
@@ -75,19 +75,21 @@ export const WebhookSettingsSchema = object(
     ),
     timeout: defaulted(duration('Timeout for each request.'), '15s'),
     allowTerminate: defaulted(
-      flag('Whether machines may be created and terminated. Replacing, scaling and a Destroy need it.'),
+      flag(
+        'Whether machines may be created and terminated. Kobe needs this to replace nodes, to scale and to destroy the cluster.',
+      ),
       false,
     ),
     allowUpgrade: optional(flag('Whether the service implements `upgrade` and `upgradeCluster`. Default: false.')),
     etcdMembership: optional(
       flag(
-        'Whether the service implements `removeEtcdMember` and joins new machines to etcd, so that control and etcd machines can be replaced. Implies `controlPlaneHealth: Webhook`. Default: false.',
+        'Whether your service implements `removeEtcdMember` and joins new machines to etcd. Kobe needs this to replace control and etcd machines. Implies `controlPlaneHealth: Webhook`. Default: false.',
       ),
     ),
     controlPlaneHealth: defaulted(
       choice(
         ['StaticPods', 'Webhook'] as const,
-        'How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from the `health` action of your service, which other distributions and machines of type `etcd` need.',
+        "How Kobe learns whether etcd and the API servers are healthy. `StaticPods`: from the static pods of kubeadm. `Webhook`: from your service's `health` action. Use `Webhook` without kubeadm, or with external etcd.",
       ),
       'StaticPods',
     ),

@@ -11,7 +11,7 @@ export const Reason = {
   AtCeiling: 'AtCeiling',
   /** The limit of concurrent creations, `spec.maxConcurrentCreates`, is reached. */
   CreatesLimited: 'CreatesLimited',
-  /** The operator's cache does not show its own latest writes yet, so it starts nothing new until it does. */
+  /** The operator's cache does not show its own latest writes yet, so Kobe waits before it acts. */
   WaitingForCache: 'WaitingForCache',
   /** The pool is scaled to zero, and no lease is pending. */
   Idle: 'Idle',
@@ -27,7 +27,7 @@ export const Reason = {
   CreateFailed: 'CreateFailed',
   /** A member did not become Ready within `creatingTimeout`. */
   CreatingTimeout: 'CreatingTimeout',
-  /** A member failed or is unhealthy, for example because its Secret or Service was deleted from the host. It is replaced, but not while it is leased. */
+  /** A member failed or is unhealthy. Kobe replaces the member, but waits for any lease on it to end. */
   UnhealthyMember: 'UnhealthyMember',
   /** The host has no room for another member. */
   CapacityBlocked: 'CapacityBlocked',
@@ -59,7 +59,7 @@ export const Reason = {
   AddonNotStarted: 'AddonNotStarted',
   /** A member is created from an earlier revision of the template, because of `upgradePolicy.fallback` or because the upgrade is paused. */
   FallingBack: 'FallingBack',
-  /** The earlier template that a fallback or a paused upgrade needs cannot be stored, or members cannot be made from it any more. */
+  /** Kobe should refill the pool from an earlier template, but cannot store that template or build members from it. */
   FallbackFailed: 'FallbackFailed',
   /** Members are being replaced because the template changed. */
   Upgrading: 'Upgrading',
@@ -67,29 +67,29 @@ export const Reason = {
   UpgradeFailed: 'UpgradeFailed',
   /** The new template has not been tried, because the pool needs no new member or has no room for one. */
   UpgradeUntried: 'UpgradeUntried',
-  /** After `kobe pool undo`, the pool uses an earlier revision in place of its spec. It serves leases, but is `Stalled` for GitOps tools. */
+  /** After `kobe pool undo`, the pool builds members from an earlier template instead of its spec. Leases work, but the pool reports `Stalled` so that GitOps tools notice. */
   Pinned: 'Pinned',
-  /** An edit has ended the effect of `kobe pool undo`, so the pool uses its spec again. That spec still contains a change that was undone, so new leases get that change again. */
+  /** An edit of the pool cancelled `kobe pool undo`, but the spec still contains the change that was undone. New leases get that change again. */
   UndoneChangeReapplied: 'UndoneChangeReapplied',
-  /** A pool is being deleted while `kobe pool undo` keeps it on an earlier revision. If it is created again from the same manifest, it will use the template that was undone. */
+  /** A pool is being deleted while `kobe pool undo` is in effect. If you recreate the pool from the same manifest, the undone change comes back. */
   PinLost: 'PinLost',
-  /** A pool without a status found template Secrets without an owner, for example after a restore from a backup, and read its revision history from them. */
+  /** Kobe rebuilt the pool's revision history from the Secrets that store its templates, for example after a restore from a backup. */
   HistoryRestored: 'HistoryRestored',
-  /** A Secret with a pool template is ignored, because it has no owner and is not in the pool's revision history. Restore such Secrets before their pool. */
+  /** Kobe ignores a Secret with an old template, because the pool's history does not list that template. From a backup, restore these Secrets before the pool. */
   TemplateNotAdopted: 'TemplateNotAdopted',
   /** The readiness gates were edited, but the pool is at `maxClusters`, so it cannot create a member to test them. */
   GatesUntested: 'GatesUntested',
-  /** An idle member is recycled because `kobe pool undo` reverted its revision, or because a paused pool needs room for a member of the revision that it leases out. */
+  /** Kobe destroys an idle member, because `kobe pool undo` or `kobe pool pause` has taken the member's template out of use. */
   Withdrawn: 'Withdrawn',
   /** The API server refused the Secret that stores a template, so `kobe pool undo` cannot return to that revision. */
   TemplateNotStored: 'TemplateNotStored',
   /** Far more commands of `kobe with-lease` fail on the pool's current revision than on the one before. */
   JobsFailing: 'JobsFailing',
-  /** A new pool relies on a default that few users want. The message names the setting. */
+  /** A new pool relies on a risky default, such as privileged k3s pods. The message names the setting. */
   RiskyDefault: 'RiskyDefault',
-  /** The current template has worked, and no free member is outdated. */
+  /** The upgrade is finished: the new template works, and no free member is outdated. */
   UpgradeComplete: 'UpgradeComplete',
-  /** No outdated member can ever be replaced, because with `maxSurge: 0` that would leave fewer than `minReadyDuringUpgrade` members Ready. */
+  /** The upgrade cannot proceed. `maxSurge: 0` allows no extra member, and `minReadyDuringUpgrade` allows no Ready member to be removed. */
   FloorNeverSatisfied: 'FloorNeverSatisfied',
   /** A surplus member is removed because the upgrade is over. */
   SurgeSurplus: 'SurgeSurplus',
@@ -163,11 +163,11 @@ export const Reason = {
   ClusterNotReady: 'ClusterNotReady',
   /** Cluster API does nothing for the Cluster, because it is paused. */
   ClusterPaused: 'ClusterPaused',
-  /** Nothing creates a kubeconfig for the Cluster, or Kobe refuses the one that exists. */
+  /** The Cluster API cluster has no kubeconfig, or has one that Kobe refuses. */
   KubeconfigUnusable: 'KubeconfigUnusable',
   /** A leased cluster is starting again. */
   Restarting: 'Restarting',
-  /** The cluster's data is gone, for example with its server pod, volume or namespace. A lease on it ends. */
+  /** The cluster's data is lost, for example because its volume was deleted. Any lease on the cluster ends. */
   DataLost: 'DataLost',
   /** The cluster is warm and free. */
   Ready: 'Ready',
@@ -183,9 +183,9 @@ export const Reason = {
   Recycling: 'Recycling',
   /** Some of the cluster's resources still exist. */
   DestroyPending: 'DestroyPending',
-  /** A member that was never leased cannot be deleted, because its host node does not answer. Another takes its place. */
+  /** A member that was never leased cannot be deleted, because its host node does not answer. The pool creates a replacement anyway. */
   Stranded: 'Stranded',
-  /** The backend could not destroy the cluster; it is tried again. */
+  /** The backend could not destroy the cluster. Kobe tries again. */
   DestroyFailed: 'DestroyFailed',
   /** All of the cluster's resources are gone. */
   Destroyed: 'Destroyed',
@@ -195,11 +195,11 @@ export const Reason = {
   LeaseVanished: 'LeaseVanished',
   /** The instance's binding to a lease cannot be verified, so the instance is never offered to a lease again. */
   BindingUnverified: 'BindingUnverified',
-  /** Someone else changed the status of an instance or of its lease. Kobe restores it from the other object, or recycles the instance. */
+  /** Someone else changed the status of an instance or of its lease. Kobe repairs the status, or replaces the instance. */
   StatusChanged: 'StatusChanged',
   /** The pool of the instance does not exist. */
   PoolNotFound: 'PoolNotFound',
-  /** A verified cleanup could not prove that everything of the cluster is gone, so the instance is quarantined. */
+  /** Kobe could not confirm that every part of the cluster is deleted, so the instance is quarantined. */
   Quarantined: 'Quarantined',
   /** An administrator released a quarantined instance. */
   QuarantineReleased: 'QuarantineReleased',
@@ -239,9 +239,9 @@ export const Reason = {
   BindLost: 'BindLost',
   /** The cluster of the lease is lost; the message says why. */
   InstanceVanished: 'InstanceVanished',
-  /** An operator replica that was shutting down cut a session of the lease, and the client got an error. */
+  /** An operator replica shut down and closed a connection to the leased cluster. The client got an error. */
   ReplicaStopped: 'ReplicaStopped',
-  /** An operator replica that was shutting down cut an `exec` or `attach` session and could not tell the client, so the command's result is unknown. */
+  /** An operator replica shut down during an `exec` or `attach` session and could not tell the client. The command's result is unknown. */
   ExitCodeLost: 'ExitCodeLost',
   /** The ended lease is not deleted until somebody acknowledges the record of its cleanup with `kobe receipt LEASE --ack`. */
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',
@@ -255,9 +255,9 @@ export const Reason = {
   QuotaReached: 'QuotaReached',
   /** The host has no room for another member. */
   HostFull: 'HostFull',
-  /** The lease needs an up-to-date member, but the free members are outdated and cannot be replaced yet, because `minReadyDuringUpgrade` of them must stay Ready. */
+  /** The lease needs an up-to-date member, but all free members are outdated. `minReadyDuringUpgrade` keeps Kobe from replacing them yet. */
   UpgradeFloor: 'UpgradeFloor',
-  /** The pool creates nothing: it is being deleted, is paused, or lacks something that the message names. */
+  /** The pool creates no member for the lease, for example because the pool is paused or being deleted. */
   Paused: 'Paused',
   /** Only outdated members are free, and the lease does not accept outdated members. */
   OnlyStale: 'OnlyStale',
@@ -267,7 +267,7 @@ export const Reason = {
   Degraded: 'Degraded',
 
   // Reasons for any kind
-  /** The API server drops a status field because a CRD is older than the operator; reconciling is paused. */
+  /** An installed CRD is older than the operator and drops status fields, so Kobe has paused reconciling. */
   CrdOutdated: 'CrdOutdated',
   /** The operator does not know the member's backend, or cannot interpret its status, and leaves it untouched. */
   UnmanagedMember: 'UnmanagedMember',

@@ -22,21 +22,19 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   kubernetesVersion: optional(name('Kubernetes version of the old machine.')),
   providerData: optional(stringMap('What the provider copies from the old machine, such as networks.')),
   labels: optional(stringMap('Labels to copy from the old node.')),
-  taints: optional(
-    taints('Taints of the old node. The new node is not in service while another taint repels pods from it.'),
-  ),
+  taints: optional(taints('Taints of the old node. Kobe waits until no other taint keeps pods off the new node.')),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {
   group: name('Name of the group.'),
-  size: count('The size to return to.'),
+  size: count('The size that the group returns to after the replacement.'),
   peak: count('The size to which the group was grown.'),
   grownByOthers: optional(
     flag('Whether somebody else has also added machines, so Kobe cannot tell which new ones are its own.'),
   ),
   startedAt: timestamp('Machines launched after this time count as replacements.'),
   taints: optional(
-    taints("Taints of the group's old nodes. A new node is not in service while another taint repels pods from it."),
+    taints("Taints of the group's old nodes. Kobe waits until no other taint keeps pods off a new node."),
   ),
 })
 

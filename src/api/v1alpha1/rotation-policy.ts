@@ -52,7 +52,7 @@ const ExceptionSchema = withRules(
 const SIGNALS = { maxItems: 16 }
 const SIGNAL_KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
 
-const RestartsSchema = object('Restarts that nodes request, as after a kernel update. Independent of `mode`.', {
+const RestartsSchema = object('Restarts that nodes request, as after a kernel update. Works in either `mode`.', {
   enabled: flag(
     'Whether Kobe restarts nodes that request it, within the maintenance windows. A node asks through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
   ),
@@ -80,7 +80,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   mode: optional(
     choice(
       POLICY_MODES,
-      '`Manual` (default): operations start on request only. `Automatic`: also when nodes are outdated by their settings, image, `version` or `maxNodeAge`.',
+      '`Manual` (default): operations start on request only. `Automatic`: Kobe also starts an operation when nodes differ from their settings, image or `version`, or exceed `maxNodeAge`.',
     ),
   ),
   version: optional(
@@ -99,7 +99,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   windows: optional(
     list(
-      'Maintenance windows. An automatic operation starts a batch only if a window stays open for at least another `nodeTimeout`. Default: always open.',
+      'Maintenance windows. An automatic operation starts on further nodes only if the open window has at least `nodeTimeout` left. Default: always open.',
       WindowSchema,
       { maxItems: 32 },
     ),
@@ -110,18 +110,18 @@ export const PolicySchema = object('When operations start and may proceed.', {
   ),
   bakeTime: optional(
     duration(
-      'How long an earlier wave must be up to date and healthy before a later one starts. If the earlier and the later cluster set different values, the longer applies. Default: 1m.',
+      'How long clusters with a lower `wave` must be up to date and healthy before this cluster starts. If those clusters set a longer time, their time applies. Default: 1m.',
     ),
   ),
   maxUnavailableClusters: optional(
     count(
-      'No automatic operation starts or continues while this many other clusters of the fleet are rolling or unhealthy. The lowest value in the fleet applies to all of its clusters. Default: no limit.',
+      'Automatic operations wait while this many other clusters with the same `kobe.kunobi.ninja/fleet` label are being updated or unhealthy. The lowest value among those clusters applies to all. Default: no limit.',
       { minimum: 1 },
     ),
   ),
   blockedAfter: optional(
     duration(
-      'If automatic restarts or updates are due but no node is finished for this long, or for a whole maintenance window, Kobe sends the notification `Blocked`. Default: 12h.',
+      'Kobe sends the notification `Blocked` when automatic restarts or updates make no progress for this long, or for a whole maintenance window. Default: 12h.',
     ),
   ),
 })
@@ -137,73 +137,62 @@ export const FreezesStatusSchema = list(
   { maxItems: MAX_LISTED_FREEZES },
 )
 
-const WaitingSchema = object(
-  'Automatic restarts or updates that are due. Also present while the cluster cannot be read.',
-  {
-    nodes: count('Nodes that wait for a restart or an update.'),
-    since: timestamp('When nodes began to wait for a restart or an update.'),
-    stall: optional(
-      object(
-        'The current period in which automatic work makes no progress. It begins while a maintenance window is open, and ends when a node is finished.',
-        {
-          since: timestamp('When progress stopped.'),
-          reason: name('What automatic work last waited for while a maintenance window was open.', { maxLength: 64 }),
-          message: text('Details of `reason`.', { maxLength: 2048 }),
-          spansOpening: optional(flag('Whether a maintenance window has opened since progress stopped.')),
-          blocked: optional(
-            flag('Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.'),
-          ),
-        },
+const WaitingSchema = object('Automatic restarts or updates that are due.', {
+  nodes: count('Nodes that wait for a restart or an update.'),
+  since: timestamp('When nodes began to wait for a restart or an update.'),
+  stall: optional(
+    object('Set while automatic restarts or updates make no progress. Kobe clears it when a node is finished.', {
+      since: timestamp('When progress stopped.'),
+      reason: name('What automatic work last waited for while a maintenance window was open.', { maxLength: 64 }),
+      message: text('Details of `reason`.', { maxLength: 2048 }),
+      spansOpening: optional(flag('Whether a maintenance window has opened since progress stopped.')),
+      blocked: optional(
+        flag('Whether no node has been finished for a whole maintenance window or for `policy.blockedAfter`.'),
       ),
-    ),
-  },
-)
+    }),
+  ),
+})
 
-export const PolicyStatusSchema = object(
-  'The state of automatic updates and restarts. Present if `spec.policy` enables either, or if the cluster is in a fleet.',
-  {
-    observedGeneration: longCount('The `metadata.generation` this was computed from.'),
-    reason: name('Stable reason code.', { maxLength: 64 }),
-    message: text('What is outdated, and what the next operation waits for.', { maxLength: 2048 }),
-    target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
-    targetSince: timestamp('When Kobe first saw the current desired settings, version and maximum age.'),
-    settledSince: optional(timestamp('Since when the cluster has been up to date and healthy.')),
-    fleetState: optional(
-      choice(
-        FLEET_STATES,
-        "The cluster's state in its fleet. Every state but `Healthy` counts against `maxUnavailableClusters`.",
-      ),
+export const PolicyStatusSchema = object('The state of automatic updates and restarts.', {
+  observedGeneration: longCount('The `metadata.generation` this was computed from.'),
+  reason: name('Stable reason code.', { maxLength: 64 }),
+  message: text('What is outdated, and what the next operation waits for.', { maxLength: 2048 }),
+  target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
+  targetSince: timestamp('When Kobe first saw the current desired settings, version and maximum age.'),
+  settledSince: optional(timestamp('Since when the cluster has been up to date and healthy.')),
+  fleetState: optional(
+    choice(
+      FLEET_STATES,
+      'The state that other clusters with the same fleet label see. Any state but `Healthy` counts against `maxUnavailableClusters`.',
     ),
-    restarting: optional(
-      flag('In a fleet: whether a restart is due or running, which delays the restarts of later waves.'),
+  ),
+  restarting: optional(
+    flag('Whether a node restart is due or running. Clusters with a higher `policy.wave` then delay their restarts.'),
+  ),
+  restartedAt: optional(timestamp('When the last restart ended. Set only if the cluster has a fleet label.')),
+  waiting: optional(WaitingSchema),
+  nextWindow: optional(
+    timestamp(
+      'When automatic work can next begin: the start of the next maintenance window that lasts at least `nodeTimeout`. Absent if work may begin now.',
     ),
-    restartedAt: optional(timestamp('In a fleet: when the last restart was finished.')),
-    waiting: optional(WaitingSchema),
-    nextWindow: optional(
-      timestamp(
-        'When the next maintenance window opens that lasts at least `nodeTimeout`, the time that a batch may take. Absent while a batch may start.',
-      ),
-    ),
-    attempt: optional(
-      object('The latest automatic operation for the current desired settings.', {
-        number: count('Sequence number of the operation, which is part of its name.'),
-        failures: count('Consecutive operations that failed or changed nothing.'),
-        retryAt: optional(
-          timestamp('Earliest time at which Kobe tries the same settings again. Set when the operation has ended.'),
+  ),
+  attempt: optional(
+    object('The latest automatic operation for the current desired settings.', {
+      number: count('Sequence number of the operation, which is part of its name.'),
+      failures: count('Consecutive operations that failed or changed nothing.'),
+      retryAt: optional(timestamp('Earliest time at which Kobe starts another operation for the same settings.')),
+      reading: optional(
+        name(
+          "Hash of the provider's data at the time when a machine failed to get its new settings. Kobe retries only after that data or the settings change.",
+          {
+            maxLength: 64,
+          },
         ),
-        reading: optional(
-          name(
-            'Hash of what the provider reported when a machine failed to apply its settings. Kobe does not retry until that report or the settings change.',
-            {
-              maxLength: 64,
-            },
-          ),
-        ),
-        result: optional(text('How the operation ended.', { maxLength: 1024 })),
-      }),
-    ),
-  },
-)
+      ),
+      result: optional(text('How the operation ended.', { maxLength: 1024 })),
+    }),
+  ),
+})
 
 export type FleetState = (typeof FLEET_STATES)[number]
 export type RotationPolicy = Static<typeof PolicySchema>

@@ -32,7 +32,7 @@ export const CreateOperationBody = object(
     restart: optional(RestartBody),
     ...ScaleUpgradeFields.properties,
     planDigest: optional(
-      text('The `digest` of the plan that was shown. If the plan has changed since, nothing starts.'),
+      text('The `digest` from the preview route. If the plan has changed since that preview, nothing starts.'),
     ),
     idempotencyKey: optional(
       text(

@@ -54,10 +54,10 @@ export const UndoBody = Type.Object(
   {
     to: optional(
       count(
-        'The revision that the pool uses in place of its spec. The default is the last revision that worked and differs from the current one. Without `to`, a pool that is already pinned stays as it is.',
+        'The earlier revision from which the pool builds members instead of its spec. Default: the last working revision that differs from the current one. Repeating an undo without `to` changes nothing.',
       ),
     ),
-    clear: optional(flag('End the pin, so that the pool follows its spec again.')),
+    clear: optional(flag('Cancel the undo, so that the pool builds members from its spec again.')),
   },
   { additionalProperties: false },
 )
@@ -78,7 +78,7 @@ export type CommandPreview = Static<typeof CommandPreview>
 
 export const CommandQuery = Type.Object({
   planDigest: optional(
-    text('The `digest` of the preview that was shown. If the pool has changed since, nothing is done.', {
+    text('The `digest` from the preview route. If the pool has changed since that preview, the request does nothing.', {
       maxLength: 64,
     }),
   ),

@@ -25,7 +25,7 @@ import { FreezeBody, RotateBody } from './rotation-schema.ts'
 const ROTATE_SCHEMA = clusterRoute('rotateCluster', {
   summary: 'Replace outdated nodes',
   description:
-    'Starts a rotation, which replaces nodes with new machines. If another rotation is running, it finishes its nodes in progress, and then the new one takes over. The response is a Pending operation, and Kobe stores the image only once that operation has locked the cluster. The caller needs the verb `rollout`, and also `set` if the request has `image`, `drainTimeout` or `overrides`.',
+    'Starts a rotation, which replaces nodes with new machines. A running rotation finishes its nodes in progress, and then the new rotation takes over. The response is a Pending operation. Kobe stores the new image only when that operation starts. The caller needs the verb `rollout`, and also `set` if the request has `image`, `drainTimeout` or `overrides`.',
   headers: IdempotencyHeaders,
   body: RotateBody,
   response: { 202: OperationView },
@@ -55,7 +55,7 @@ const PLAN_SCHEMA = clusterRoute('planRotation', {
 const FREEZE_SCHEMA = clusterRoute('freezeCluster', {
   summary: 'Freeze a cluster',
   description:
-    'While a cluster is frozen, Kobe finishes the nodes in progress and starts no others. Each caller has a separate freeze, and repeating the request updates the reason of yours. You need the verb `rollout`.',
+    "While a cluster is frozen, Kobe finishes the nodes in progress and starts no others. Each caller has a separate freeze. Repeating the request updates your freeze's reason. You need the verb `rollout`.",
   querystring: FieldValidation,
   body: FreezeBody,
   response: { 200: ClusterView },

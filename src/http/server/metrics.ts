@@ -46,7 +46,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
     }),
     authFailure: new Counter({
       name: 'kobe_auth_failure_total',
-      help: "Refused credentials, by the audit log's `refusal`, such as `no_matching_rule` or `token_expired`.",
+      help: 'Refused credentials, by reason, such as `no_matching_rule` or `token_expired`.',
       labelNames: ['provider', 'reason'],
       registers,
     }),
@@ -65,7 +65,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
     }),
     connectSeconds: new Histogram({
       name: 'kobe_connect_proxy_request_duration_seconds',
-      help: 'Time until the leased cluster sends response headers (`buffered`) or completes a tunnel handshake (`upgrade`).',
+      help: 'Time until a leased cluster begins to answer a request (`buffered`) or opens a tunnel (`upgrade`).',
       labelNames: ['kind'],
       buckets: CONNECT_BUCKETS,
       registers,

@@ -18,7 +18,7 @@ const STATUS_SCHEMA = {
   operationId: 'getStatus',
   summary: 'Get the server status',
   description:
-    'Without a valid credential, returns only the version and the types of authentication. Only administrators get policy names and notes.',
+    "Without a valid credential, returns only the version and the types of authentication. Only administrators get the names of AccessPolicies and Kobe's notes.",
   response: {
     200: StatusView,
     ...errorResponses('internal', 'kubernetes_unavailable', 'issuer_unavailable', 'server_busy'),

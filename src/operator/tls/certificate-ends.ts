@@ -40,7 +40,7 @@ const capitalized = (text: string): string => text.charAt(0).toUpperCase() + tex
 export function createCertificateMetric(registry: Registry, read: () => CertificateEnds = () => ({})): Gauge {
   return new Gauge({
     name: 'kobe_certificate_remaining_seconds',
-    help: 'Time until a certificate in use expires or is retired; negative afterwards. Every replica reports its own.',
+    help: 'Seconds until a certificate of this replica expires or goes out of use. Negative afterwards.',
     labelNames: ['certificate'],
     registers: [registry],
     collect() {

@@ -19,7 +19,7 @@ const LIST_SCHEMA = collectionRoute('listClusters', {
 const CREATE_SCHEMA = collectionRoute('createCluster', {
   summary: 'Register an existing cluster',
   description:
-    'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. The caller needs the verb `create`. To name a Secret or a URL, to set `inCluster`, and for most providers, the caller needs `create` and `rollout` on all clusters (`*`).',
+    'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. The caller needs the verb `create`. A request that names a Secret or a URL, or sets `inCluster`, needs `create` and `rollout` on all clusters (`*`). Most providers need these wider permissions too.',
   querystring: FieldValidation,
   body: CreateClusterBody,
   response: { 201: RegisteredCluster },

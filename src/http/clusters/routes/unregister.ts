@@ -18,7 +18,7 @@ import { type ClusterParams, clusterRoute } from '../route-schema.ts'
 const SCHEMA = clusterRoute('deleteCluster', {
   summary: 'Unregister a cluster',
   description:
-    'Deletes the ManagedCluster and the credentials uploaded with it. Kobe removes its own labels, taints and marker pods from the nodes; machines are not touched. The request is rejected while an operation is in progress on the cluster. The caller needs the verb `destroy`.',
+    'Deletes the ManagedCluster and the credentials uploaded with it. Kobe removes its own labels, taints and pods from the nodes, and leaves the machines alone. The request is rejected while an operation is in progress on the cluster. The caller needs the verb `destroy`.',
   response: { 200: ClusterView },
   errors: ['cluster_forbidden', 'cluster_busy', 'conflict_retryable'],
 })

@@ -32,7 +32,7 @@ const WaitQuery = Type.Object({
 const Job = optional(
   choice(
     JOB_RESULTS,
-    "The result of the job that used the lease. The pool's history counts these results for each revision.",
+    "The result of the job that used the lease. `kobe pool history` shows the totals for each version of the pool's template.",
   ),
 )
 
@@ -82,7 +82,7 @@ type KeepRoute = { Params: Params; Body: Static<typeof KeepBody>; Querystring: {
 const KEEP_SCHEMA = leaseRoute('keepLease', {
   summary: 'Keep a cluster for inspection',
   description:
-    'Sets the lease to end after `ttl`, or earlier if the AccessPolicy does not allow that long. The idle timeout no longer applies. Callers whose rule lists `inspect` under `leases` can then use the cluster too. A second request changes nothing.',
+    'Sets the lease to end after `ttl`, or earlier if the AccessPolicy does not allow that long. The idle timeout no longer applies. Callers whose rule lists `inspect` under `leases` can then use the cluster too. Repeating the request changes nothing.',
   querystring: Type.Object({ ...FieldValidation.properties, job: Job }),
   body: KeepBody,
   response: { 200: LeaseExtended },

@@ -44,7 +44,7 @@ const collectionRoute = routeSchemas({ tags: ['leases'] })
 const CREATE_SCHEMA = collectionRoute('createLease', {
   summary: 'Request a cluster',
   description:
-    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. The server checks the request in this order: credential, schema, `from`, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
+    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`.',
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateLeaseBody,

@@ -15,7 +15,7 @@ import { type OperationParams, operationRoute } from './operation.ts'
 const SCHEMA = operationRoute('watchOperation', {
   summary: 'Follow an operation',
   description:
-    'The response is a stream of server-sent events. The event `operation` carries the same object as `GET /v1/operations/{name}`, initially and after each change. Each `note` event says why the operator acted or waited, and earlier notes are sent too. The final event, `end`, means that the operation ended or was deleted. With `Last-Event-ID`, an unchanged operation is not resent. A keep-alive comment is sent every 15 s.',
+    'The response is a stream of server-sent events. The event `operation` carries the same object as `GET /v1/operations/{name}`, initially and after each change. Each `note` event says why the operator acted or waited, and earlier notes are sent too. The final event, `end`, means that the operation ended or was deleted. If you reconnect with `Last-Event-ID`, the server does not resend an unchanged operation. A keep-alive comment is sent every 15 s.',
   response: { 200: EVENT_STREAM },
 })
 

@@ -39,7 +39,7 @@ const GET_SCHEMA = operationRoute('getOperation', {
 const EXPLAIN_SCHEMA = operationRoute('explainOperation', {
   summary: 'Explain the state of an operation',
   description:
-    "Returns what each node is doing or waiting for. The response also has the operation's earlier notes, oldest first, which say why Kobe acted or waited.",
+    'Returns what each node is doing or waiting for. The response also lists why Kobe acted or waited earlier, oldest first.',
   response: { 200: OperationExplanation },
   errors: ['rate_limited'],
 })

@@ -33,7 +33,7 @@ const LIST_SCHEMA = collectionRoute('listOperations', {
 const CREATE_SCHEMA = collectionRoute('createOperation', {
   summary: 'Start an operation on a cluster',
   description:
-    'An operation locks its cluster, so that only one runs at a time. The server responds once the new operation has the lock, or another operation has taken it. With `settings`, Kobe locks the cluster, stores the settings, and then changes the nodes. If the settings are rejected or cannot be stored, the operation is cancelled and nothing changes. Rollout needs the verb `rollout`, and also `set` if the request has `settings` or `overrides`. Scale and Upgrade need both verbs. Start and Stop need `power`, and Destroy needs `destroy`.',
+    "An operation locks its cluster, so that only one runs at a time. The server responds once it knows whether the new operation got the lock. If Kobe cannot store the request's `settings`, it cancels the operation and changes nothing. Rollout needs the verb `rollout`, and also `set` if the request has `settings` or `overrides`. Scale and Upgrade need both verbs. Start and Stop need `power`, and Destroy needs `destroy`.",
   headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateOperationBody,

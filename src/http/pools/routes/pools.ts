@@ -53,7 +53,7 @@ const GET_SCHEMA = poolRoute('getPool', {
 const EXPLAIN_SCHEMA = poolRoute('explainPool', {
   summary: 'Explain the state of a pool',
   description:
-    "The spec hash is a digest of everything that a member is built from. It has four sources: the pool's spec (`spec`), the operator's configuration (`operator`), the content of the BootstrapConfigs (`bootstraps`), and the workload that the backend creates (`workload`). Values that may hold secrets are left out.",
+    "The response has a digest of each input that members are built from: the pool's spec (`spec`), the operator's configuration (`operator`), the BootstrapConfigs (`bootstraps`), and the objects that the backend creates (`workload`). Values that may hold secrets are left out.",
   response: { 200: PoolExplanation },
   errors: ['rate_limited'],
 })
