@@ -172,6 +172,15 @@ describe.runIf(needs('docker'))('under docker', { timeout: 400_000 }, () => {
     expect(await bootIds()).toBe(before)
   })
 
+  test('a budget that allows no eviction is refused, with the flag that start-first needs', async () => {
+    await install('s/maxUnavailable: 1/maxUnavailable: 0/')
+    afterTest('kubectl delete poddisruptionbudget shop')
+    expect(await world.attempt(DRILL)).toMatchObject({
+      code: 11,
+      stderr: expect.stringMatching(/start-first.*--careful/s),
+    })
+  })
+
   test('each worker has traffic, DNS, logs and exec, and a claim that keeps its data through a restart', async () => {
     const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } }
     for (const name of WORKERS) {

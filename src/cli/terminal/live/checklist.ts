@@ -63,7 +63,7 @@ export class Checklist {
       text: `${operation.cluster}: ${text}`,
       ...(operation.phase === 'Succeeded' && { tone: 'good' }),
     })
-    const own = [...phaseLines(this.#last, operation), ...this.#holdLines(operation, now)].map(about)
+    const own = [...phaseLines(this.#last, operation, this.#words), ...this.#holdLines(operation, now)].map(about)
     const done = this.#doneLines(operation, now)
     const left = done.length > 0 && leftText(operation, now)
     const nodes = [
@@ -208,13 +208,13 @@ export class Checklist {
   }
 }
 
-function phaseLines(before: OperationView | undefined, after: OperationView): string[] {
+function phaseLines(before: OperationView | undefined, after: OperationView, { subject }: TurnWords): string[] {
   const { type, name, phase, cancelRequested, ended } = after
   const counts = ended || phase === 'Frozen' ? progressText(after) : ''
   return [
     before?.phase !== phase &&
       phase !== 'Pending' &&
-      [`${type} ${name} ${phaseText(after)}`, counts].filter(Boolean).join(', '),
+      [`${subject ?? `${type} ${name}`} ${phaseText(after)}`, counts].filter(Boolean).join(', '),
     cancelRequested && before?.cancelRequested === false && 'cancel requested: it ends after the nodes in progress',
   ].filter((line) => line !== false)
 }

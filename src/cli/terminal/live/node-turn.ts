@@ -12,6 +12,8 @@ export interface TurnWords {
   readonly isWide: boolean
   /** The name of the program that `kobe node maintain` runs for each node. */
   readonly command?: string | undefined
+  /** What to call the operation instead of its type and name, if it is only one part of the user's command. */
+  readonly subject?: string | undefined
   /** Returns a remark to append to a finished node's line, such as `rebooted`. */
   readonly remarkOn?: ((node: string) => string | undefined) | undefined
 }

@@ -146,7 +146,7 @@ async function startCalls(
  * Refuses the drill if the plan shows that a drain would be blocked. That drain would otherwise run into its timeout,
  * which would look like a fault of the application.
  */
-function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
+function requireUnblocked({ batches }: RolloutPlan, workers: number, isCareful: boolean): void {
   const blocked = batches
     .flatMap(({ nodes }) => nodes)
     .flatMap((node) => node.findings.filter(({ blocks }) => blocks).map((finding) => ({ node, finding })))
@@ -157,7 +157,9 @@ function requireUnblocked({ batches }: RolloutPlan, workers: number): void {
     throw refusal(
       REFUSED,
       `the drain of ${node.name} would fail: ${finding.message}`,
-      'remove that cause, and run the drill again',
+      finding.kind === 'ZeroBudget' && !isCareful
+        ? 'let the budget allow an eviction; like `kubectl drain`, a drill starts no pod first unless you add --careful'
+        : 'remove that cause, and run the drill again',
     )
   const more = workers + 2 > MAX_REAL_NODES ? 'run fewer replicas' : `start the cluster with --nodes ${workers + 2}`
   throw refusal(
@@ -193,7 +195,7 @@ async function restartWorkers(
       ...request,
       options: { ...request.options, drill: options.careful ? 'Careful' : 'Plain' },
       commandTitle: 'kobe node power restart',
-      requireRunnable: (plan) => requireUnblocked(plan, cluster.workers),
+      requireRunnable: (plan) => requireUnblocked(plan, cluster.workers, options.careful === true),
     })
     return undefined
   } catch (error) {
