@@ -42,7 +42,10 @@ describe.runIf(needs('docker', 'older-kubernetes'))('under docker', { timeout: 4
   })
 
   test.each([
-    ['--feature-gates=NoSuchGate=true', /unrecognized feature gate: NoSuchGate.*check --feature-gates in/s],
+    [
+      '--feature-gates=NoSuchGate=true',
+      /unrecognized feature gate: NoSuchGate.*check --feature-gates in.*add --runtime-config/s,
+    ],
     ['--audit-policy-file=/absent', /kube-apiserver exited.*\/absent.*check --audit-policy-file in/s],
   ])('a start that %s breaks names the flag', async (flag, message) => {
     world.write('pool.yaml', poolWith(flag))

@@ -187,5 +187,10 @@ async function describeEnd(folder: MemberFolder, record: LaunchedRecord): Promis
  */
 function flagHint({ everReady, node }: LaunchedRecord): string {
   const names = new Set(node?.serverArgs?.map((arg) => arg.replace(/=.*/, '')))
-  return everReady || names.size === 0 ? '' : `; check ${[...names].join(', ')} in spec.cluster.serverArgs`
+  if (everReady || names.size === 0) return ''
+  const hint = `; check ${[...names].join(', ')} in spec.cluster.serverArgs`
+  // If a gate's API is turned off, kube-apiserver waits for that API forever, and reports only that it is not ready.
+  return names.has('--feature-gates') && !names.has('--runtime-config')
+    ? `${hint}, and add --runtime-config=GROUP/VERSION=true if a gate needs an alpha or beta API`
+    : hint
 }
