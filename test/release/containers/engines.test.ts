@@ -96,6 +96,8 @@ describe.runIf(needs('docker', 'image'))("under today's Docker", { timeout: 400_
       until curl --silent ${mirror}; do kill -0 $!; sleep 0.1; done
       docker tag shop:dev 127.0.0.1:5001/library/shop:dev; docker push 127.0.0.1:5001/library/shop:dev
       export http_proxy=http://127.0.0.1:3128 https_proxy=http://127.0.0.1:3128
+      mkdir -p proxied; export DOCKER_CONFIG=$PWD/proxied
+      echo '{"proxies": {"default": {"httpProxy": "http://127.0.0.1:3128"}}}' > proxied/config.json
       ${LOCAL} --pool-file pool.yaml -- sh e2e.sh; echo doctor:; ! kobe doctor --containers`)
     const warning = 'do not get http_proxy, https_proxy'
     expect(output).toMatch(new RegExp(`${warning}.*${WELCOME}.*doctor:.*${warning}`, 's'))

@@ -1,4 +1,7 @@
 /** Decides which of the proxy variables in Kobe's environment are passed to an image build and to a node container. */
+import { readFileSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
 import { processEnv } from '../../../config.ts'
 import { isLoopback } from '../../../net/proxy.ts'
 import type { Engine } from './engine.ts'
@@ -22,12 +25,41 @@ export const loopbackProxies = (): string[] =>
 export const usableProxies = (): string[] =>
   ADDRESS_VARIABLES.filter((name) => isSet(name) && !loopbackProxies().includes(name))
 
+/** Returns the folder with the settings of Docker's client. */
+export const dockerConfigFolder = (): string => processEnv()['DOCKER_CONFIG'] || join(homedir(), '.docker')
+
+interface ClientProxies {
+  readonly httpProxy?: unknown
+  readonly httpsProxy?: unknown
+}
+
+/** Returns the proxies that Docker's client adds to every `run` and `build` for this daemon. */
+function clientProxies({ host = '' }: Engine): ClientProxies | undefined {
+  try {
+    const { proxies } = JSON.parse(readFileSync(join(dockerConfigFolder(), 'config.json'), 'utf8'))
+    return proxies?.[host] ?? proxies?.default
+  } catch {
+    // Docker also goes on without a file that is missing or broken, and prints its own warning about a broken one.
+    return undefined
+  }
+}
+
+/** Returns the names of the proxy variables that Docker's `config.json` would point to loopback in a container. */
+export function configuredLoopbackProxies(engine: Engine): string[] {
+  const { httpProxy, httpsProxy } = (engine.name === 'docker' && clientProxies(engine)) || {}
+  return ADDRESS_VARIABLES.filter((name) => {
+    const proxy = name.toUpperCase() === 'HTTP_PROXY' ? httpProxy : httpsProxy
+    return typeof proxy === 'string' && isOnLoopback(proxy) && !usableProxies().includes(name)
+  })
+}
+
 /**
- * Returns the flags that pass Kobe's proxy variables to the engine's `run` or `build`. Only variables that are set are
- * named, because naming an unset one would suppress the proxy from the engine client's own configuration.
+ * Returns the flags that pass Kobe's proxy variables to the engine's `run` or `build`. Naming a variable suppresses the
+ * proxy from the engine client's own configuration, so an unset variable is named only if that proxy is on loopback.
  */
-export function proxyFlags({ name }: Engine, flag: '--env' | '--build-arg'): string[] {
-  const passed = [...usableProxies(), ...EXCEPTION_VARIABLES.filter(isSet)].map((variable) => `${flag}=${variable}`)
+export function proxyFlags(engine: Engine, flag: '--env' | '--build-arg'): string[] {
+  const emptied = configuredLoopbackProxies(engine).map((name) => `${name}=`)
+  const passed = [...usableProxies(), ...emptied, ...EXCEPTION_VARIABLES.filter(isSet)].map((one) => `${flag}=${one}`)
   // Podman passes all proxy variables on by default, including those on loopback, so that default is turned off.
-  return name === 'podman' && loopbackProxies().length > 0 ? ['--http-proxy=false', ...passed] : passed
+  return engine.name === 'podman' && loopbackProxies().length > 0 ? ['--http-proxy=false', ...passed] : passed
 }

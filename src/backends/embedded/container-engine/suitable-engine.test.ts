@@ -12,6 +12,7 @@ let bin: string
 beforeEach(() => {
   bin = mkdtempSync(join(tmpdir(), 'kobe-bin-'))
   vi.stubEnv('PATH', bin)
+  vi.stubEnv('DOCKER_CONFIG', bin)
   for (const name of ['KOBE_CONTAINER_ENGINE', 'DOCKER_HOST', 'DOCKER_TLS_VERIFY']) vi.stubEnv(name, '')
   for (const name of Object.keys(processEnv()).filter((one) => /_proxy$/i.test(one))) vi.stubEnv(name, '')
 })
@@ -62,6 +63,19 @@ test.each(['http://127.0.0.1:3128', 'localhost:3128', 'http://ada:secret@[::1]:3
     expect(proxyFlags({ name: 'podman' }, '--env')).toEqual(['--http-proxy=false', '--env=http_proxy'])
   },
 )
+
+test.each(['default', 'unix:///none'])("a loopback proxy for %s in Docker's config.json is left out", async (key) => {
+  installDocker({})
+  const own = { httpProxy: 'http://proxy.invalid', httpsProxy: 'http://127.0.0.1:3128' }
+  writeFileSync(join(bin, 'config.json'), JSON.stringify({ proxies: { default: {}, [key]: own } }))
+  const { engine, warnings } = await findSuitableEngine()
+  expect(warnings).toMatchObject([{ message: expect.stringContaining("the proxy in Docker's config.json") }])
+  expect(proxyFlags(engine, '--env')).toEqual(['--env=HTTPS_PROXY=', '--env=https_proxy='])
+
+  vi.stubEnv('HTTPS_PROXY', 'http://proxy.invalid')
+  expect((await findSuitableEngine()).warnings).toEqual([])
+  expect(proxyFlags(engine, '--env')).toEqual(['--env=HTTPS_PROXY', '--env=https_proxy='])
+})
 
 test('a missing engine and an unknown one are refused', async () => {
   await expect(findSuitableEngine()).rejects.toThrow('there is no docker or podman on the PATH')

@@ -2,11 +2,16 @@
  * Finds a container engine that can run a node, which needs a privileged container, and reads the engine's pull
  * settings for the node to copy.
  */
-import { homedir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { processEnv } from '../../../config.ts'
 import { callEngine, type Engine, EngineError, findEngine, remoteAddress } from './engine.ts'
-import { isOnLoopback, loopbackProxies, usableProxies } from './proxies.ts'
+import {
+  configuredLoopbackProxies,
+  dockerConfigFolder,
+  isOnLoopback,
+  loopbackProxies,
+  usableProxies,
+} from './proxies.ts'
 
 /** The settings with which the engine pulls images. They must contain no credentials, because they are stored with each member. */
 export interface PullSettings {
@@ -43,7 +48,7 @@ const LIMIT = { timeoutMs: 20_000 }
 export async function findSuitableEngine(): Promise<SuitableEngine> {
   const found = await findEngine()
   const { platform, ...rest } = await (found.name === 'docker' ? describeDocker(found) : describePodman(found))
-  const warnings = [...rest.warnings, ...warnOfLoopbackProxies()]
+  const warnings = [...rest.warnings, ...warnOfLoopbackProxies(rest.engine)]
   if (/^linux\/(amd64|x86_64)$/.test(platform)) return { ...rest, warnings, architecture: 'amd64' }
   if (/^linux\/(arm64|aarch64)$/.test(platform))
     return { ...rest, warnings: [...warnings, untested('on arm64')], architecture: 'arm64' }
@@ -58,8 +63,9 @@ const untested = (where: string): EngineWarning => ({
   fix: 'if a node does not start, use an engine on Linux with amd64',
 })
 
-function warnOfLoopbackProxies(): EngineWarning[] {
-  const names = loopbackProxies()
+function warnOfLoopbackProxies(engine: Engine): EngineWarning[] {
+  const isInConfig = configuredLoopbackProxies(engine).some((name) => !isReplaced(name))
+  const names = [...loopbackProxies(), ...(isInConfig ? ["the proxy in Docker's config.json"] : [])]
   if (names.length === 0) return []
   return [
     {
@@ -69,14 +75,18 @@ function warnOfLoopbackProxies(): EngineWarning[] {
   ]
 }
 
+/** Reports whether Kobe's environment has a usable proxy under this name, in upper or lower case. */
+const isReplaced = (variable: string): boolean =>
+  usableProxies().some((name) => name.toUpperCase() === variable.toUpperCase())
+
 async function addressOfDocker(found: Engine): Promise<Engine> {
-  const { DOCKER_HOST, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, DOCKER_CONFIG } = processEnv()
+  const { DOCKER_HOST, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH } = processEnv()
   const host =
     DOCKER_HOST || (await callEngine(found, ['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}'], LIMIT))
   const address = remoteAddress({ ...found, host })
   if (address !== undefined && !DOCKER_HOST)
     throw unnamed(found, `set DOCKER_HOST=${address} to use it, or run \`docker context use default\``)
-  const certPath = resolve(DOCKER_CERT_PATH || DOCKER_CONFIG || join(homedir(), '.docker'))
+  const certPath = resolve(DOCKER_CERT_PATH || dockerConfigFolder())
   return { ...found, host, ...(address && DOCKER_TLS_VERIFY && { certPath }) }
 }
 
@@ -127,10 +137,9 @@ function proxiesOf({
   if (![HttpProxy, HttpsProxy].some((proxy) => proxy.includes('@') || isOnLoopback(proxy)))
     return { proxies: { HTTP_PROXY: HttpProxy, HTTPS_PROXY: HttpsProxy, NO_PROXY: NoProxy }, warnings: [] }
   const message = "the node cannot use the daemon's proxy, because that has a login or is on loopback"
-  const isReplaced = usableProxies().some((name) => name.toUpperCase() === 'HTTPS_PROXY')
   return {
     proxies: {},
-    warnings: isReplaced ? [] : [{ message, fix: 'set HTTPS_PROXY to a proxy that containers reach' }],
+    warnings: isReplaced('HTTPS_PROXY') ? [] : [{ message, fix: 'set HTTPS_PROXY to a proxy that containers reach' }],
   }
 }
 
