@@ -88,6 +88,9 @@ describe('rules', () => {
     const errors = atOnce(evaluateRules({ schema, value: { text: 'a'.repeat(9400) } }))
     expect(errors).toHaveLength(1)
     expect(errors[0]?.message).toContain('no further validation rules will be run')
+    // Ratcheting must not hide this error for an unchanged value, because the remaining rules have not run.
+    const value = { text: 'a'.repeat(9400) }
+    expect(atOnce(evaluateRules({ schema, value, old: value }))).toEqual(errors)
   })
 
   it('can access only the name fields of metadata', () => {

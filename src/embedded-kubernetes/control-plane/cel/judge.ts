@@ -95,7 +95,7 @@ function problemOf(error: CelError, rule: ValidationRule): string {
 function outOfBudget(rule: ValidationRule, { path }: Subject, type: string): Verdict {
   const problem = 'no further validation rules will be run due to call cost exceeds limit for rule'
   const detail = `'operation cancelled: actual cost limit exceeded': ${problem}: ${ruleText(rule)}`
-  return { error: invalidError(path, type, detail), isFinal: true }
+  return { error: invalidError(path, type, detail), isFinal: true, isFault: true }
 }
 
 /**
