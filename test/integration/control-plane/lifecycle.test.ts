@@ -116,6 +116,21 @@ describe('namespaces', () => {
     expect((await server.get(`${path}/configmaps/held`)).status).toBe(404)
   })
 
+  it('name what remains in them by its resource', async () => {
+    const policies = '/apis/networking.k8s.io/v1/namespaces/plural/networkpolicies'
+    await server.post(NAMESPACES, { metadata: { name: 'plural' } })
+    await server.post(policies, {
+      metadata: { name: 'held', finalizers: ['example.com/x'] },
+      spec: { podSelector: {} },
+    })
+    await server.delete(`${NAMESPACES}/plural`)
+    const { json } = await server.eventually(
+      () => server.get(`${NAMESPACES}/plural`),
+      (reply) => reply.json.status.conditions !== undefined,
+    )
+    expect(JSON.stringify(json.status.conditions)).toContain('networkpolicies.networking.k8s.io has 1 resource')
+  })
+
   it('can be held by finalizers of others', async () => {
     await server.post(NAMESPACES, { metadata: { name: 'kept', finalizers: ['example.com/x'] } })
     await server.delete(`${NAMESPACES}/kept`)

@@ -10,11 +10,11 @@ import type { Core } from '../registry/core.ts'
 import { formatTime } from '../registry/core.ts'
 import { isReadyToGo } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
-import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Entry } from '../store/entry.ts'
 import { ControllerWrites } from './controller-writes.ts'
 import { deleteAll } from './delete-all.ts'
-import { remainingConditions } from './namespace-conditions.ts'
+import { type RemainingObject, remainingConditions } from './namespace-conditions.ts'
 import { TaskQueue } from './task-queue.ts'
 
 export class NamespaceCleaner {
@@ -98,11 +98,11 @@ export class NamespaceCleaner {
     return refusals
   }
 
-  *#left(kinds: readonly ResourceDefinition[], namespace: string): Steps<StoredObject[]> {
-    const left: StoredObject[] = []
+  *#left(kinds: readonly ResourceDefinition[], namespace: string): Steps<RemainingObject[]> {
+    const left: RemainingObject[] = []
     for (const definition of kinds) {
       for (const { object } of this.#core.store.collection(storageName(definition)).entries(`${namespace}/`)) {
-        left.push(object)
+        left.push({ definition, object })
         yield
       }
     }
@@ -122,7 +122,7 @@ export class NamespaceCleaner {
     else this.#core.store.put('namespaces', name, object, entry)
   }
 
-  #report(name: string, left: readonly StoredObject[], refusals: readonly Error[]): void {
+  #report(name: string, left: readonly RemainingObject[], refusals: readonly Error[]): void {
     const entry = this.#core.store.get('namespaces', name)
     if (entry === undefined) return
     const object = entry.copy()

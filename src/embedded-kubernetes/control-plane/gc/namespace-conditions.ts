@@ -1,5 +1,10 @@
 /** Builds the conditions of a namespace that is being deleted, in the words of Kubernetes' namespace controller. */
-import type { StoredObject } from '../registry/resource-definition.ts'
+import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+
+export interface RemainingObject {
+  readonly definition: ResourceDefinition
+  readonly object: StoredObject
+}
 
 interface Condition {
   readonly type: string
@@ -14,12 +19,12 @@ interface Condition {
  * whose transition times are kept unless the status changes.
  */
 export function remainingConditions(
-  left: readonly StoredObject[],
+  left: readonly RemainingObject[],
   time: string,
   before: readonly unknown[],
   refusals: readonly Error[],
 ): Condition[] {
-  const held = left.filter(({ metadata }) => (metadata.finalizers?.length ?? 0) > 0)
+  const held = left.map(({ object }) => object).filter(({ metadata }) => (metadata.finalizers?.length ?? 0) > 0)
   const wanted: Array<Omit<Condition, 'lastTransitionTime'>> = [
     ok('NamespaceDeletionDiscoveryFailure', 'ResourcesDiscovered', 'All resources successfully discovered'),
     ok(
@@ -64,11 +69,7 @@ function ok(type: string, reason: string, message: string): Omit<Condition, 'las
   return { type, status: 'False', reason, message }
 }
 
-function resourceOf({ apiVersion, kind }: StoredObject): string {
-  const slash = apiVersion.indexOf('/')
-  const plural = `${kind.toLowerCase()}s`
-  return slash < 0 ? `${plural}.` : `${plural}.${apiVersion.slice(0, slash)}`
-}
+const resourceOf = ({ definition }: RemainingObject): string => `${definition.plural}.${definition.group}`
 
 function counted(names: readonly string[], verb: 'has' | 'in'): string[] {
   const counts = new Map<string, number>()
